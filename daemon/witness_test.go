@@ -317,3 +317,16 @@ func TestEveryNodeKnowsAWitnesssRefusal(t *testing.T) {
 		f.AwaitOutput("status --socket $SOCKET", "witness.example refuses the audit log of node two, because it does not know the log")
 	})
 }
+
+// The snapshot has all that the first checkpoint covers, so only the second one shows the rollback.
+func TestVerifyKeepsItsLatestCheckpoint(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewOperatorFixture(t)
+		f.Warder("audit verify")
+		putBack := takeSnapshot(f)
+		f.PutSecret("shop/stolen")
+		f.Warder("audit verify")
+		putBack()
+		f.WantExit(1, "audit verify", "one +NOT PROVED")
+	})
+}

@@ -203,3 +203,26 @@ func TestAnEnrolmentUnderAWrongClockRevokesTheEarlierCertificate(t *testing.T) {
 		c.wantOpenSSL("healthy", ": OK")
 	})
 }
+
+func TestCommandsUnderAWrongClockLoseNothing(t *testing.T) {
+	testnode.TestFromNow(t, func(t *testing.T) {
+		c := newWrongClocks(t, 1, 1)
+		c.Warder("device ca create plant/devices --custody sealed")
+		c.Warder("device profile put plant/meters --issuer devices --lifetime 90d")
+		c.Pipe(c.Warder("device token plant/healthy --profile meters"), "device enrol --enrolment-token - --out $DIR/healthy")
+		c.Warder("secret recovery-window 7d --yes")
+		c.Pipe("first", "secret put shop/deleted --field a=-")
+		c.Warder("secret delete shop/deleted --yes")
+		const fetchList = "agent crl plant/devices --out $DIR/devices.crl --ca-out $DIR/devices.pem --once"
+
+		c.goWrong(14*testnode.Day, func() {
+			c.Warder("secret recovery-window 30d --yes")
+			c.Warder(fetchList)
+			c.wantOpenSSL("healthy", "CRL is not yet valid")
+		})
+		c.Warder("secret restore shop/deleted")
+		c.Warder("secret get shop/deleted a", "first")
+		c.Warder(fetchList)
+		c.wantOpenSSL("healthy", ": OK")
+	})
+}

@@ -145,7 +145,7 @@ func (s secretService) SetRecoveryWindow(
 	ctx context.Context, request *warderv1.SetRecoveryWindowRequest,
 ) (*warderv1.SetRecoveryWindowResponse, error) {
 	rejudge := func(tx *kv.Tx) error { return rpc.GrantOf(ctx).Rejudge(ctx, tx) }
-	err := s.credentials.SetRecoveryWindow(ctx, request.GetWindow().AsDuration(), s.clock(), rejudge)
+	err := s.credentials.SetRecoveryWindow(ctx, request.GetWindow().AsDuration(), s.node.SteadyClock(), rejudge)
 	return &warderv1.SetRecoveryWindowResponse{Window: request.GetWindow()}, err
 }
 

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -132,5 +133,8 @@ func hasIssuerOf(list *x509.RevocationList) func(*x509.RevocationList) bool {
 // isAsNew reports whether the file's list is as new as the fetched one. Each node signs its own, and may lag behind.
 // A later time counts too: the file may be from before release 0.4.0, when a restore could lower the number.
 func isAsNew(old, fetched *x509.RevocationList) bool {
+	if now := time.Now(); old.ThisUpdate.After(now) && !fetched.ThisUpdate.After(now) {
+		return false // a node's clock was ahead; with a list that is not yet valid, a broker refuses every device
+	}
 	return old.Number != nil && fetched.Number != nil && old.Number.Cmp(fetched.Number) >= 0 && !fetched.ThisUpdate.After(old.ThisUpdate)
 }

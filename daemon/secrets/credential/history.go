@@ -190,7 +190,7 @@ func (v PastVersion) emptyEntry(h Handle) keystore.Entry {
 // IfRevision and AfterRestore. A deleted secret also gets its labels back.
 func (s *Store) Restore(ctx context.Context, h Handle, which Selector, change Change, now time.Time) (Credential, Version, error) {
 	var source PastVersion
-	restored, err := s.change(ctx, h, func(tx *kv.Tx) (keystore.Entry, error) {
+	restored, err := s.changeWithRoom(ctx, h, now, func(tx *kv.Tx) (keystore.Entry, error) {
 		entry, err := getUnchanged(tx, h, change.IfRevision)
 		if err != nil && !errors.Is(err, keystore.ErrNotFound) {
 			return entry, err

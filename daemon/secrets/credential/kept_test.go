@@ -306,3 +306,29 @@ func TestDestructionReachesTheCopiesOfAValue(t *testing.T) {
 		f.wantRestored(4, "bystander")
 	}
 }
+
+// After a long stop, the sweep is days behind.
+func TestExpiredVersionsCountAgainstNoLimit(t *testing.T) {
+	f := openSecret(t)
+	f.put("first")
+	f.check(nil, f.db.Update(t.Context(), func(tx *kv.Tx) error { // one transaction is much faster than a thousand
+		entry, err := keystore.Get(tx, keystore.Ref{Kind: credential.Kind, Namespace: "shop", Name: "db"})
+		if err != nil {
+			return err
+		}
+		material, first, err := keystore.Material(tx, entry.Ref, 1)
+		for err == nil && len(entry.Versions) < keystore.MaxVersions {
+			entry, err = keystore.AddVersion(tx, entry, material, first.Info, f.now, f.now.Add(time.Hour))
+		}
+		return err
+	}))
+	if _, err := f.Rotate(t.Context(), f.name, values("a", "next"), time.Hour, f.now); !errors.Is(err, keystore.ErrTooMany) {
+		t.Fatalf("beside valid versions: got %v, want %v", err, keystore.ErrTooMany)
+	}
+	f.now = f.now.Add(2 * time.Hour)
+	f.rotate("next", time.Hour)
+	if versions := f.get().Versions; versions[0].Number != 2 || versions[0].State != keystore.Retired {
+		t.Errorf("the oldest version is %+v; want only version 1 destroyed", versions[0])
+	}
+	f.wantRestored(1, "first")
+}

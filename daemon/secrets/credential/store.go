@@ -143,7 +143,7 @@ func (s *Store) addVersion(ctx context.Context, h Handle, change Change, now tim
 		return Credential{}, fmt.Errorf("%w: the grace period must be between 0 and %s", ErrInvalid, MaxGrace)
 	}
 	isExtracted := false // the transaction may run again
-	return s.change(ctx, h, func(tx *kv.Tx) (keystore.Entry, error) {
+	return s.changeWithRoom(ctx, h, now, func(tx *kv.Tx) (keystore.Entry, error) {
 		entry, err := getUnchanged(tx, h, change.IfRevision)
 		if err != nil {
 			return keystore.Entry{}, err

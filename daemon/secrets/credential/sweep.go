@@ -19,16 +19,30 @@ func (s *Store) Sweep(ctx context.Context, now time.Time) (destroyed int, err er
 		return kvread.Collect(keystore.ListWithRetiredVersions(tx, Kind), func(ref keystore.Ref) (keystore.Ref, error) { return ref, nil })
 	})
 	for _, ref := range retired {
-		n, failed := s.destroyExpiredVersions(ctx, ref, now)
+		n, failed := s.destroyExpiredVersions(ctx, ref, now, keystore.MaxVersions)
 		destroyed += n
 		err = errors.Join(err, failed)
 	}
 	return destroyed, errors.Join(err, s.destroyPastWindow(ctx, now))
 }
 
-// destroyExpiredVersions destroys the versions of one credential whose grace period has ended. It reads the credential again in the same
-// transaction, because it may have been deleted and replaced by another one with the same name.
-func (s *Store) destroyExpiredVersions(ctx context.Context, ref keystore.Ref, now time.Time) (destroyed int, err error) {
+// changeWithRoom runs a change that adds a version. If the credential is full, it first destroys the oldest version whose grace period has
+// ended. The sweep follows the steady clock, which can be days behind.
+func (s *Store) changeWithRoom(ctx context.Context, h Handle, now time.Time, add func(*kv.Tx) (keystore.Entry, error)) (Credential, error) {
+	for {
+		changed, err := s.change(ctx, h, add)
+		if !errors.Is(err, keystore.ErrTooMany) {
+			return changed, err
+		}
+		if destroyed, failed := s.destroyExpiredVersions(ctx, h.ref(), now, 1); destroyed == 0 {
+			return changed, errors.Join(err, failed)
+		}
+	}
+}
+
+// destroyExpiredVersions destroys the oldest versions of one credential whose grace period has ended, but no more than most. It reads the
+// credential again in the same transaction, because it may have been deleted and replaced by another one with the same name.
+func (s *Store) destroyExpiredVersions(ctx context.Context, ref keystore.Ref, now time.Time, most int) (destroyed int, err error) {
 	err = s.db.Update(ctx, func(tx *kv.Tx) error {
 		destroyed = 0
 		entry, err := keystore.Get(tx, ref)
@@ -38,10 +52,16 @@ func (s *Store) destroyExpiredVersions(ctx context.Context, ref keystore.Ref, no
 		if err != nil {
 			return err
 		}
-		isOver := func(v keystore.Version) bool { return gracePeriodEnded(v, now) }
-		if !slices.ContainsFunc(entry.Versions, isOver) {
+		var over []uint32
+		for _, v := range entry.Versions {
+			if gracePeriodEnded(v, now) && len(over) < most {
+				over = append(over, v.Number)
+			}
+		}
+		if len(over) == 0 {
 			return nil
 		}
+		isOver := func(v keystore.Version) bool { return slices.Contains(over, v.Number) }
 		h, err := ParseHandle(ref.Namespace + "/" + ref.Name)
 		if err != nil {
 			return err

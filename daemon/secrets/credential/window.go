@@ -40,7 +40,8 @@ func (s *Store) RecoveryWindow(ctx context.Context) (time.Duration, error) {
 	})
 }
 
-// SetRecoveryWindow sets the window, and destroys what is past it. Only the transaction that sets it calls check.
+// SetRecoveryWindow sets the window, and destroys what is past it at now, the time of the steady clock. Only the transaction that sets it
+// calls check.
 func (s *Store) SetRecoveryWindow(ctx context.Context, window time.Duration, now time.Time, check func(*kv.Tx) error) error {
 	if err := s.destroyPastWindow(ctx, now); err != nil { // a longer window must bring nothing back
 		return err

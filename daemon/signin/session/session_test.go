@@ -302,6 +302,10 @@ func TestSessionsAreBoundedForEachIdentity(t *testing.T) {
 		_, err := n.Registry.Revoke(t.Context(), r.Principal)
 		n.check(errors.Join(err, n.Sweep(t.Context(), n.now)))
 		fill("after a revocation", limit)
+
+		n.now = n.now.Add(2 * time.Hour)
+		n.start(n.request("alice"))
+		fill("after all have expired, without a sweep", limit-1)
 	})
 }
 

@@ -96,7 +96,7 @@ func (s *Store) Start(ctx context.Context, r Request) (pki.Certificate, error) {
 	}
 	r.SignIn.Factors = normalizeFactors(r.SignIn.Factors)
 	var certificate pki.Certificate
-	err = s.cfg.DB.Update(ctx, func(tx *kv.Tx) (err error) {
+	start := func(tx *kv.Tx) (err error) {
 		if r.InTransaction != nil {
 			if err := r.InTransaction(tx); err != nil {
 				return err
@@ -104,7 +104,13 @@ func (s *Store) Start(ctx context.Context, r Request) (pki.Certificate, error) {
 		}
 		certificate, err = s.startTx(tx, r, recordKey(sessionPrefix, r.Principal, key))
 		return err
-	})
+	}
+	err = s.cfg.DB.Update(ctx, start)
+	if errors.Is(err, kv.ErrLimit) && s.isFull(ctx, r.Principal) {
+		if err = s.deleteExpiredOf(ctx, r.Principal); err == nil {
+			err = s.cfg.DB.Update(ctx, start)
+		}
+	}
 	if errors.Is(err, kv.ErrLimit) && s.isFull(ctx, r.Principal) { // InTransaction may have limits of its own
 		err = ErrTooMany
 	}
@@ -147,6 +153,12 @@ func (s *Store) startTx(tx *kv.Tx, r Request, key kv.Key) (pki.Certificate, erro
 		next.Ends = certificate.NotAfter
 	}
 	return certificate, kvjson.Put(tx, key, next)
+}
+
+// deleteExpiredOf deletes the expired sessions of an identity at its limit. Sweep follows the steady clock, which can be days behind.
+func (s *Store) deleteExpiredOf(ctx context.Context, p identity.Principal) error {
+	now := s.cfg.Clock()
+	return s.deleteAll(ctx, func(r record) bool { return r.Principal == p && now.After(r.Ends) })
 }
 
 // isFull reports whether an identity has reached its limit of sessions.

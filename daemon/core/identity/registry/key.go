@@ -46,6 +46,18 @@ func (i *Identity) BindKey(key Key, now time.Time) bool {
 	return true
 }
 
+// makeRoomForKeys removes expired keys while the identity has more than MaxKeys, the oldest first. BindKey removes them only by the
+// steady clock, which can be days behind.
+func (i *Identity) makeRoomForKeys(now time.Time) {
+	for len(i.Keys) > MaxKeys {
+		oldest := slices.MinFunc(i.Keys, func(a, b Key) int { return a.Ends.Compare(b.Ends) })
+		if now.Sub(oldest.Ends) <= expiryPrecision {
+			return
+		}
+		i.Keys = slices.DeleteFunc(i.Keys, func(k Key) bool { return k.Hash == oldest.Hash })
+	}
+}
+
 // NewestKey returns the bound key whose certificate expires last. ok is false if no key is bound.
 func (i Identity) NewestKey() (newest Key, ok bool) {
 	if len(i.Keys) == 0 {
@@ -101,6 +113,7 @@ func (r *Registry) RecoverOperator(ctx context.Context, p identity.Principal, gr
 			return err
 		}
 		found.BindKey(bound, r.SteadyClock())
+		found.makeRoomForKeys(r.clock())
 		found.Recovered = &Recovery{At: r.clock().UTC(), Node: node}
 		return put(tx, found)
 	})

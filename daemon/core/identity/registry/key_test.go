@@ -150,3 +150,28 @@ func TestRecover(t *testing.T) {
 		}
 	}
 }
+
+// After a long stop, the steady clock is days behind.
+func TestExpiredKeysCountAgainstNoLimit(t *testing.T) {
+	r, now := openWithClock(t)
+	r.SteadyClock = func() time.Time { return noon }
+	bot := principal(identity.Workload, "default", "bot")
+	if _, err := r.Create(t.Context(), bot, nil); err != nil {
+		t.Fatal(err)
+	}
+	bind := func(number int) (registry.Identity, error) {
+		return r.BindKey(t.Context(), bot, 1, registry.Key{Hash: registry.KeyHash{byte(number)}, Issued: *now, Ends: now.Add(time.Hour)})
+	}
+	for i := range registry.MaxKeys {
+		if _, err := bind(i); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if _, err := bind(registry.MaxKeys); !errors.Is(err, registry.ErrTooMany) {
+		t.Errorf("beside valid keys: got %v, want %v", err, registry.ErrTooMany)
+	}
+	*now = now.Add(2 * time.Hour)
+	if found, err := bind(registry.MaxKeys); err != nil || len(found.Keys) != registry.MaxKeys {
+		t.Errorf("beside expired keys: %v; %d keys are left, want only one removed", err, len(found.Keys))
+	}
+}

@@ -239,6 +239,7 @@ func (r *Registry) BindKey(ctx context.Context, p identity.Principal, epoch uint
 		case !found.BindKey(bound, r.SteadyClock()):
 			return nil
 		}
+		found.makeRoomForKeys(r.clock())
 		return put(tx, found)
 	})
 	return r.reloadAfterUpdate(ctx, p, err)
@@ -308,6 +309,7 @@ func (r *Registry) changeUnguarded(tx *kv.Tx, p identity.Principal, change func(
 	if after.Epoch != before.Epoch && len(after.Keys) == 0 {
 		after.Revoked = r.clock().UTC()
 	}
+	after.makeRoomForKeys(r.clock())
 	return put(tx, after)
 }
 
