@@ -25,6 +25,7 @@ type Env = session.Env
 // These types describe the PKCS#11 support in [Env].
 type (
 	HSMToken  = session.HSMToken
+	HSMKey    = session.HSMKey
 	HSMReport = session.HSMReport
 )
 

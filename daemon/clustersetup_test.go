@@ -150,7 +150,9 @@ func TestClusterSetupContinuesAfterEachLostAnswer(t *testing.T) {
 		testnode.FailOn(t, lost.End())
 		w.run(false, "add --replace c", "setup a b c")
 		w.run(true, "removing the earlier member c.*adding c", "setup a b c --replace c,a")
-		w.run(true, "b is the last node whose HSM.*node b is removed", "operator remove b --yes --no-wait --endpoint https://"+w.nodes["a"].Config.API.Advertise)
+		remove := "operator remove b --yes --no-wait --endpoint https://" + w.nodes["a"].Config.API.Advertise
+		w.run(false, "b is the last node whose HSM.*--lose-custody-key", remove)
+		w.run(true, "node b is removed", remove+" --lose-custody-key")
 	})
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
+	"strings"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -13,7 +14,9 @@ import (
 	"warder/daemon/core"
 	"warder/daemon/core/attention"
 	"warder/daemon/core/feature"
+	"warder/daemon/core/kvread"
 	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/seal"
 )
 
 // checkHealth returns the problems for the node's status, and the error that /readyz shows. That endpoint is unauthenticated, so the
@@ -91,10 +94,14 @@ func (m *member) ready() error {
 func (m *member) hsmWorks() bool { return m.keeper.HSMError() == nil }
 
 // warnings returns the conditions that need an operator's attention but do not make the node unready.
-func (m *member) warnings(context.Context) []attention.Condition {
+func (m *member) warnings(ctx context.Context) []attention.Condition {
 	found := append(m.renewalWarnings(), m.upgrades.Warnings()...)
 	if stopped := m.stoppedJobs.Load(); stopped != nil && !m.shared.Current() {
 		found = append(found, *stopped)
+	}
+	if names, _ := kvread.View(ctx, m.db, seal.NodesWithOneNodeKey); len(names) > 0 { // a sealed node cannot read them
+		found = append(found, attention.New(`replace them one by one: see "Share a token" in docs/operate/hsm.md`,
+			"the nodes %s have the same node key, because they have joined on one HSM token before release 0.9.0", strings.Join(names, ", ")))
 	}
 	if free, low, err := m.audit.FreeDiskSpace(); err != nil {
 		found = append(found, attention.Condition{Problem: "cannot determine the free space on the audit log's disk: " + err.Error()})

@@ -1,8 +1,10 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -11,6 +13,7 @@ import (
 	"sync"
 
 	"warder/daemon/core/config"
+	"warder/daemon/core/pki"
 	"warder/daemon/core/seal"
 	"warder/hsm"
 	"warder/hsm/pkcs11"
@@ -77,7 +80,7 @@ func (h *localHSM) login(ctx context.Context) (hsm.Token, error) {
 		}
 		return token, err
 	}
-	_, noIdentity := seal.LoadNodeIdentity(h.cfg.DataDir)
+	saved, noIdentity := seal.LoadNodeIdentity(h.cfg.DataDir)
 	if h.cfg.HSM.AWSKMS.Region != "" {
 		if h.program.OpenKMS == nil {
 			return nil, fmt.Errorf("%w: this program was built without AWS KMS", hsm.ErrModuleMissing)
@@ -103,7 +106,9 @@ func (h *localHSM) login(ctx context.Context) (hsm.Token, error) {
 	token, err := pkcs11.Open(ctx, pkcs11.Config{
 		Module: h.cfg.HSM.Module, Label: h.cfg.HSM.Label, Serial: h.cfg.HSM.Serial, Sessions: h.cfg.HSM.Sessions,
 		Timeout: h.cfg.HSM.Timeout, Init: h.cfg.HSM.InitArgs, Executable: h.program.HSMChild, Logger: h.logger,
+		Owner:          hsm.OwnerTag(cmp.Or(saved.TrustDomain, h.cfg.TrustDomain), h.cfg.Node),
 		RequireNodeKey: noIdentity == nil,
+		NodeKey:        joinedWith(saved),
 		SmallRootKeys:  h.cfg.HSM.RootKeyBits == hsm.SmallRSABits,
 		PIN:            func(context.Context) ([]byte, error) { return pin, nil },
 		CurrentPIN:     source,
@@ -112,6 +117,16 @@ func (h *localHSM) login(ctx context.Context) (hsm.Token, error) {
 		h.refused[hash] = err
 	}
 	return token, err
+}
+
+// joinedWith returns the node key to which a member's certificate is bound. It is zero for a node without a cluster.
+func joinedWith(saved seal.NodeIdentity) hsm.Fingerprint {
+	pair, err := tls.X509KeyPair(saved.Certificate, saved.PrivateKey)
+	if err != nil {
+		return hsm.Fingerprint{}
+	}
+	fingerprint, _ := pki.HSMFingerprint(pair.Leaf)
+	return fingerprint
 }
 
 func (h *localHSM) close() error {

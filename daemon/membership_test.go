@@ -134,7 +134,8 @@ func TestRemovedNodeStopsServing(t *testing.T) {
 		if err := connectAsNode(t, one, certificateOnDisk(t, two)); err == nil {
 			t.Error("a member answers the removed node")
 		}
-		if got := one.Post(t, one.Operator, list, `{}`); got.Status != http.StatusOK || strings.Contains(string(got.Body), `"two"`) {
+		got := one.Post(t, one.Operator, list, `{}`)
+		if members, _, _ := strings.Cut(string(got.Body), "removedMembers"); got.Status != http.StatusOK || strings.Contains(members, `"two"`) {
 			t.Errorf("the list of members: %d %s", got.Status, got.Body)
 		}
 		if err := again.End(); err != nil {

@@ -16,6 +16,7 @@ import (
 	"warder/daemon/core/migrate"
 	"warder/daemon/core/rpc"
 	"warder/daemon/core/seal"
+	"warder/hsm/pkcs11"
 )
 
 // node is a running daemon. Its life has these states:
@@ -44,9 +45,9 @@ type lifecycleState interface {
 }
 
 // keyGenerationTimeout returns the shortest time limit for requests on the local socket. Creating a cluster opens the HSM and generates
-// four keys, and each of these steps may take six times hsm.timeout.
+// four keys, and each of these steps may take [pkcs11.SlowFactor] times hsm.timeout.
 func keyGenerationTimeout(cfg config.HSM) time.Duration {
-	return time.Minute + 5*6*max(cfg.Timeout, 10*time.Second)
+	return time.Minute + 5*pkcs11.SlowFactor*max(cfg.Timeout, 10*time.Second)
 }
 
 // Run runs the node that the configuration describes until ctx ends.

@@ -301,8 +301,8 @@ func TestNoLeaderWhileTheLongerLogLacksItsHSM(t *testing.T) {
 					f.Await(list, "latest")
 					return
 				}
-				f.Says("operator recover-quorum --yes"+socketFlag(shorter),
-					`you lose the log entries \d+ to \d+.*HSM of node two`, "!run the command there", "three is the only member")
+				f.WantExit(2, "operator recover-quorum --yes"+socketFlag(shorter), `would lose the entries \d+ to \d+`, "repair the HSM of node two")
+				f.Says("operator recover-quorum --yes --lose-changes"+socketFlag(shorter), "three is the only member")
 				f.Warder(list, "!latest")
 			})
 		})
@@ -347,6 +347,6 @@ func TestAStandbyFollowsNoSoleVoterWithoutItsHSM(t *testing.T) {
 		f.Start(f.Node)
 		awaitLeader(t, f.Node, "one")
 		awaitProblem(t, standby, "restarted without its HSM")
-		f.Warder("operator recover-quorum --yes"+socketFlag(standby), "standby is the only member")
+		f.Warder("operator recover-quorum --yes --lose-changes"+socketFlag(standby), "standby is the only member")
 	})
 }

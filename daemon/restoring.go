@@ -19,6 +19,7 @@ import (
 	"warder/daemon/core/audit"
 	"warder/daemon/core/backup"
 	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/kvread"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/policy"
 	"warder/daemon/core/seal"
@@ -190,7 +191,11 @@ func (r *clusterRestore) prepareHSM(ctx context.Context) (err error) {
 		if r.keys, err = newNodeKeysWithoutRoot(ctx, r.hardware); err != nil {
 			return err
 		}
-		_, r.keys.root, err = seal.OpenWithHSM(ctx, r.hardware, sealed)
+		own, err := kvread.View(ctx, r.restored.DB, func(tx *kv.Tx) ([]seal.RootKey, error) { return seal.OwnRootKeys(tx, r.cfg.Node) })
+		if err != nil {
+			return err
+		}
+		_, r.keys.root, err = seal.OpenWithHSM(ctx, r.hardware, sealed, own...)
 		return err
 	}
 	if r.keys, err = newNodeKeys(ctx, r.hardware); err != nil {

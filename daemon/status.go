@@ -39,6 +39,7 @@ func (m *member) Status(ctx context.Context) (*warderv1.GetStatusResponse, error
 	answer.Problems, _ = m.checkHealth()
 	if rpc.IsLocalCall(ctx) {
 		answer.Local = m.localStatus()
+		answer.Local.RecoveringQuorum = m.identity.saved.Load().RecoveringQuorum
 	}
 	at, hash := m.store.StateHash()
 	answer.StateIndex, answer.StateHash = at, hash[:]

@@ -1,6 +1,12 @@
 package hsm
 
-import "errors"
+import (
+	"errors"
+	"time"
+)
+
+// LockoutRetry is the time between two logins after [ErrLockedOut]. A TPM does not count them as attacks.
+const LockoutRetry = time.Minute
 
 // The errors of every [Token]. The wrapping errors name the module, the token or the key, and say what to do. They never contain a PIN,
 // a plaintext or key material.
@@ -11,6 +17,8 @@ var (
 	ErrPINRefused = errors.New("hsm PIN refused")
 	// ErrPINLocked means that the token has locked its PIN. Only the token's security officer can unlock it.
 	ErrPINLocked = errors.New("hsm PIN locked")
+	// ErrLockedOut means that a TPM refuses all logins for a while. The PIN may be right, so try it again after [LockoutRetry].
+	ErrLockedOut = errors.New("hsm locked out")
 	// ErrModuleMissing means that the PKCS#11 library does not exist or cannot be loaded.
 	ErrModuleMissing = errors.New("hsm module missing")
 	// ErrTokenMissing means that the module works, but no token, or more than one, has the configured label and serial number.

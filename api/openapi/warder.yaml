@@ -4679,6 +4679,12 @@ components:
             type: string
           title: mapped_groups
           description: The session's groups from the provider, as "namespace/name".
+        endpoints:
+          type: array
+          items:
+            type: string
+          title: endpoints
+          description: The members' addresses for callers, as https://host:port.
       title: ExchangeProofResponse
       additionalProperties: false
     warder.v1.ExpiringSecret:
@@ -8437,6 +8443,15 @@ components:
           items:
             $ref: '#/components/schemas/warder.v1.Member'
           title: members
+        removedMembers:
+          type: array
+          items:
+            $ref: '#/components/schemas/warder.v1.RemovedMember'
+          title: removed_members
+        custodyKeyId:
+          type: string
+          title: custody_key_id
+          description: The ID of the key for custody hsm in the members' HSMs, in hex. It is empty if the cluster has none.
       title: ListMembersResponse
       additionalProperties: false
     warder.v1.ListOwnActionsRequest:
@@ -8850,6 +8865,10 @@ components:
           type: boolean
           title: becoming_member
           description: True while the node creates, joins or restores a cluster.
+        recoveringQuorum:
+          type: boolean
+          title: recovering_quorum
+          description: True from RecoverQuorum until the node has removed the other members.
       title: LocalStatus
       additionalProperties: false
       description: LocalStatus is what a program needs to set the node up.
@@ -8928,6 +8947,12 @@ components:
           type: integer
           title: root_key_bits
           description: 'The size of the root key: 3072 or 2048.'
+        hsmKeys:
+          type: array
+          items:
+            type: string
+          title: hsm_keys
+          description: The fingerprints of the keys that the node uses in its HSM, as "sha256:" and hex.
       title: Member
       additionalProperties: false
     warder.v1.MemberAdvice:
@@ -10923,8 +10948,29 @@ components:
             type: string
           title: warnings
           description: Names each node that may go on passing the exits of bots, because it lacks this change.
+        tokenExposed:
+          type: boolean
+          title: token_exposed
+          description: |-
+            The node knows the PIN of an HSM token that holds a member's keys, so it can open the new keyring too. See
+             RotateDataRequest.pin_changed_for.
       title: RemoveMemberResponse
       additionalProperties: false
+    warder.v1.RemovedMember:
+      type: object
+      properties:
+        id:
+          type: string
+          title: id
+        hsmKeys:
+          type: array
+          items:
+            type: string
+          title: hsm_keys
+          description: The fingerprints of the keys that the node had in its HSM. It is empty if a release before 0.9.0 has removed the node.
+      title: RemovedMember
+      additionalProperties: false
+      description: RemovedMember is a node that was removed within 400 days. A member may have its name again.
     warder.v1.RenewCertificateRequest:
       type: object
       properties:
@@ -12136,6 +12182,16 @@ components:
           description: |-
             Keeps the changes before the rotation's end out of all later backups, and lets nodes erase them without waiting for a backup.
              No moment between the last backup and the next one can then be restored.
+        pinChangedFor:
+          type: array
+          items:
+            type: string
+            maxLength: 63
+            pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
+            maxItems: 64
+          title: pin_changed_for
+          maxItems: 64
+          description: Removed nodes that shared an HSM token with a member. The caller confirms that the token has a PIN that they do not know.
       title: RotateDataRequest
       additionalProperties: false
     warder.v1.RotateDataResponse:
@@ -13384,6 +13440,12 @@ components:
         certificate:
           title: certificate
           $ref: '#/components/schemas/warder.v1.Certificate'
+        endpoints:
+          type: array
+          items:
+            type: string
+          title: endpoints
+          description: The members' addresses for callers, as https://host:port.
       title: SignInWithFactorResponse
       additionalProperties: false
     warder.v1.SignSSHKeyRequest:
@@ -16551,8 +16613,8 @@ paths:
     post:
       tags:
         - ClusterService
-      summary: StepDown moves the leadership to another node.
-      description: StepDown moves the leadership to another node.
+      summary: StepDown moves the leadership to another voter that can run the cluster's jobs.
+      description: StepDown moves the leadership to another voter that can run the cluster's jobs.
       operationId: ClusterService_StepDown
       parameters:
         - name: Connect-Protocol-Version

@@ -4,6 +4,7 @@ package main
 
 import (
 	"context"
+	"encoding/hex"
 	"errors"
 
 	"warder/cli"
@@ -49,4 +50,17 @@ func (t tokens) CheckToken(ctx context.Context, token cli.HSMToken) (cli.HSMRepo
 		Manufacturer: r.Info.Manufacturer, Model: r.Info.Model, Serial: r.Info.Serial, OAEPHash: string(r.Info.OAEP),
 		RootKey: r.RootKey, NodeKey: r.NodeKey, KeepsDeviceKeys: r.Info.CustodyCapable, Detail: r.Info.Detail,
 	}, err
+}
+
+func (t tokens) ListKeys(ctx context.Context, token cli.HSMToken) (keys []cli.HSMKey, _ error) {
+	stored, err := pkcs11.ListKeys(ctx, t.config(token))
+	if errors.Is(err, hsm.ErrPINRefused) { // its advice is for a node
+		err = cli.ErrWrongPIN
+	}
+	for _, key := range stored {
+		keys = append(keys, cli.HSMKey{
+			Kind: string(key.Kind), Label: key.Label, ID: hex.EncodeToString(key.ID), Fingerprint: key.Fingerprint.String(), Owner: key.Owner,
+		})
+	}
+	return keys, err
 }

@@ -16,6 +16,7 @@ import (
 	"warder/daemon/core/admission"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/inventory"
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/policy"
@@ -85,7 +86,7 @@ func NewClusterService(
 		},
 		"RotateData": {
 			Action: policy.ClusterRotateData, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget,
-			Judge: judgeSkippedBackup, JudgedFields: 1,
+			Judge: judgeSkippedBackup, JudgedFields: 2,
 		},
 		"GetRotation": {
 			Action: policy.ClusterRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: rpc.ClusterTarget,
@@ -105,7 +106,20 @@ func NewClusterService(
 
 func (s clusterService) ListMembers(ctx context.Context, _ *warderv1.ListMembersRequest) (*warderv1.ListMembersResponse, error) {
 	members, err := Members(ctx, s.db, s.cluster)
-	return &warderv1.ListMembersResponse{Members: members}, err
+	if err != nil {
+		return nil, err
+	}
+	response := &warderv1.ListMembersResponse{Members: members}
+	return response, s.db.View(ctx, func(tx *kv.Tx) error {
+		if id, err := seal.CustodyKEKID(tx); err == nil { // Members has reported any error but that the cluster has none
+			response.CustodyKeyId = id.String()
+		}
+		removed, err := seal.ListRemovedKeys(tx)
+		response.RemovedMembers = rpc.ConvertAll(removed, func(r seal.RemovedKeys) *warderv1.RemovedMember {
+			return &warderv1.RemovedMember{Id: r.Node, HsmKeys: r.Keys}
+		})
+		return err
+	})
 }
 
 // Members returns the cluster's members: their roles from the consensus layer, and the rest from their records.
@@ -134,7 +148,7 @@ func Members(ctx context.Context, db *kv.DB, consensus Cluster) ([]*warderv1.Mem
 		for _, record := range records {
 			if record.Node == server.ID {
 				member.RootKeyFingerprint, member.AuditPublicKey = record.RootFingerprint(), record.AuditKey
-				member.RootKeyBits = uint32(record.Root.Bits())
+				member.RootKeyBits, member.HsmKeys = uint32(record.Root.Bits()), record.HSMKeys()
 				member.JoinedAt, member.ApiAddress = rpc.Timestamp(record.Admitted), record.Endpoint
 				member.CustodyCapable = noCustody == nil && len(record.TransportKey) > 0
 			}
@@ -250,15 +264,25 @@ func (s clusterService) RemoveMember(ctx context.Context, request *warderv1.Remo
 	if err := s.cluster.Remove(ctx, request.GetNodeId()); err != nil && !errors.Is(err, cluster.ErrNotMember) {
 		return nil, err
 	}
-	if err := s.keeper.Evict(ctx, request.GetNodeId()); err != nil {
+	evictErr := s.keeper.Evict(ctx, request.GetNodeId())
+	removal, err := kvread.View(ctx, s.db, func(tx *kv.Tx) (inventory.Removal, error) { return seal.ReadRemoval(tx, request.GetNodeId()) })
+	if errors.Is(evictErr, seal.ErrNoMember) && removal.Token.IsExposed() { // a repeated command says what is left to do
+		return &warderv1.RemoveMemberResponse{TokenExposed: true}, nil
+	}
+	if evictErr != nil {
+		return nil, evictErr
+	}
+	if err != nil {
 		return nil, err
 	}
-	_, err := s.keeper.StartRotation(ctx, seal.RotateData, "")
+	_, err = s.keeper.StartRotation(ctx, seal.RotateData, "")
 	if err != nil && !errors.Is(err, seal.ErrRotating) {
 		return nil, err
 	}
 	status, err := s.rotationWithErasure(ctx)
-	return &warderv1.RemoveMemberResponse{Rotation: status, Warnings: s.unreached(ctx, request.GetNodeId())}, err
+	return &warderv1.RemoveMemberResponse{
+		Rotation: status, Warnings: s.unreached(ctx, request.GetNodeId()), TokenExposed: removal.Token.IsExposed(),
+	}, err
 }
 
 func (s clusterService) StepDown(ctx context.Context, _ *warderv1.StepDownRequest) (*warderv1.StepDownResponse, error) {

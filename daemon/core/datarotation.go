@@ -23,7 +23,7 @@ func judgeSkippedBackup(_ context.Context, _ *kv.Tx, change *access.Change) erro
 }
 
 func (s clusterService) RotateData(ctx context.Context, request *warderv1.RotateDataRequest) (*warderv1.RotateDataResponse, error) {
-	if _, err := s.keeper.StartDataRotation(ctx, request.GetSkipBackup()); err != nil {
+	if _, err := s.keeper.StartDataRotation(ctx, request.GetSkipBackup(), request.GetPinChangedFor()...); err != nil {
 		return nil, err
 	}
 	status, err := s.rotationWithErasure(ctx)

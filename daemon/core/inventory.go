@@ -34,6 +34,10 @@ func Inventory(n *feature.Node) inventory.Kinds {
 			Name: "membership", Permits: "make any change, with the node's TLS key and a proof of its HSM",
 			Replacement: "warder operator remove NODE", After: inventory.Removed, Find: membersToCheck,
 		}, {
+			Name: "shared HSM token", Permits: "open each new keyring with a member's root key",
+			Replacement: "change the token's PIN, then run warder operator rotate data --pin-changed-for NODE", After: inventory.Removed,
+			Find: sharedToken,
+		}, {
 			Name: "backup credentials", Permits: "read and delete backups in S3",
 			Replacement: "revoke them at S3, and give each node new ones", After: inventory.Removed, Find: own.backupCredentials,
 		}, {
@@ -85,12 +89,29 @@ func membersToCheck(ctx context.Context, db *kv.DB, r inventory.Removal) ([]inve
 	for _, m := range members {
 		key := inventory.Key{Name: m.Node, State: unknown, Created: m.Admitted}
 		key.Next = "check that the member at " + m.Address + " is yours, and untouched; otherwise remove it"
-		if bytes.Equal(m.NodeKey, r.NodeKey) {
+		if bytes.Equal(m.NodeKey, r.NodeKey) && r.Token == inventory.TokenNotShared { // a shared token has a row of its own
 			key.State, key.Next = exposed, "it has the removed node's HSM token: remove it, and begin again"
 		}
 		keys = append(keys, key)
 	}
 	return keys, err
+}
+
+func sharedToken(ctx context.Context, db *kv.DB, r inventory.Removal) ([]inventory.Key, error) {
+	switch r.Token {
+	case inventory.TokenShared:
+		next := "stop the node, change the token's PIN, then run warder operator rotate data --pin-changed-for " + r.Node
+		return []inventory.Key{{Next: next}}, nil
+	case inventory.TokenPINChanged:
+		isRotating, err := kvread.View(ctx, db, seal.IsRotatingData)
+		if isRotating {
+			return []inventory.Key{waitingFor(nil)}, err
+		}
+		return []inventory.Key{{Next: "warder operator rotate data"}}, err // a leader of release 0.8.0 has ended the rotation
+	case inventory.TokenSecured:
+		return []inventory.Key{{State: revoked}}, nil
+	}
+	return nil, nil
 }
 
 // backupCredentials can see only that this node's file is older than the removal.

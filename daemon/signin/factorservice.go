@@ -203,7 +203,9 @@ func (s factorService) SignInWithFactor(ctx context.Context, request *warderv1.S
 		return nil, err
 	}
 	message, err := rpc.FromCertificate(ctx, s.authority, certificate)
-	return &warderv1.SignInWithFactorResponse{Principal: rpc.FromPrincipal(caller.Principal), Certificate: message}, err
+	return &warderv1.SignInWithFactorResponse{
+		Principal: rpc.FromPrincipal(caller.Principal), Certificate: message, Endpoints: s.authority.MemberEndpoints(ctx),
+	}, err
 }
 
 func (s factorService) ProveFactor(ctx context.Context, request *warderv1.ProveFactorRequest) (*warderv1.ProveFactorResponse, error) {

@@ -32,6 +32,7 @@ func (s issuerService) ExchangeProof(ctx context.Context, request *warderv1.Exch
 	message, err := rpc.FromCertificate(ctx, s.authority, certificate)
 	return &warderv1.ExchangeProofResponse{
 		Certificate: message, Principal: rpc.FromPrincipal(proof.Identity.Principal), MappedGroups: proof.SignIn.Groups.Strings(),
+		Endpoints: s.authority.MemberEndpoints(ctx),
 	}, err
 }
 

@@ -71,6 +71,9 @@ func (e *engine) cachedHandle(s *session, name string) (p11.ObjectHandle, error)
 		return handle, nil
 	}
 	handle, fp, err := e.findByName(s, name)
+	if err == nil && e.isUnclaimedRoot(name) {
+		return handle, nil // not cached, because another node may destroy it
+	}
 	if err = e.checkAgainstExpected(name, fp, err); isNotFound(err) {
 		// Unless the token still has all expected keys, "not found" could mean that the token is gone.
 		err = cmp.Or(e.checkExpectedKeys(s), err)
@@ -115,6 +118,10 @@ func (e *engine) checkProtection(s *session, what string, key p11.ObjectHandle, 
 	sensitive, canLeave := isTrue(values[0].Value), isTrue(values[1].Value)
 	if sensitive && canLeave == extractable {
 		return nil
+	}
+	if !sensitive && e.isOldOpenSC() {
+		return errors.Join(e.errorf(hsm.ErrMechanism, "OpenSC before 0.24 reports new keys as not sensitive, so Warder cannot check the "+
+			"protection of a %s: install OpenSC 0.24 or later", what), e.destroyObjects(s, key))
 	}
 	refusal := e.errorf(hsm.ErrMechanism, "the module ignored the requested protection: it created a %s with sensitive=%t extractable=%t. The key was removed; use a module that applies the template of a new key", what, sensitive, canLeave)
 	if err := e.destroyObjects(s, key); err != nil {

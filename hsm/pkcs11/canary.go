@@ -28,7 +28,7 @@ type canary struct {
 	session         *session
 	key             p11.ObjectHandle // 0 if the token has neither a root key nor temporary keys
 	noTemporaryKeys bool
-	ownRoots        keySet // root keys that Warder has named or created, whatever their label is
+	ownRoots        keySet // root keys that this node has claimed or created, whatever their label is
 	plain           []byte
 	sealed          []byte
 }
@@ -85,14 +85,20 @@ func (e *engine) startupError(what string, err error) error {
 	return e.errorf(hsm.ErrUnavailable, "%s failed (%s): %s", what, codeName(err), e.advice(err))
 }
 
-// resetCanary prepares a new test ciphertext for the health check after the engine has replaced all sessions.
-func (e *engine) resetCanary() error {
+// closeCanarySession closes the session of the health check, if it has one.
+func (e *engine) closeCanarySession() {
 	e.canary.mu.Lock()
 	defer e.canary.mu.Unlock()
 	if e.canary.session != nil {
 		e.closeSession(e.canary.session)
 		e.canary.session = nil
 	}
+}
+
+// resetCanary prepares a new test ciphertext for the health check after the engine has replaced all sessions.
+func (e *engine) resetCanary() error {
+	e.canary.mu.Lock()
+	defer e.canary.mu.Unlock()
 	public, err := e.chooseCanaryKey()
 	if err == nil && public != nil {
 		err = e.canary.encrypt(e, public, e.info.OAEP)
@@ -118,17 +124,14 @@ func (e *engine) chooseCanaryKey() (*rsa.PublicKey, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, root := range roots {
-		if public, err := e.rsaPublic(s, root); err == nil && public.N.BitLen() >= hsm.SmallRSABits && e.isOwnRoot(s, root, public) {
-			e.canary.key = root
-			return public, nil
-		}
+	var public *rsa.PublicKey
+	if e.canary.key, public = e.chooseCanaryRoot(s, roots); public != nil {
+		return public, nil
 	}
-	e.canary.key = 0
 	if e.canary.noTemporaryKeys {
 		return nil, nil
 	}
-	pair, err := e.generateRSA(s, canaryBits, trialLabel, p11.CKA_DECRYPT, false)
+	pair, err := e.generateRSA(s, canaryBits, e.trialLabel(), p11.CKA_DECRYPT, false)
 	if classify(err) == classMechanism {
 		e.canary.noTemporaryKeys = true
 		return nil, nil
@@ -140,23 +143,31 @@ func (e *engine) chooseCanaryKey() (*rsa.PublicKey, error) {
 		return nil, err
 	}
 	e.canary.key = pair.private
-	public, err := e.rsaPublic(s, pair.public)
+	public, err = e.rsaPublic(s, pair.public)
 	return public, errors.Join(err, e.destroyObjects(s, pair.public))
 }
 
 // rootLabelPrefix begins the labels of a node's root keys.
 const rootLabelPrefix = "warder-root-"
 
-// isOwnRoot reports whether a key is one of Warder's root keys. Another application's key may refuse OAEP, and each use of it may be logged
-// or billed. The caller holds canary.mu.
-func (e *engine) isOwnRoot(s *session, key p11.ObjectHandle, public *rsa.PublicKey) bool {
-	values, err := e.ctx.GetAttributeValue(s.handle, key, []*p11.Attribute{attr(p11.CKA_LABEL, nil)})
-	if err == nil && bytes.HasPrefix(values[0].Value, []byte(rootLabelPrefix)) {
-		return true
+// chooseCanaryRoot returns one of this node's root keys, or else one of another node. Another application's key may refuse OAEP, and
+// each use of it may be logged or billed. The caller holds canary.mu.
+func (e *engine) chooseCanaryRoot(s *session, roots []p11.ObjectHandle) (chosen p11.ObjectHandle, chosenPublic *rsa.PublicKey) {
+	for _, root := range roots {
+		public, err := e.rsaPublic(s, root)
+		if err != nil || public.N.BitLen() < hsm.SmallRSABits {
+			continue
+		}
+		fp, _ := hsm.FingerprintOf(public) // zero after an error, and so no key's
+		if _, isOwn := e.canary.ownRoots[fp.String()]; isOwn {
+			return root, public
+		}
+		label, err := e.ctx.GetAttributeValue(s.handle, root, []*p11.Attribute{attr(p11.CKA_LABEL, nil)})
+		if err == nil && bytes.HasPrefix(label[0].Value, []byte(rootLabelPrefix)) {
+			chosen, chosenPublic = root, public
+		}
 	}
-	fp, err := hsm.FingerprintOf(public)
-	_, isKnown := e.canary.ownRoots[fp.String()]
-	return err == nil && isKnown
+	return chosen, chosenPublic
 }
 
 // encrypt encrypts a new secret and checks that the token decrypts it. The caller holds mu.

@@ -60,29 +60,26 @@ func (e *engine) tryRootKey() ([][]byte, error) {
 func (e *engine) tryNodeKey() ([][]byte, error) {
 	return e.runWithRetry("generating a P-256 key and signing with it", hsm.ErrMechanism, func(s *session) ([][]byte, error) {
 		return nil, e.withTrialKey(s, p11.CKK_EC, func(pair keyPair) error {
-			pair, err := e.findTrialPair(s, pair)
+			private, err := e.findTrialKey(s, pair)
 			if err != nil {
 				return err
 			}
-			public, err := e.ecPublic(s, pair.public, p256.Curve)
+			public, err := e.ecPublicOf(s, "new key", private)
 			if err == nil {
-				_, err = e.signAndVerify(s, pair.private, wrappedKey{algorithm: p256, public: public}, make([]byte, sha256.Size))
+				_, err = e.signAndVerify(s, private, wrappedKey{algorithm: p256, public: public}, make([]byte, sha256.Size))
 			}
 			return err
 		})
 	})
 }
 
-// findTrialPair searches for a new EC key pair by its label, as a node does for its own.
-func (e *engine) findTrialPair(s *session, generated keyPair) (found keyPair, err error) {
+// findTrialKey searches for a new private EC key by its label, as a node does for its own.
+func (e *engine) findTrialKey(s *session, generated keyPair) (p11.ObjectHandle, error) {
 	if e.isCloudKMS() { // there the label has a random suffix
-		return generated, nil
+		return generated.private, nil
 	}
-	const what = "key with the label that it was just given, so a node would not find its key"
-	if found.private, err = e.findOne(s, "private "+what, ecKeySearchTemplate(p11.CKO_PRIVATE_KEY, trialLabel)...); err == nil {
-		found.public, err = e.findOne(s, "public "+what, ecKeySearchTemplate(p11.CKO_PUBLIC_KEY, trialLabel)...)
-	}
-	return found, err
+	const what = "private key with the label that it was just given, so a node would not find its key"
+	return e.findOne(s, what, ecKeySearchTemplate(p11.CKO_PRIVATE_KEY, e.trialLabel())...)
 }
 
 // CreateToken initializes a new token with config's label and PIN, in the first slot that has none. It never erases a token, and refuses
@@ -102,7 +99,7 @@ func CreateToken(ctx context.Context, config Config) error {
 		return err
 	}
 	defer p.stopGracefully()
-	_, err = p.call(ctx, opCreateToken, openRequest(config, pin, nil), slowFactor*config.Timeout, func() {})
+	_, err = p.call(ctx, opCreateToken, openRequest(config, pin, nil), SlowFactor*config.Timeout, func() {})
 	return err
 }
 

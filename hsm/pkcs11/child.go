@@ -146,6 +146,8 @@ func engineFromFrame(f frame) (*engine, error) {
 		return nil, errFrame
 	}
 	config.SmallRootKeys = string(f.fields[7]) == "true"
+	config.Owner, config.RequireNodeKey = string(f.fields[8]), len(f.fields[9]) > 0
+	copy(config.NodeKey[:], f.fields[9])
 	known, err := decodeKeySet(f.fields[6])
 	return newEngine(config, f.fields[4], known), err
 }
@@ -210,7 +212,9 @@ func (e *engine) perform(op operation, in [][]byte) ([][]byte, error) {
 		return nil, e.checkHealth()
 	case opCreateRoot:
 		return e.createRoot(string(in[0]))
-	case opFindRoot, opDestroyRoot, opDecrypt:
+	case opListKeys:
+		return e.listKeys()
+	case opFindRoot, opClaimRoot, opDestroyRoot, opDecrypt:
 		return e.performRootKeyOp(op, in)
 	case opNodeKey:
 		return e.findOrCreateNodeKey()
@@ -239,6 +243,8 @@ func (e *engine) performRootKeyOp(op operation, in [][]byte) ([][]byte, error) {
 	switch op {
 	case opFindRoot:
 		return e.findRoot(fp)
+	case opClaimRoot:
+		return e.claimRoot(fp)
 	case opDestroyRoot:
 		return e.destroyRoot(fp)
 	}

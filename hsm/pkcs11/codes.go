@@ -90,6 +90,11 @@ func (e *engine) loginError(err error) error {
 	case classPIN:
 		return e.errorf(hsm.ErrPINRefused, "the PIN was refused (%s) and will not be tried again: correct the PIN where the node reads it, then run `warder operator unseal` there, or repeat init or join", codeName(err))
 	case classLocked:
+		if e.tpm != nil {
+			return e.errorf(hsm.ErrLockedOut, "the TPM refuses all logins for a while (%s), because it counts wrong PINs and power cuts as "+
+				"attacks: wait until the lockout ends, or end it with `tpm2_dictionarylockout --clear-lockout`; a node tries again every minute",
+				codeName(err))
+		}
 		return e.errorf(hsm.ErrPINLocked, "the PIN is locked (%s): let the token's security officer reset it, then run `warder operator unseal`, or repeat init or join", codeName(err))
 	}
 	return e.errorf(hsm.ErrUnavailable, "login failed (%s): %s", codeName(err), e.advice(err))

@@ -16,10 +16,12 @@ const (
 	defaultSessions = 4
 	maxSessions     = 64
 	defaultTimeout  = 10 * time.Second
-	// slowFactor multiplies Timeout when the module starts or generates a key. A small HSM needs many seconds for an RSA-3072 key.
-	slowFactor = 6
-	maxText    = 4096
+	maxText         = 4096
 )
+
+// SlowFactor multiplies Config.Timeout when the module starts or generates a key. A smart card needs 40 s for an RSA key, at times much
+// longer, and a start can generate two.
+const SlowFactor = 18
 
 // Config says which token to open, and how.
 type Config struct {
@@ -39,14 +41,21 @@ type Config struct {
 	// health check. To choose a value, multiply the wanted operations per second by the module's latency in seconds.
 	Sessions int
 
-	// Timeout limits one operation in the module; 0 means 10 s. Starting the module and generating keys may take six times as
+	// Timeout limits one operation in the module; 0 means 10 s. Starting the module and generating keys may take SlowFactor times as
 	// long. After the limit, the operation fails with hsm.ErrTimeout, and the child process is killed and replaced. An
-	// operation that may have waited for the generation of an RSA key also gets six times as long.
+	// operation that may have waited for the generation of an RSA key also gets that longer limit.
 	Timeout time.Duration
+
+	// Owner keeps this node's keys apart from those of other nodes in the token, see [hsm.OwnerTag]. Without it, the keys have the labels of
+	// releases before 0.9.0.
+	Owner string
 
 	// RequireNodeKey makes Open fail if the token has no node key. Set it for a node that is a member of a cluster: its token was
 	// replaced or emptied if the key is missing.
 	RequireNodeKey bool
+	// NodeKey is the key with which such a member has joined. If the owner's node key is another one, the member uses the one
+	// without an owner.
+	NodeKey hsm.Fingerprint
 
 	// SmallRootKeys gives new root keys [hsm.SmallRSABits]. Existing keys of both sizes work without it.
 	SmallRootKeys bool

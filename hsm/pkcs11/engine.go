@@ -19,7 +19,7 @@ const reservedSessions = 2
 
 // engine performs all operations on the token. It runs in the child process.
 type engine struct {
-	config Config // only Module, Label, Serial, Init and Sessions are set
+	config Config // has only the fields of openRequest
 	info   hsm.Info
 	ctx    *p11.Ctx
 	slot   uint
@@ -27,6 +27,8 @@ type engine struct {
 	wrap   keyWrapMethod
 	unwrap unwrapTemplateKind
 	tpm    *tpm // nil for any other module
+
+	keyOwner string // in the labels of the node key and the transport key, see chooseOwner
 
 	pool sessionPool
 	// generation counts how often rebuildSessions has replaced all sessions. Sessions and handles of an earlier generation are invalid.
@@ -62,7 +64,7 @@ func newEngine(config Config, pin []byte, expected keySet) *engine {
 // open loads the module, finds the token, logs in, and finds out what the token can do. It fails if the token lacks one of
 // the expected keys.
 func (e *engine) open() error {
-	steps := []func() error{e.loadModule, e.findToken, e.firstLogin, e.initCanary, e.checkHealth, e.probeKeyWrapping}
+	steps := []func() error{e.loadModule, e.findToken, e.firstLogin, e.initCanary, e.chooseOwner, e.checkHealth, e.probeKeyWrapping}
 	for _, step := range steps {
 		if err := step(); err != nil {
 			return err
@@ -142,6 +144,8 @@ func trimPadding(s string) string { return strings.Trim(s, " \x00") }
 func (e *engine) checkBeforeLogin(token p11.TokenInfo) error {
 	need := uint(e.config.Sessions) + reservedSessions //nolint:gosec // 1 to 64
 	switch flags, most := token.Flags, token.MaxSessionCount; {
+	case flags&p11.CKF_USER_PIN_LOCKED != 0 && e.tpm != nil:
+		return e.loginError(p11.Error(p11.CKR_PIN_LOCKED))
 	case flags&p11.CKF_USER_PIN_LOCKED != 0:
 		return e.errorf(hsm.ErrPINLocked, "the PIN is locked, so no login was tried: let the token's security officer reset the PIN")
 	case flags&p11.CKF_USER_PIN_FINAL_TRY != 0:
@@ -187,12 +191,18 @@ func (e *engine) sendPIN(session p11.SessionHandle) error {
 	if errors.Is(err, p11.Error(p11.CKR_USER_ALREADY_LOGGED_IN)) {
 		return nil
 	}
-	if c := classify(err); c == classPIN || c == classLocked {
+	switch class := classify(err); {
+	case class == classPIN, class == classLocked:
 		e.refused = e.loginError(err)
-		clear(e.pin)
-		return e.refused
+	case e.isYubiHSM() && errors.Is(err, p11.Error(p11.CKR_ARGUMENTS_BAD)):
+		e.refused = e.errorf(hsm.ErrPINRefused, "a YubiHSM's PIN is the ID of an authentication key in 4 hex digits, and then a password of "+
+			"8 to 64 characters, as in 0001password (%s): correct the PIN where the node reads it, then run `warder operator unseal` there, "+
+			"or repeat init or join", codeName(err))
+	default:
+		return err
 	}
-	return err
+	clear(e.pin)
+	return e.refused
 }
 
 // rebuildSessions replaces all sessions and handles and logs in again. It does nothing if another caller has done so since the given
@@ -208,6 +218,7 @@ func (e *engine) rebuildSessions(generation uint64) error {
 	for s := e.pool.pop(); s != nil; s = e.pool.pop() {
 		e.closeSession(s)
 	}
+	e.closeCanarySession()          // YubiHSM's module forgets an expired login only when its last session is closed
 	_ = e.ctx.CloseSession(e.login) // the session is probably invalid already
 	if err := e.checkSameToken(); err != nil {
 		return err

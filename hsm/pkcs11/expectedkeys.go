@@ -70,6 +70,15 @@ func (e *engine) findByName(s *session, name string) (p11.ObjectHandle, hsm.Fing
 	return key, fp, err
 }
 
+// isUnclaimedRoot reports whether a name is that of a root key that may belong to another node, see [hsm.SharedToken].
+func (e *engine) isUnclaimedRoot(name string) bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	_, isExpected := e.expected[name]
+	_, err := hsm.ParseFingerprint(name)
+	return err == nil && !isExpected
+}
+
 // checkAgainstExpected compares a search's result (fp, err) with e.expected. It adds a newly found key to that set.
 // It returns [hsm.ErrUnavailable] if an expected key is missing or has another fingerprint: somebody has removed, emptied or swapped the token.
 // That error stops callers from creating a replacement key. It also restarts the child process, which some modules need to detect a reinserted token.
@@ -156,10 +165,10 @@ func (k *expectedKeys) afterOperation(op operation, in, out [][]byte) {
 	}
 }
 
-// keyUsedByOperation returns the key that a successful operation has found, used or created. The name is empty if there is none.
+// keyUsedByOperation returns the key that a successful operation has shown to be this node's. The name is empty if there is none.
 func keyUsedByOperation(op operation, in, out [][]byte) (name string, fp hsm.Fingerprint) {
 	switch op {
-	case opFindRoot, opDecrypt:
+	case opClaimRoot:
 		fp = hsm.Fingerprint(in[0])
 		return fp.String(), fp
 	case opCreateRoot, opNodeKey, opTransport:

@@ -4,7 +4,6 @@ import (
 	"crypto/rand"
 	"encoding/hex"
 	"errors"
-	"slices"
 	"strings"
 
 	p11 "github.com/miekg/pkcs11"
@@ -21,6 +20,7 @@ type pairSpec struct {
 	what                 string // in messages
 	mechanism, keyType   uint
 	label                string
+	owner                string // see Config.Owner
 	onToken, extractable bool
 	public, private      []*p11.Attribute // besides those that the fields above determine
 	kmsAlgorithm         uint             // for Google's Cloud KMS
@@ -67,6 +67,7 @@ func ecPairSpec(algorithm signing.Algorithm) pairSpec {
 }
 
 func (e *engine) generatePair(s *session, spec pairSpec) (keyPair, error) {
+	spec.owner = e.config.Owner
 	if e.isYubiHSM() && spec.onToken {
 		return e.generateOnYubiHSM(s, spec)
 	}
@@ -104,10 +105,10 @@ func (e *engine) generateAndCheck(s *session, spec pairSpec) (pair keyPair, err 
 func (spec pairSpec) newID() []byte {
 	random := rand.Text()[:16]
 	switch {
-	case spec.onToken && slices.Contains([]string{nodeLabel, transportLabel, trialLabel}, spec.label):
-		return []byte(spec.label)
 	case strings.HasPrefix(spec.label, rootLabelPrefix):
-		return []byte(rootLabelPrefix + random)
+		return []byte(rootLabelWithOwner(rootLabelPrefix+random, spec.owner))
+	case spec.onToken && strings.HasPrefix(spec.label, "warder-"): // each node has one such key
+		return []byte(spec.label)
 	}
 	return []byte(random)
 }
@@ -127,7 +128,7 @@ func (spec pairSpec) templates() (public, private []*p11.Attribute) {
 // random suffix, unless the key is found by its label.
 func (spec pairSpec) kmsTemplate() []*p11.Attribute {
 	name := spec.label
-	if name != nodeLabel {
+	if !strings.HasPrefix(name, nodeLabel) {
 		suffix := make([]byte, 6)
 		rand.Read(suffix)
 		name = notInKMSName().ReplaceAllString(name, "-")
@@ -153,8 +154,8 @@ func (e *engine) destroyKey(s *session, private p11.ObjectHandle, publics ...p11
 	return nil
 }
 
-// trialLabel is the label of keys that exist only to try the module.
-const trialLabel = "warder-trial"
+// trialLabel returns the label of keys that exist only to try the module.
+func (e *engine) trialLabel() string { return withOwner("warder-trial", e.config.Owner) }
 
 // withTrialKey generates an RSA or EC key pair on the token, calls use, and destroys the pair.
 func (e *engine) withTrialKey(s *session, keyType uint, use func(keyPair) error) (err error) {
@@ -163,9 +164,9 @@ func (e *engine) withTrialKey(s *session, keyType uint, use func(keyPair) error)
 	}
 	var pair keyPair
 	if keyType == p11.CKK_RSA {
-		pair, err = e.generateRSA(s, e.config.rootKeyBits(), trialLabel, p11.CKA_DECRYPT, true)
+		pair, err = e.generateRSA(s, e.config.rootKeyBits(), e.trialLabel(), p11.CKA_DECRYPT, true)
 	} else {
-		pair, err = e.generateEC(s, trialLabel)
+		pair, err = e.generateEC(s, e.trialLabel())
 	}
 	if err != nil {
 		return err
@@ -176,7 +177,7 @@ func (e *engine) withTrialKey(s *session, keyType uint, use func(keyPair) error)
 // destroyTrialKeys destroys the keys that a killed process has left.
 func (e *engine) destroyTrialKeys(s *session) error {
 	for _, class := range []uint{p11.CKO_PRIVATE_KEY, p11.CKO_PUBLIC_KEY} {
-		found, err := e.findObjects(s, attr(p11.CKA_CLASS, class), attr(p11.CKA_TOKEN, true), attr(p11.CKA_LABEL, trialLabel))
+		found, err := e.findObjects(s, attr(p11.CKA_CLASS, class), attr(p11.CKA_TOKEN, true), attr(p11.CKA_LABEL, e.trialLabel()))
 		for _, key := range found {
 			err = errors.Join(err, e.destroyKey(s, key))
 		}

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"maps"
 	"sync"
@@ -132,7 +133,7 @@ func startChild(ctx context.Context, c Config, pin, known []byte) (*process, hsm
 	if err != nil {
 		return nil, hsm.Info{}, err
 	}
-	out, err := p.call(ctx, opOpen, openRequest(c, pin, known), slowFactor*c.Timeout, func() {})
+	out, err := p.call(ctx, opOpen, openRequest(c, pin, known), SlowFactor*c.Timeout, func() {})
 	if err == nil && len(out) != 7 {
 		err = fmt.Errorf("%w: %s: the module process runs another version of Warder: restart the node", hsm.ErrUnavailable, c.tokenName())
 	}
@@ -149,7 +150,13 @@ func startChild(ctx context.Context, c Config, pin, known []byte) (*process, hsm
 // openRequest returns the fields of the first frame.
 func openRequest(c Config, pin, known []byte) [][]byte {
 	small := fmt.Append(nil, c.SmallRootKeys)
-	return [][]byte{[]byte(c.Module), []byte(c.Label), []byte(c.Serial), []byte(c.Init), pin, {byte(c.Sessions)}, known, small}
+	var nodeKey []byte
+	if c.RequireNodeKey {
+		nodeKey = c.NodeKey[:]
+	}
+	return [][]byte{
+		[]byte(c.Module), []byte(c.Label), []byte(c.Serial), []byte(c.Init), pin, {byte(c.Sessions)}, known, small, []byte(c.Owner), nodeKey,
+	}
 }
 
 // backOff records a failure and delays the next start. The delay doubles with each failure. The caller holds mu.
@@ -159,6 +166,9 @@ func (h *childSupervisor) backOff(err error) {
 	delay := time.Duration(0) // none after the first failure
 	if h.failures > 1 {
 		delay = wait.Backoff{First: firstBackoff, Max: maxBackoff}.Delay(h.failures - 2)
+	}
+	if errors.Is(err, hsm.ErrLockedOut) {
+		delay = hsm.LockoutRetry
 	}
 	h.retryAt = time.Now().Add(delay)
 	h.config.Logger.Warn("hsm module process failed", "error", err, "failures", h.failures, "retry_in", delay)

@@ -12,6 +12,15 @@ func (e *engine) isOpenSC() bool {
 	return err == nil && trimPadding(info.ManufacturerID) == "OpenSC Project"
 }
 
+// isOldOpenSC reports whether the module is OpenSC before 0.24, as in Debian 12.
+func (e *engine) isOldOpenSC() bool {
+	if !e.isOpenSC() {
+		return false
+	}
+	info, err := e.ctx.GetInfo()
+	return err == nil && info.LibraryVersion.Major == 0 && info.LibraryVersion.Minor < 24
+}
+
 // polkitAdvice says what to do if OpenSC shows no card. It shows none if pcscd refuses the user, and polkit's default refuses every service.
 func polkitAdvice() string {
 	name := strconv.Itoa(os.Getuid())

@@ -200,7 +200,7 @@ func (p *process) handleCallTimeout(id uint32) {
 	call, ok := p.pending[id]
 	if ok && !call.extended && !call.op.isSlow() && p.isGeneratingRSAKey() {
 		call.extended = true
-		call.timer.Reset((slowFactor - 1) * call.limit)
+		call.timer.Reset((SlowFactor - 1) * call.limit)
 		ok = false
 	}
 	if ok {

@@ -119,3 +119,15 @@ func TestOnlyTheHangingCallTimesOut(t *testing.T) {
 	}
 	b.waitWorking(t)
 }
+
+// A card has no temporary keys, so its first start generates two RSA keys. A node and "hsm check" have the same default limit.
+func TestSlowCardOpensWithinTheDefaultLimit(t *testing.T) {
+	t.Parallel()
+	p := newProxy(t)
+	p.config.Env, p.config.Timeout = append(p.config.Env, "PROXY_IMITATE=opensc"), 0
+	p.fail(t, "C_GenerateKeyPair sleep 40000")
+	open(t, p.config)
+	if n := p.count(t, "C_GenerateKeyPair"); n < 2 {
+		t.Errorf("the start has generated %d keys, which take less than a minute", n)
+	}
+}

@@ -20,7 +20,7 @@ func (e *engine) createRoot(label string) ([][]byte, error) {
 		if err := e.checkExpectedKeys(s); err != nil {
 			return nil, err
 		}
-		pair, err := e.generateRSA(s, e.config.rootKeyBits(), label, p11.CKA_DECRYPT, true)
+		pair, err := e.generateRSA(s, e.config.rootKeyBits(), rootLabelWithOwner(label, e.config.Owner), p11.CKA_DECRYPT, true)
 		if err != nil {
 			return nil, err
 		}
@@ -43,9 +43,14 @@ func (e *engine) findRootKey(s *session, fp hsm.Fingerprint) (p11.ObjectHandle, 
 		return 0, err
 	}
 	var matches []p11.ObjectHandle
+	var gone error
 	for _, key := range keys {
 		public, err := e.rsaPublic(s, key)
 		if isUnreadable(err) { // another application's key; a YubiHSM's search also returns keys for ECDH
+			continue
+		}
+		if isGone(err) {
+			gone = err
 			continue
 		}
 		if err != nil {
@@ -54,6 +59,9 @@ func (e *engine) findRootKey(s *session, fp hsm.Fingerprint) (p11.ObjectHandle, 
 		if got, err := hsm.FingerprintOf(public); err == nil && got == fp {
 			matches = append(matches, key)
 		}
+	}
+	if len(matches) == 0 && gone != nil {
+		return 0, gone // the handle may also have ended with the login, so search again
 	}
 	switch len(matches) {
 	case 0:
@@ -87,7 +95,7 @@ func (e *engine) findRoot(fp hsm.Fingerprint) ([][]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		return e.encodeAndTrackKey(rootName, public)
+		return e.encodePublicKey(rootName, public)
 	})
 }
 
@@ -98,11 +106,11 @@ func (e *engine) destroyRoot(fp hsm.Fingerprint) ([][]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		values, err := e.ctx.GetAttributeValue(s.handle, key, []*p11.Attribute{attr(p11.CKA_ID, nil)})
+		template, err := e.publicHalfTemplate(s, key, p11.CKK_RSA)
 		if err != nil {
 			return nil, err
 		}
-		publics, err := e.findObjects(s, attr(p11.CKA_CLASS, p11.CKO_PUBLIC_KEY), attr(p11.CKA_KEY_TYPE, p11.CKK_RSA), attr(p11.CKA_TOKEN, true), attr(p11.CKA_ID, values[0].Value))
+		publics, err := e.findObjects(s, template...)
 		if err != nil {
 			return nil, err
 		}
@@ -152,14 +160,14 @@ func oaepMechanism(h hsm.Hash) *p11.Mechanism {
 	return p11.NewMechanism(p11.CKM_RSA_PKCS_OAEP, parameters)
 }
 
-func transportKeySearchTemplate() []*p11.Attribute {
+func transportKeySearchTemplate(owner string) []*p11.Attribute {
 	return []*p11.Attribute{
 		attr(p11.CKA_CLASS, p11.CKO_PRIVATE_KEY), attr(p11.CKA_KEY_TYPE, p11.CKK_RSA),
-		attr(p11.CKA_TOKEN, true), attr(p11.CKA_LABEL, transportLabel),
+		attr(p11.CKA_TOKEN, true), attr(p11.CKA_LABEL, withOwner(transportLabel, owner)),
 	}
 }
 
-// transportKeyHandle returns the handle of this token's transport key. It generates the key if necessary.
+// transportKeyHandle returns the handle of this node's transport key. It generates the key if necessary.
 func (e *engine) transportKeyHandle(s *session) (p11.ObjectHandle, error) {
 	e.creating.Lock()
 	defer e.creating.Unlock()
@@ -167,13 +175,13 @@ func (e *engine) transportKeyHandle(s *session) (p11.ObjectHandle, error) {
 	if !isNotFound(err) {
 		return key, err
 	}
-	pair, err := e.generateRSA(s, hsm.RSABits, transportLabel, p11.CKA_UNWRAP, true)
+	pair, err := e.generateRSA(s, hsm.RSABits, withOwner(transportLabel, e.keyOwner), p11.CKA_UNWRAP, true)
 	return pair.private, err
 }
 
 // findTransportKey searches for the transport key by its label, and returns its handle and fingerprint.
 func (e *engine) findTransportKey(s *session) (p11.ObjectHandle, hsm.Fingerprint, error) {
-	key, err := e.findOne(s, "transport key", transportKeySearchTemplate()...)
+	key, err := e.findOne(s, "transport key", transportKeySearchTemplate(e.keyOwner)...)
 	if err != nil {
 		return 0, hsm.Fingerprint{}, err
 	}

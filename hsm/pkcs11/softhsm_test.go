@@ -18,7 +18,7 @@ import (
 
 const (
 	childVerb = "hsm-module"
-	userPIN   = "123456"
+	userPIN   = "0001password"
 	label     = "warder test"
 )
 

@@ -25,7 +25,7 @@ type token struct {
 
 // Open starts the child process, finds the token, logs in, and finds out what the token can do. Its errors name the module and
 // the token and say what to do. They are [hsm.ErrModuleMissing], [hsm.ErrTokenMissing], [hsm.ErrPINRefused], [hsm.ErrPINLocked],
-// [hsm.ErrMechanism], [hsm.ErrTimeout], [hsm.ErrUnavailable], and [hsm.ErrBadInput] for an invalid Config.
+// [hsm.ErrLockedOut], [hsm.ErrMechanism], [hsm.ErrTimeout], [hsm.ErrUnavailable], and [hsm.ErrBadInput] for an invalid Config.
 //
 // After [hsm.ErrPINRefused], do not call Open again until somebody has corrected the PIN. Repeated attempts lock the token.
 func Open(ctx context.Context, config Config) (hsm.Token, error) {
@@ -102,7 +102,7 @@ func (t *token) doOnce(ctx context.Context, op operation, in [][]byte) ([][]byte
 	}
 	limit := t.host.config.Timeout
 	if op.isSlow() {
-		limit *= slowFactor
+		limit *= SlowFactor
 	}
 	t.host.expected.beforeOperation(op, in)
 	out, err := child.call(ctx, op, in, limit, func() { <-slot })
@@ -110,7 +110,7 @@ func (t *token) doOnce(ctx context.Context, op operation, in [][]byte) ([][]byte
 	case err == nil:
 		t.host.expected.afterOperation(op, in, out)
 		t.host.recordSuccess(child)
-	case errors.Is(err, hsm.ErrUnavailable), errors.Is(err, hsm.ErrTimeout):
+	case errors.Is(err, hsm.ErrUnavailable), errors.Is(err, hsm.ErrTimeout), errors.Is(err, hsm.ErrLockedOut):
 		t.host.discard(child, err)
 	case isLoginRefusal(err):
 		t.host.discardRefused(child, err)

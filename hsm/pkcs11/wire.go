@@ -28,7 +28,7 @@ const (
 type operation uint8
 
 const (
-	opOpen        operation = iota + 1 // module, label, serial, init, pin, sessions u8, expected keys (keySet.encode), small root keys ("true") -> label, serial, hash, custody, detail, manufacturer, model
+	opOpen        operation = iota + 1 // see openRequest -> label, serial, hash, custody, detail, manufacturer, model
 	opCheck                            // -> nothing
 	opCreateRoot                       // label -> SPKI
 	opFindRoot                         // fingerprint -> SPKI
@@ -49,16 +49,18 @@ const (
 	opImportKey                        // id, algorithm, PKCS #8 -> SPKI, blob
 	opSignSalted                       // as opSignWrapped, then the salt's length in decimal digits -> signature
 	opForgetPIN                        // -> nothing
+	opListKeys                         // -> JSON of []hsm.StoredKey
+	opClaimRoot                        // fingerprint -> nothing
 )
 
 // requestFieldCount returns the number of fields in a request. known is false for an unknown operation.
 func (op operation) requestFieldCount() (n int, known bool) {
 	switch op {
 	case opOpen, opCreateToken:
-		return 8, true
-	case opCheck, opNodeKey, opTransport, opTryRootKey, opTryNodeKey, opForgetPIN:
+		return 10, true
+	case opCheck, opNodeKey, opTransport, opTryRootKey, opTryNodeKey, opForgetPIN, opListKeys:
 		return 0, true
-	case opCreateRoot, opFindRoot, opDestroyRoot, opSign, opCreateKEK, opHasKEK:
+	case opCreateRoot, opFindRoot, opClaimRoot, opDestroyRoot, opSign, opCreateKEK, opHasKEK:
 		return 1, true
 	case opDecrypt, opExportKEK, opImportKEK, opGenerate:
 		return 2, true
@@ -92,7 +94,7 @@ type replyStatus uint8
 
 var errorsByStatus = []error{
 	hsm.ErrKeyNotFound, hsm.ErrPINRefused, hsm.ErrPINLocked, hsm.ErrModuleMissing, hsm.ErrTokenMissing,
-	hsm.ErrMechanism, hsm.ErrTokenFull, hsm.ErrTimeout, hsm.ErrUnavailable, hsm.ErrBadInput,
+	hsm.ErrMechanism, hsm.ErrTokenFull, hsm.ErrTimeout, hsm.ErrUnavailable, hsm.ErrBadInput, hsm.ErrLockedOut,
 }
 
 func statusOf(err error) replyStatus {

@@ -2,6 +2,7 @@ package pkcs11
 
 import (
 	"cmp"
+	"crypto/rand"
 	"crypto/x509"
 	"errors"
 	"fmt"
@@ -91,7 +92,7 @@ func errorText(err error) string {
 }
 
 func (e *engine) probeWithNewKeys(s *session) error {
-	kek, err := e.generateKEK(s, []byte("probe"), false)
+	kek, err := e.generateKEK(s, []byte(rand.Text()[:16]), false) // CloudHSM refuses an ID that another node uses
 	if err != nil {
 		return err
 	}

@@ -68,7 +68,8 @@ func (c *hsmCluster) sign(t *testing.T, node *client.Client) error {
 func (c *hsmCluster) waitUntilSigns(t *testing.T, n *testcluster.Node) {
 	t.Helper()
 	node := c.Dial(t, n)
-	testcluster.Eventually(t, "node "+n.ID+" signs with its HSM", time.Minute, func() error { return c.sign(t, node) })
+	const limit = 2 * time.Minute // a start that hangs in the module ends after 18 times hsm.timeout
+	testcluster.Eventually(t, "node "+n.ID+" signs with its HSM", limit, func() error { return c.sign(t, node) })
 }
 
 // problems returns the problems that a node reports, or "" if it has none.

@@ -277,7 +277,9 @@ type Member struct {
 	// True if the cluster has a key for custody hsm, and this node's HSM can hold it.
 	CustodyCapable bool `protobuf:"varint,10,opt,name=custody_capable,json=custodyCapable,proto3" json:"custody_capable,omitempty"`
 	// The size of the root key: 3072 or 2048.
-	RootKeyBits   uint32 `protobuf:"varint,11,opt,name=root_key_bits,json=rootKeyBits,proto3" json:"root_key_bits,omitempty"`
+	RootKeyBits uint32 `protobuf:"varint,11,opt,name=root_key_bits,json=rootKeyBits,proto3" json:"root_key_bits,omitempty"`
+	// The fingerprints of the keys that the node uses in its HSM, as "sha256:" and hex.
+	HsmKeys       []string `protobuf:"bytes,12,rep,name=hsm_keys,json=hsmKeys,proto3" json:"hsm_keys,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -382,6 +384,67 @@ func (x *Member) GetRootKeyBits() uint32 {
 	return 0
 }
 
+func (x *Member) GetHsmKeys() []string {
+	if x != nil {
+		return x.HsmKeys
+	}
+	return nil
+}
+
+// RemovedMember is a node that was removed within 400 days. A member may have its name again.
+type RemovedMember struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The fingerprints of the keys that the node had in its HSM. It is empty if a release before 0.9.0 has removed the node.
+	HsmKeys       []string `protobuf:"bytes,2,rep,name=hsm_keys,json=hsmKeys,proto3" json:"hsm_keys,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RemovedMember) Reset() {
+	*x = RemovedMember{}
+	mi := &file_warder_v1_cluster_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RemovedMember) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RemovedMember) ProtoMessage() {}
+
+func (x *RemovedMember) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_cluster_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RemovedMember.ProtoReflect.Descriptor instead.
+func (*RemovedMember) Descriptor() ([]byte, []int) {
+	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *RemovedMember) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *RemovedMember) GetHsmKeys() []string {
+	if x != nil {
+		return x.HsmKeys
+	}
+	return nil
+}
+
 type ListMembersRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -390,7 +453,7 @@ type ListMembersRequest struct {
 
 func (x *ListMembersRequest) Reset() {
 	*x = ListMembersRequest{}
-	mi := &file_warder_v1_cluster_proto_msgTypes[1]
+	mi := &file_warder_v1_cluster_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -402,7 +465,7 @@ func (x *ListMembersRequest) String() string {
 func (*ListMembersRequest) ProtoMessage() {}
 
 func (x *ListMembersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_cluster_proto_msgTypes[1]
+	mi := &file_warder_v1_cluster_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -415,19 +478,22 @@ func (x *ListMembersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMembersRequest.ProtoReflect.Descriptor instead.
 func (*ListMembersRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{1}
+	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{2}
 }
 
 type ListMembersResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Members       []*Member              `protobuf:"bytes,1,rep,name=members,proto3" json:"members,omitempty"`
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Members        []*Member              `protobuf:"bytes,1,rep,name=members,proto3" json:"members,omitempty"`
+	RemovedMembers []*RemovedMember       `protobuf:"bytes,2,rep,name=removed_members,json=removedMembers,proto3" json:"removed_members,omitempty"`
+	// The ID of the key for custody hsm in the members' HSMs, in hex. It is empty if the cluster has none.
+	CustodyKeyId  string `protobuf:"bytes,3,opt,name=custody_key_id,json=custodyKeyId,proto3" json:"custody_key_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListMembersResponse) Reset() {
 	*x = ListMembersResponse{}
-	mi := &file_warder_v1_cluster_proto_msgTypes[2]
+	mi := &file_warder_v1_cluster_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -439,7 +505,7 @@ func (x *ListMembersResponse) String() string {
 func (*ListMembersResponse) ProtoMessage() {}
 
 func (x *ListMembersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_cluster_proto_msgTypes[2]
+	mi := &file_warder_v1_cluster_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -452,7 +518,7 @@ func (x *ListMembersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMembersResponse.ProtoReflect.Descriptor instead.
 func (*ListMembersResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{2}
+	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *ListMembersResponse) GetMembers() []*Member {
@@ -460,6 +526,20 @@ func (x *ListMembersResponse) GetMembers() []*Member {
 		return x.Members
 	}
 	return nil
+}
+
+func (x *ListMembersResponse) GetRemovedMembers() []*RemovedMember {
+	if x != nil {
+		return x.RemovedMembers
+	}
+	return nil
+}
+
+func (x *ListMembersResponse) GetCustodyKeyId() string {
+	if x != nil {
+		return x.CustodyKeyId
+	}
+	return ""
 }
 
 type CreateJoinTokenRequest struct {
@@ -476,7 +556,7 @@ type CreateJoinTokenRequest struct {
 
 func (x *CreateJoinTokenRequest) Reset() {
 	*x = CreateJoinTokenRequest{}
-	mi := &file_warder_v1_cluster_proto_msgTypes[3]
+	mi := &file_warder_v1_cluster_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -488,7 +568,7 @@ func (x *CreateJoinTokenRequest) String() string {
 func (*CreateJoinTokenRequest) ProtoMessage() {}
 
 func (x *CreateJoinTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_cluster_proto_msgTypes[3]
+	mi := &file_warder_v1_cluster_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -501,7 +581,7 @@ func (x *CreateJoinTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateJoinTokenRequest.ProtoReflect.Descriptor instead.
 func (*CreateJoinTokenRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{3}
+	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *CreateJoinTokenRequest) GetNodeId() string {
@@ -542,7 +622,7 @@ type CreateJoinTokenResponse struct {
 
 func (x *CreateJoinTokenResponse) Reset() {
 	*x = CreateJoinTokenResponse{}
-	mi := &file_warder_v1_cluster_proto_msgTypes[4]
+	mi := &file_warder_v1_cluster_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -554,7 +634,7 @@ func (x *CreateJoinTokenResponse) String() string {
 func (*CreateJoinTokenResponse) ProtoMessage() {}
 
 func (x *CreateJoinTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_cluster_proto_msgTypes[4]
+	mi := &file_warder_v1_cluster_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -567,7 +647,7 @@ func (x *CreateJoinTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateJoinTokenResponse.ProtoReflect.Descriptor instead.
 func (*CreateJoinTokenResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{4}
+	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *CreateJoinTokenResponse) GetToken() string {
@@ -617,7 +697,7 @@ type JoinClusterRequest struct {
 
 func (x *JoinClusterRequest) Reset() {
 	*x = JoinClusterRequest{}
-	mi := &file_warder_v1_cluster_proto_msgTypes[5]
+	mi := &file_warder_v1_cluster_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -629,7 +709,7 @@ func (x *JoinClusterRequest) String() string {
 func (*JoinClusterRequest) ProtoMessage() {}
 
 func (x *JoinClusterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_cluster_proto_msgTypes[5]
+	mi := &file_warder_v1_cluster_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -642,7 +722,7 @@ func (x *JoinClusterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinClusterRequest.ProtoReflect.Descriptor instead.
 func (*JoinClusterRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{5}
+	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *JoinClusterRequest) GetToken() string {
@@ -747,7 +827,7 @@ type JoinClusterResponse struct {
 
 func (x *JoinClusterResponse) Reset() {
 	*x = JoinClusterResponse{}
-	mi := &file_warder_v1_cluster_proto_msgTypes[6]
+	mi := &file_warder_v1_cluster_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -759,7 +839,7 @@ func (x *JoinClusterResponse) String() string {
 func (*JoinClusterResponse) ProtoMessage() {}
 
 func (x *JoinClusterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_cluster_proto_msgTypes[6]
+	mi := &file_warder_v1_cluster_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -772,7 +852,7 @@ func (x *JoinClusterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinClusterResponse.ProtoReflect.Descriptor instead.
 func (*JoinClusterResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{6}
+	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *JoinClusterResponse) GetClusterId() string {
@@ -840,7 +920,7 @@ type RemoveMemberRequest struct {
 
 func (x *RemoveMemberRequest) Reset() {
 	*x = RemoveMemberRequest{}
-	mi := &file_warder_v1_cluster_proto_msgTypes[7]
+	mi := &file_warder_v1_cluster_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -852,7 +932,7 @@ func (x *RemoveMemberRequest) String() string {
 func (*RemoveMemberRequest) ProtoMessage() {}
 
 func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_cluster_proto_msgTypes[7]
+	mi := &file_warder_v1_cluster_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -865,7 +945,7 @@ func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMemberRequest.ProtoReflect.Descriptor instead.
 func (*RemoveMemberRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{7}
+	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *RemoveMemberRequest) GetNodeId() string {
@@ -880,14 +960,17 @@ type RemoveMemberResponse struct {
 	// The rotation of the data keys that the removal started.
 	Rotation *RotationStatus `protobuf:"bytes,1,opt,name=rotation,proto3" json:"rotation,omitempty"`
 	// Names each node that may go on passing the exits of bots, because it lacks this change.
-	Warnings      []string `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	Warnings []string `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// The node knows the PIN of an HSM token that holds a member's keys, so it can open the new keyring too. See
+	// RotateDataRequest.pin_changed_for.
+	TokenExposed  bool `protobuf:"varint,3,opt,name=token_exposed,json=tokenExposed,proto3" json:"token_exposed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RemoveMemberResponse) Reset() {
 	*x = RemoveMemberResponse{}
-	mi := &file_warder_v1_cluster_proto_msgTypes[8]
+	mi := &file_warder_v1_cluster_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -899,7 +982,7 @@ func (x *RemoveMemberResponse) String() string {
 func (*RemoveMemberResponse) ProtoMessage() {}
 
 func (x *RemoveMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_cluster_proto_msgTypes[8]
+	mi := &file_warder_v1_cluster_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -912,7 +995,7 @@ func (x *RemoveMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMemberResponse.ProtoReflect.Descriptor instead.
 func (*RemoveMemberResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{8}
+	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *RemoveMemberResponse) GetRotation() *RotationStatus {
@@ -929,6 +1012,13 @@ func (x *RemoveMemberResponse) GetWarnings() []string {
 	return nil
 }
 
+func (x *RemoveMemberResponse) GetTokenExposed() bool {
+	if x != nil {
+		return x.TokenExposed
+	}
+	return false
+}
+
 type StepDownRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -937,7 +1027,7 @@ type StepDownRequest struct {
 
 func (x *StepDownRequest) Reset() {
 	*x = StepDownRequest{}
-	mi := &file_warder_v1_cluster_proto_msgTypes[9]
+	mi := &file_warder_v1_cluster_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -949,7 +1039,7 @@ func (x *StepDownRequest) String() string {
 func (*StepDownRequest) ProtoMessage() {}
 
 func (x *StepDownRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_cluster_proto_msgTypes[9]
+	mi := &file_warder_v1_cluster_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -962,7 +1052,7 @@ func (x *StepDownRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepDownRequest.ProtoReflect.Descriptor instead.
 func (*StepDownRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{9}
+	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{10}
 }
 
 type StepDownResponse struct {
@@ -973,7 +1063,7 @@ type StepDownResponse struct {
 
 func (x *StepDownResponse) Reset() {
 	*x = StepDownResponse{}
-	mi := &file_warder_v1_cluster_proto_msgTypes[10]
+	mi := &file_warder_v1_cluster_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -985,7 +1075,7 @@ func (x *StepDownResponse) String() string {
 func (*StepDownResponse) ProtoMessage() {}
 
 func (x *StepDownResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_cluster_proto_msgTypes[10]
+	mi := &file_warder_v1_cluster_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -998,7 +1088,7 @@ func (x *StepDownResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepDownResponse.ProtoReflect.Descriptor instead.
 func (*StepDownResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{10}
+	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{11}
 }
 
 type RotateRootRequest struct {
@@ -1013,7 +1103,7 @@ type RotateRootRequest struct {
 
 func (x *RotateRootRequest) Reset() {
 	*x = RotateRootRequest{}
-	mi := &file_warder_v1_cluster_proto_msgTypes[11]
+	mi := &file_warder_v1_cluster_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1025,7 +1115,7 @@ func (x *RotateRootRequest) String() string {
 func (*RotateRootRequest) ProtoMessage() {}
 
 func (x *RotateRootRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_cluster_proto_msgTypes[11]
+	mi := &file_warder_v1_cluster_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1038,7 +1128,7 @@ func (x *RotateRootRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateRootRequest.ProtoReflect.Descriptor instead.
 func (*RotateRootRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{11}
+	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *RotateRootRequest) GetNodeId() string {
@@ -1066,7 +1156,7 @@ type RotateRootResponse struct {
 
 func (x *RotateRootResponse) Reset() {
 	*x = RotateRootResponse{}
-	mi := &file_warder_v1_cluster_proto_msgTypes[12]
+	mi := &file_warder_v1_cluster_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1078,7 +1168,7 @@ func (x *RotateRootResponse) String() string {
 func (*RotateRootResponse) ProtoMessage() {}
 
 func (x *RotateRootResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_cluster_proto_msgTypes[12]
+	mi := &file_warder_v1_cluster_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1091,7 +1181,7 @@ func (x *RotateRootResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateRootResponse.ProtoReflect.Descriptor instead.
 func (*RotateRootResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{12}
+	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *RotateRootResponse) GetRotation() *RotationStatus {
@@ -1112,14 +1202,16 @@ type RotateDataRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Keeps the changes before the rotation's end out of all later backups, and lets nodes erase them without waiting for a backup.
 	// No moment between the last backup and the next one can then be restored.
-	SkipBackup    bool `protobuf:"varint,1,opt,name=skip_backup,json=skipBackup,proto3" json:"skip_backup,omitempty"`
+	SkipBackup bool `protobuf:"varint,1,opt,name=skip_backup,json=skipBackup,proto3" json:"skip_backup,omitempty"`
+	// Removed nodes that shared an HSM token with a member. The caller confirms that the token has a PIN that they do not know.
+	PinChangedFor []string `protobuf:"bytes,2,rep,name=pin_changed_for,json=pinChangedFor,proto3" json:"pin_changed_for,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RotateDataRequest) Reset() {
 	*x = RotateDataRequest{}
-	mi := &file_warder_v1_cluster_proto_msgTypes[13]
+	mi := &file_warder_v1_cluster_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1131,7 +1223,7 @@ func (x *RotateDataRequest) String() string {
 func (*RotateDataRequest) ProtoMessage() {}
 
 func (x *RotateDataRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_cluster_proto_msgTypes[13]
+	mi := &file_warder_v1_cluster_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1144,7 +1236,7 @@ func (x *RotateDataRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateDataRequest.ProtoReflect.Descriptor instead.
 func (*RotateDataRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{13}
+	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *RotateDataRequest) GetSkipBackup() bool {
@@ -1152,6 +1244,13 @@ func (x *RotateDataRequest) GetSkipBackup() bool {
 		return x.SkipBackup
 	}
 	return false
+}
+
+func (x *RotateDataRequest) GetPinChangedFor() []string {
+	if x != nil {
+		return x.PinChangedFor
+	}
+	return nil
 }
 
 type RotateDataResponse struct {
@@ -1163,7 +1262,7 @@ type RotateDataResponse struct {
 
 func (x *RotateDataResponse) Reset() {
 	*x = RotateDataResponse{}
-	mi := &file_warder_v1_cluster_proto_msgTypes[14]
+	mi := &file_warder_v1_cluster_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1175,7 +1274,7 @@ func (x *RotateDataResponse) String() string {
 func (*RotateDataResponse) ProtoMessage() {}
 
 func (x *RotateDataResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_cluster_proto_msgTypes[14]
+	mi := &file_warder_v1_cluster_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1188,7 +1287,7 @@ func (x *RotateDataResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateDataResponse.ProtoReflect.Descriptor instead.
 func (*RotateDataResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{14}
+	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *RotateDataResponse) GetRotation() *RotationStatus {
@@ -1206,7 +1305,7 @@ type RotateAuthorityRequest struct {
 
 func (x *RotateAuthorityRequest) Reset() {
 	*x = RotateAuthorityRequest{}
-	mi := &file_warder_v1_cluster_proto_msgTypes[15]
+	mi := &file_warder_v1_cluster_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1218,7 +1317,7 @@ func (x *RotateAuthorityRequest) String() string {
 func (*RotateAuthorityRequest) ProtoMessage() {}
 
 func (x *RotateAuthorityRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_cluster_proto_msgTypes[15]
+	mi := &file_warder_v1_cluster_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1231,7 +1330,7 @@ func (x *RotateAuthorityRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateAuthorityRequest.ProtoReflect.Descriptor instead.
 func (*RotateAuthorityRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{15}
+	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{16}
 }
 
 type RotateAuthorityResponse struct {
@@ -1243,7 +1342,7 @@ type RotateAuthorityResponse struct {
 
 func (x *RotateAuthorityResponse) Reset() {
 	*x = RotateAuthorityResponse{}
-	mi := &file_warder_v1_cluster_proto_msgTypes[16]
+	mi := &file_warder_v1_cluster_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1255,7 +1354,7 @@ func (x *RotateAuthorityResponse) String() string {
 func (*RotateAuthorityResponse) ProtoMessage() {}
 
 func (x *RotateAuthorityResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_cluster_proto_msgTypes[16]
+	mi := &file_warder_v1_cluster_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1268,7 +1367,7 @@ func (x *RotateAuthorityResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateAuthorityResponse.ProtoReflect.Descriptor instead.
 func (*RotateAuthorityResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{16}
+	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *RotateAuthorityResponse) GetRotation() *RotationStatus {
@@ -1286,7 +1385,7 @@ type DropOldAuthorityRequest struct {
 
 func (x *DropOldAuthorityRequest) Reset() {
 	*x = DropOldAuthorityRequest{}
-	mi := &file_warder_v1_cluster_proto_msgTypes[17]
+	mi := &file_warder_v1_cluster_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1298,7 +1397,7 @@ func (x *DropOldAuthorityRequest) String() string {
 func (*DropOldAuthorityRequest) ProtoMessage() {}
 
 func (x *DropOldAuthorityRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_cluster_proto_msgTypes[17]
+	mi := &file_warder_v1_cluster_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1311,7 +1410,7 @@ func (x *DropOldAuthorityRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropOldAuthorityRequest.ProtoReflect.Descriptor instead.
 func (*DropOldAuthorityRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{17}
+	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{18}
 }
 
 type DropOldAuthorityResponse struct {
@@ -1323,7 +1422,7 @@ type DropOldAuthorityResponse struct {
 
 func (x *DropOldAuthorityResponse) Reset() {
 	*x = DropOldAuthorityResponse{}
-	mi := &file_warder_v1_cluster_proto_msgTypes[18]
+	mi := &file_warder_v1_cluster_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1335,7 +1434,7 @@ func (x *DropOldAuthorityResponse) String() string {
 func (*DropOldAuthorityResponse) ProtoMessage() {}
 
 func (x *DropOldAuthorityResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_cluster_proto_msgTypes[18]
+	mi := &file_warder_v1_cluster_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1348,7 +1447,7 @@ func (x *DropOldAuthorityResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropOldAuthorityResponse.ProtoReflect.Descriptor instead.
 func (*DropOldAuthorityResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{18}
+	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *DropOldAuthorityResponse) GetRotation() *RotationStatus {
@@ -1371,7 +1470,7 @@ type GetRotationRequest struct {
 
 func (x *GetRotationRequest) Reset() {
 	*x = GetRotationRequest{}
-	mi := &file_warder_v1_cluster_proto_msgTypes[19]
+	mi := &file_warder_v1_cluster_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1383,7 +1482,7 @@ func (x *GetRotationRequest) String() string {
 func (*GetRotationRequest) ProtoMessage() {}
 
 func (x *GetRotationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_cluster_proto_msgTypes[19]
+	mi := &file_warder_v1_cluster_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1396,7 +1495,7 @@ func (x *GetRotationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRotationRequest.ProtoReflect.Descriptor instead.
 func (*GetRotationRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{19}
+	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *GetRotationRequest) GetRotationId() string {
@@ -1422,7 +1521,7 @@ type GetRotationResponse struct {
 
 func (x *GetRotationResponse) Reset() {
 	*x = GetRotationResponse{}
-	mi := &file_warder_v1_cluster_proto_msgTypes[20]
+	mi := &file_warder_v1_cluster_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1434,7 +1533,7 @@ func (x *GetRotationResponse) String() string {
 func (*GetRotationResponse) ProtoMessage() {}
 
 func (x *GetRotationResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_cluster_proto_msgTypes[20]
+	mi := &file_warder_v1_cluster_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1447,7 +1546,7 @@ func (x *GetRotationResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRotationResponse.ProtoReflect.Descriptor instead.
 func (*GetRotationResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{20}
+	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *GetRotationResponse) GetRotation() *RotationStatus {
@@ -1488,7 +1587,7 @@ type RotationStatus struct {
 
 func (x *RotationStatus) Reset() {
 	*x = RotationStatus{}
-	mi := &file_warder_v1_cluster_proto_msgTypes[21]
+	mi := &file_warder_v1_cluster_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1500,7 +1599,7 @@ func (x *RotationStatus) String() string {
 func (*RotationStatus) ProtoMessage() {}
 
 func (x *RotationStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_cluster_proto_msgTypes[21]
+	mi := &file_warder_v1_cluster_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1513,7 +1612,7 @@ func (x *RotationStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotationStatus.ProtoReflect.Descriptor instead.
 func (*RotationStatus) Descriptor() ([]byte, []int) {
-	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{21}
+	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RotationStatus) GetId() string {
@@ -1611,7 +1710,7 @@ var File_warder_v1_cluster_proto protoreflect.FileDescriptor
 
 const file_warder_v1_cluster_proto_rawDesc = "" +
 	"\n" +
-	"\x17warder/v1/cluster.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\"\x83\x03\n" +
+	"\x17warder/v1/cluster.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\"\x9e\x03\n" +
 	"\x06Member\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12'\n" +
 	"\x0fcluster_address\x18\x02 \x01(\tR\x0eclusterAddress\x12'\n" +
@@ -1624,10 +1723,16 @@ const file_warder_v1_cluster_proto_rawDesc = "" +
 	"apiAddress\x12'\n" +
 	"\x0fcustody_capable\x18\n" +
 	" \x01(\bR\x0ecustodyCapable\x12\"\n" +
-	"\rroot_key_bits\x18\v \x01(\rR\vrootKeyBits\"\x14\n" +
-	"\x12ListMembersRequest\"B\n" +
+	"\rroot_key_bits\x18\v \x01(\rR\vrootKeyBits\x12\x19\n" +
+	"\bhsm_keys\x18\f \x03(\tR\ahsmKeys\":\n" +
+	"\rRemovedMember\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x19\n" +
+	"\bhsm_keys\x18\x02 \x03(\tR\ahsmKeys\"\x14\n" +
+	"\x12ListMembersRequest\"\xab\x01\n" +
 	"\x13ListMembersResponse\x12+\n" +
-	"\amembers\x18\x01 \x03(\v2\x11.warder.v1.MemberR\amembers\"\x89\x02\n" +
+	"\amembers\x18\x01 \x03(\v2\x11.warder.v1.MemberR\amembers\x12A\n" +
+	"\x0fremoved_members\x18\x02 \x03(\v2\x18.warder.v1.RemovedMemberR\x0eremovedMembers\x12$\n" +
+	"\x0ecustody_key_id\x18\x03 \x01(\tR\fcustodyKeyId\"\x89\x02\n" +
 	"\x16CreateJoinTokenRequest\x12:\n" +
 	"\anode_id\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x06nodeId\x12E\n" +
 	"\x0fhsm_fingerprint\x18\x02 \x01(\tB\x1c\xbaH\x19r\x172\x15^sha256:[0-9a-f]{64}$R\x0ehsmFingerprint\x12@\n" +
@@ -1675,10 +1780,11 @@ const file_warder_v1_cluster_proto_rawDesc = "" +
 	"commitment\x12'\n" +
 	"\x0fproofs_required\x18\b \x01(\bR\x0eproofsRequired\"Q\n" +
 	"\x13RemoveMemberRequest\x12:\n" +
-	"\anode_id\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x06nodeId\"i\n" +
+	"\anode_id\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x06nodeId\"\x8e\x01\n" +
 	"\x14RemoveMemberResponse\x125\n" +
 	"\brotation\x18\x01 \x01(\v2\x19.warder.v1.RotationStatusR\brotation\x12\x1a\n" +
-	"\bwarnings\x18\x02 \x03(\tR\bwarnings\"\x11\n" +
+	"\bwarnings\x18\x02 \x03(\tR\bwarnings\x12#\n" +
+	"\rtoken_exposed\x18\x03 \x01(\bR\ftokenExposed\"\x11\n" +
 	"\x0fStepDownRequest\"\x12\n" +
 	"\x10StepDownResponse\"~\n" +
 	"\x11RotateRootRequest\x12=\n" +
@@ -1686,10 +1792,11 @@ const file_warder_v1_cluster_proto_rawDesc = "" +
 	"\x11accept_weaker_key\x18\x02 \x01(\bR\x0facceptWeakerKey\"g\n" +
 	"\x12RotateRootResponse\x125\n" +
 	"\brotation\x18\x01 \x01(\v2\x19.warder.v1.RotationStatusR\brotation\x12\x1a\n" +
-	"\bwarnings\x18\x02 \x03(\tR\bwarnings\"4\n" +
+	"\bwarnings\x18\x02 \x03(\tR\bwarnings\"\x86\x01\n" +
 	"\x11RotateDataRequest\x12\x1f\n" +
 	"\vskip_backup\x18\x01 \x01(\bR\n" +
-	"skipBackup\"K\n" +
+	"skipBackup\x12P\n" +
+	"\x0fpin_changed_for\x18\x02 \x03(\tB(\xbaH%\x92\x01\"\x10@\"\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\rpinChangedFor\"K\n" +
 	"\x12RotateDataResponse\x125\n" +
 	"\brotation\x18\x01 \x01(\v2\x19.warder.v1.RotationStatusR\brotation\"\x18\n" +
 	"\x16RotateAuthorityRequest\"P\n" +
@@ -1774,83 +1881,85 @@ func file_warder_v1_cluster_proto_rawDescGZIP() []byte {
 }
 
 var file_warder_v1_cluster_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_warder_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
+var file_warder_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
 var file_warder_v1_cluster_proto_goTypes = []any{
 	(NodeRole)(0),                    // 0: warder.v1.NodeRole
 	(OaepHash)(0),                    // 1: warder.v1.OaepHash
 	(RotationKind)(0),                // 2: warder.v1.RotationKind
 	(RotationPhase)(0),               // 3: warder.v1.RotationPhase
 	(*Member)(nil),                   // 4: warder.v1.Member
-	(*ListMembersRequest)(nil),       // 5: warder.v1.ListMembersRequest
-	(*ListMembersResponse)(nil),      // 6: warder.v1.ListMembersResponse
-	(*CreateJoinTokenRequest)(nil),   // 7: warder.v1.CreateJoinTokenRequest
-	(*CreateJoinTokenResponse)(nil),  // 8: warder.v1.CreateJoinTokenResponse
-	(*JoinClusterRequest)(nil),       // 9: warder.v1.JoinClusterRequest
-	(*JoinClusterResponse)(nil),      // 10: warder.v1.JoinClusterResponse
-	(*RemoveMemberRequest)(nil),      // 11: warder.v1.RemoveMemberRequest
-	(*RemoveMemberResponse)(nil),     // 12: warder.v1.RemoveMemberResponse
-	(*StepDownRequest)(nil),          // 13: warder.v1.StepDownRequest
-	(*StepDownResponse)(nil),         // 14: warder.v1.StepDownResponse
-	(*RotateRootRequest)(nil),        // 15: warder.v1.RotateRootRequest
-	(*RotateRootResponse)(nil),       // 16: warder.v1.RotateRootResponse
-	(*RotateDataRequest)(nil),        // 17: warder.v1.RotateDataRequest
-	(*RotateDataResponse)(nil),       // 18: warder.v1.RotateDataResponse
-	(*RotateAuthorityRequest)(nil),   // 19: warder.v1.RotateAuthorityRequest
-	(*RotateAuthorityResponse)(nil),  // 20: warder.v1.RotateAuthorityResponse
-	(*DropOldAuthorityRequest)(nil),  // 21: warder.v1.DropOldAuthorityRequest
-	(*DropOldAuthorityResponse)(nil), // 22: warder.v1.DropOldAuthorityResponse
-	(*GetRotationRequest)(nil),       // 23: warder.v1.GetRotationRequest
-	(*GetRotationResponse)(nil),      // 24: warder.v1.GetRotationResponse
-	(*RotationStatus)(nil),           // 25: warder.v1.RotationStatus
-	(*timestamppb.Timestamp)(nil),    // 26: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),      // 27: google.protobuf.Duration
-	(*Principal)(nil),                // 28: warder.v1.Principal
+	(*RemovedMember)(nil),            // 5: warder.v1.RemovedMember
+	(*ListMembersRequest)(nil),       // 6: warder.v1.ListMembersRequest
+	(*ListMembersResponse)(nil),      // 7: warder.v1.ListMembersResponse
+	(*CreateJoinTokenRequest)(nil),   // 8: warder.v1.CreateJoinTokenRequest
+	(*CreateJoinTokenResponse)(nil),  // 9: warder.v1.CreateJoinTokenResponse
+	(*JoinClusterRequest)(nil),       // 10: warder.v1.JoinClusterRequest
+	(*JoinClusterResponse)(nil),      // 11: warder.v1.JoinClusterResponse
+	(*RemoveMemberRequest)(nil),      // 12: warder.v1.RemoveMemberRequest
+	(*RemoveMemberResponse)(nil),     // 13: warder.v1.RemoveMemberResponse
+	(*StepDownRequest)(nil),          // 14: warder.v1.StepDownRequest
+	(*StepDownResponse)(nil),         // 15: warder.v1.StepDownResponse
+	(*RotateRootRequest)(nil),        // 16: warder.v1.RotateRootRequest
+	(*RotateRootResponse)(nil),       // 17: warder.v1.RotateRootResponse
+	(*RotateDataRequest)(nil),        // 18: warder.v1.RotateDataRequest
+	(*RotateDataResponse)(nil),       // 19: warder.v1.RotateDataResponse
+	(*RotateAuthorityRequest)(nil),   // 20: warder.v1.RotateAuthorityRequest
+	(*RotateAuthorityResponse)(nil),  // 21: warder.v1.RotateAuthorityResponse
+	(*DropOldAuthorityRequest)(nil),  // 22: warder.v1.DropOldAuthorityRequest
+	(*DropOldAuthorityResponse)(nil), // 23: warder.v1.DropOldAuthorityResponse
+	(*GetRotationRequest)(nil),       // 24: warder.v1.GetRotationRequest
+	(*GetRotationResponse)(nil),      // 25: warder.v1.GetRotationResponse
+	(*RotationStatus)(nil),           // 26: warder.v1.RotationStatus
+	(*timestamppb.Timestamp)(nil),    // 27: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),      // 28: google.protobuf.Duration
+	(*Principal)(nil),                // 29: warder.v1.Principal
 }
 var file_warder_v1_cluster_proto_depIdxs = []int32{
 	0,  // 0: warder.v1.Member.role:type_name -> warder.v1.NodeRole
-	26, // 1: warder.v1.Member.joined_at:type_name -> google.protobuf.Timestamp
+	27, // 1: warder.v1.Member.joined_at:type_name -> google.protobuf.Timestamp
 	4,  // 2: warder.v1.ListMembersResponse.members:type_name -> warder.v1.Member
-	27, // 3: warder.v1.CreateJoinTokenRequest.ttl:type_name -> google.protobuf.Duration
-	26, // 4: warder.v1.CreateJoinTokenResponse.expires_at:type_name -> google.protobuf.Timestamp
-	1,  // 5: warder.v1.JoinClusterRequest.root_key_hash:type_name -> warder.v1.OaepHash
-	4,  // 6: warder.v1.JoinClusterResponse.members:type_name -> warder.v1.Member
-	25, // 7: warder.v1.RemoveMemberResponse.rotation:type_name -> warder.v1.RotationStatus
-	25, // 8: warder.v1.RotateRootResponse.rotation:type_name -> warder.v1.RotationStatus
-	25, // 9: warder.v1.RotateDataResponse.rotation:type_name -> warder.v1.RotationStatus
-	25, // 10: warder.v1.RotateAuthorityResponse.rotation:type_name -> warder.v1.RotationStatus
-	25, // 11: warder.v1.DropOldAuthorityResponse.rotation:type_name -> warder.v1.RotationStatus
-	2,  // 12: warder.v1.GetRotationRequest.kind:type_name -> warder.v1.RotationKind
-	25, // 13: warder.v1.GetRotationResponse.rotation:type_name -> warder.v1.RotationStatus
-	2,  // 14: warder.v1.RotationStatus.kind:type_name -> warder.v1.RotationKind
-	3,  // 15: warder.v1.RotationStatus.phase:type_name -> warder.v1.RotationPhase
-	26, // 16: warder.v1.RotationStatus.started_at:type_name -> google.protobuf.Timestamp
-	26, // 17: warder.v1.RotationStatus.updated_at:type_name -> google.protobuf.Timestamp
-	28, // 18: warder.v1.RotationStatus.waiting_identities:type_name -> warder.v1.Principal
-	5,  // 19: warder.v1.ClusterService.ListMembers:input_type -> warder.v1.ListMembersRequest
-	7,  // 20: warder.v1.ClusterService.CreateJoinToken:input_type -> warder.v1.CreateJoinTokenRequest
-	9,  // 21: warder.v1.ClusterService.JoinCluster:input_type -> warder.v1.JoinClusterRequest
-	11, // 22: warder.v1.ClusterService.RemoveMember:input_type -> warder.v1.RemoveMemberRequest
-	13, // 23: warder.v1.ClusterService.StepDown:input_type -> warder.v1.StepDownRequest
-	15, // 24: warder.v1.ClusterService.RotateRoot:input_type -> warder.v1.RotateRootRequest
-	17, // 25: warder.v1.ClusterService.RotateData:input_type -> warder.v1.RotateDataRequest
-	19, // 26: warder.v1.ClusterService.RotateAuthority:input_type -> warder.v1.RotateAuthorityRequest
-	21, // 27: warder.v1.ClusterService.DropOldAuthority:input_type -> warder.v1.DropOldAuthorityRequest
-	23, // 28: warder.v1.ClusterService.GetRotation:input_type -> warder.v1.GetRotationRequest
-	6,  // 29: warder.v1.ClusterService.ListMembers:output_type -> warder.v1.ListMembersResponse
-	8,  // 30: warder.v1.ClusterService.CreateJoinToken:output_type -> warder.v1.CreateJoinTokenResponse
-	10, // 31: warder.v1.ClusterService.JoinCluster:output_type -> warder.v1.JoinClusterResponse
-	12, // 32: warder.v1.ClusterService.RemoveMember:output_type -> warder.v1.RemoveMemberResponse
-	14, // 33: warder.v1.ClusterService.StepDown:output_type -> warder.v1.StepDownResponse
-	16, // 34: warder.v1.ClusterService.RotateRoot:output_type -> warder.v1.RotateRootResponse
-	18, // 35: warder.v1.ClusterService.RotateData:output_type -> warder.v1.RotateDataResponse
-	20, // 36: warder.v1.ClusterService.RotateAuthority:output_type -> warder.v1.RotateAuthorityResponse
-	22, // 37: warder.v1.ClusterService.DropOldAuthority:output_type -> warder.v1.DropOldAuthorityResponse
-	24, // 38: warder.v1.ClusterService.GetRotation:output_type -> warder.v1.GetRotationResponse
-	29, // [29:39] is the sub-list for method output_type
-	19, // [19:29] is the sub-list for method input_type
-	19, // [19:19] is the sub-list for extension type_name
-	19, // [19:19] is the sub-list for extension extendee
-	0,  // [0:19] is the sub-list for field type_name
+	5,  // 3: warder.v1.ListMembersResponse.removed_members:type_name -> warder.v1.RemovedMember
+	28, // 4: warder.v1.CreateJoinTokenRequest.ttl:type_name -> google.protobuf.Duration
+	27, // 5: warder.v1.CreateJoinTokenResponse.expires_at:type_name -> google.protobuf.Timestamp
+	1,  // 6: warder.v1.JoinClusterRequest.root_key_hash:type_name -> warder.v1.OaepHash
+	4,  // 7: warder.v1.JoinClusterResponse.members:type_name -> warder.v1.Member
+	26, // 8: warder.v1.RemoveMemberResponse.rotation:type_name -> warder.v1.RotationStatus
+	26, // 9: warder.v1.RotateRootResponse.rotation:type_name -> warder.v1.RotationStatus
+	26, // 10: warder.v1.RotateDataResponse.rotation:type_name -> warder.v1.RotationStatus
+	26, // 11: warder.v1.RotateAuthorityResponse.rotation:type_name -> warder.v1.RotationStatus
+	26, // 12: warder.v1.DropOldAuthorityResponse.rotation:type_name -> warder.v1.RotationStatus
+	2,  // 13: warder.v1.GetRotationRequest.kind:type_name -> warder.v1.RotationKind
+	26, // 14: warder.v1.GetRotationResponse.rotation:type_name -> warder.v1.RotationStatus
+	2,  // 15: warder.v1.RotationStatus.kind:type_name -> warder.v1.RotationKind
+	3,  // 16: warder.v1.RotationStatus.phase:type_name -> warder.v1.RotationPhase
+	27, // 17: warder.v1.RotationStatus.started_at:type_name -> google.protobuf.Timestamp
+	27, // 18: warder.v1.RotationStatus.updated_at:type_name -> google.protobuf.Timestamp
+	29, // 19: warder.v1.RotationStatus.waiting_identities:type_name -> warder.v1.Principal
+	6,  // 20: warder.v1.ClusterService.ListMembers:input_type -> warder.v1.ListMembersRequest
+	8,  // 21: warder.v1.ClusterService.CreateJoinToken:input_type -> warder.v1.CreateJoinTokenRequest
+	10, // 22: warder.v1.ClusterService.JoinCluster:input_type -> warder.v1.JoinClusterRequest
+	12, // 23: warder.v1.ClusterService.RemoveMember:input_type -> warder.v1.RemoveMemberRequest
+	14, // 24: warder.v1.ClusterService.StepDown:input_type -> warder.v1.StepDownRequest
+	16, // 25: warder.v1.ClusterService.RotateRoot:input_type -> warder.v1.RotateRootRequest
+	18, // 26: warder.v1.ClusterService.RotateData:input_type -> warder.v1.RotateDataRequest
+	20, // 27: warder.v1.ClusterService.RotateAuthority:input_type -> warder.v1.RotateAuthorityRequest
+	22, // 28: warder.v1.ClusterService.DropOldAuthority:input_type -> warder.v1.DropOldAuthorityRequest
+	24, // 29: warder.v1.ClusterService.GetRotation:input_type -> warder.v1.GetRotationRequest
+	7,  // 30: warder.v1.ClusterService.ListMembers:output_type -> warder.v1.ListMembersResponse
+	9,  // 31: warder.v1.ClusterService.CreateJoinToken:output_type -> warder.v1.CreateJoinTokenResponse
+	11, // 32: warder.v1.ClusterService.JoinCluster:output_type -> warder.v1.JoinClusterResponse
+	13, // 33: warder.v1.ClusterService.RemoveMember:output_type -> warder.v1.RemoveMemberResponse
+	15, // 34: warder.v1.ClusterService.StepDown:output_type -> warder.v1.StepDownResponse
+	17, // 35: warder.v1.ClusterService.RotateRoot:output_type -> warder.v1.RotateRootResponse
+	19, // 36: warder.v1.ClusterService.RotateData:output_type -> warder.v1.RotateDataResponse
+	21, // 37: warder.v1.ClusterService.RotateAuthority:output_type -> warder.v1.RotateAuthorityResponse
+	23, // 38: warder.v1.ClusterService.DropOldAuthority:output_type -> warder.v1.DropOldAuthorityResponse
+	25, // 39: warder.v1.ClusterService.GetRotation:output_type -> warder.v1.GetRotationResponse
+	30, // [30:40] is the sub-list for method output_type
+	20, // [20:30] is the sub-list for method input_type
+	20, // [20:20] is the sub-list for extension type_name
+	20, // [20:20] is the sub-list for extension extendee
+	0,  // [0:20] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_cluster_proto_init() }
@@ -1865,7 +1974,7 @@ func file_warder_v1_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_cluster_proto_rawDesc), len(file_warder_v1_cluster_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   22,
+			NumMessages:   23,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1138,9 +1138,11 @@ func (x *SignInWithFactorRequest) GetCsr() []byte {
 }
 
 type SignInWithFactorResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Principal     *Principal             `protobuf:"bytes,1,opt,name=principal,proto3" json:"principal,omitempty"`
-	Certificate   *Certificate           `protobuf:"bytes,2,opt,name=certificate,proto3" json:"certificate,omitempty"`
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Principal   *Principal             `protobuf:"bytes,1,opt,name=principal,proto3" json:"principal,omitempty"`
+	Certificate *Certificate           `protobuf:"bytes,2,opt,name=certificate,proto3" json:"certificate,omitempty"`
+	// The members' addresses for callers, as https://host:port.
+	Endpoints     []string `protobuf:"bytes,3,rep,name=endpoints,proto3" json:"endpoints,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1185,6 +1187,13 @@ func (x *SignInWithFactorResponse) GetPrincipal() *Principal {
 func (x *SignInWithFactorResponse) GetCertificate() *Certificate {
 	if x != nil {
 		return x.Certificate
+	}
+	return nil
+}
+
+func (x *SignInWithFactorResponse) GetEndpoints() []string {
+	if x != nil {
+		return x.Endpoints
 	}
 	return nil
 }
@@ -1347,10 +1356,11 @@ const file_warder_v1_factor_proto_rawDesc = "" +
 	"\x17SignInWithFactorRequest\x12,\n" +
 	"\x05proof\x18\x01 \x01(\v2\x16.warder.v1.FactorProofR\x05proof\x12\x1c\n" +
 	"\x03csr\x18\x02 \x01(\fB\n" +
-	"\xbaH\az\x05\x10@\x18\x80@R\x03csr\"\x88\x01\n" +
+	"\xbaH\az\x05\x10@\x18\x80@R\x03csr\"\xa6\x01\n" +
 	"\x18SignInWithFactorResponse\x122\n" +
 	"\tprincipal\x18\x01 \x01(\v2\x14.warder.v1.PrincipalR\tprincipal\x128\n" +
-	"\vcertificate\x18\x02 \x01(\v2\x16.warder.v1.CertificateR\vcertificate\"t\n" +
+	"\vcertificate\x18\x02 \x01(\v2\x16.warder.v1.CertificateR\vcertificate\x12\x1c\n" +
+	"\tendpoints\x18\x03 \x03(\tR\tendpoints\"t\n" +
 	"\x12ProveFactorRequest\x124\n" +
 	"\x05proof\x18\x01 \x01(\v2\x16.warder.v1.FactorProofB\x06\xbaH\x03\xc8\x01\x01R\x05proof\x12(\n" +
 	"\achanges\x18\x02 \x03(\tB\x0e\xbaH\v\x92\x01\b\x10@\"\x04r\x02\x18@R\achanges\"\x15\n" +

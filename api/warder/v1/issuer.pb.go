@@ -1279,7 +1279,9 @@ type ExchangeProofResponse struct {
 	Certificate *Certificate           `protobuf:"bytes,1,opt,name=certificate,proto3" json:"certificate,omitempty"`
 	Principal   *Principal             `protobuf:"bytes,2,opt,name=principal,proto3" json:"principal,omitempty"`
 	// The session's groups from the provider, as "namespace/name".
-	MappedGroups  []string `protobuf:"bytes,3,rep,name=mapped_groups,json=mappedGroups,proto3" json:"mapped_groups,omitempty"`
+	MappedGroups []string `protobuf:"bytes,3,rep,name=mapped_groups,json=mappedGroups,proto3" json:"mapped_groups,omitempty"`
+	// The members' addresses for callers, as https://host:port.
+	Endpoints     []string `protobuf:"bytes,4,rep,name=endpoints,proto3" json:"endpoints,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1331,6 +1333,13 @@ func (x *ExchangeProofResponse) GetPrincipal() *Principal {
 func (x *ExchangeProofResponse) GetMappedGroups() []string {
 	if x != nil {
 		return x.MappedGroups
+	}
+	return nil
+}
+
+func (x *ExchangeProofResponse) GetEndpoints() []string {
+	if x != nil {
+		return x.Endpoints
 	}
 	return nil
 }
@@ -1590,11 +1599,12 @@ const file_warder_v1_issuer_proto_rawDesc = "" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12\"\n" +
 	"\x05proof\x18\x03 \x01(\tB\f\xbaH\x06r\x04(\x80\x80\x01\x80\x01\x01R\x05proof\x12\x1c\n" +
 	"\x03csr\x18\x04 \x01(\fB\n" +
-	"\xbaH\az\x05\x10@\x18\x80@R\x03csr\"\xaa\x01\n" +
+	"\xbaH\az\x05\x10@\x18\x80@R\x03csr\"\xc8\x01\n" +
 	"\x15ExchangeProofResponse\x128\n" +
 	"\vcertificate\x18\x01 \x01(\v2\x16.warder.v1.CertificateR\vcertificate\x122\n" +
 	"\tprincipal\x18\x02 \x01(\v2\x14.warder.v1.PrincipalR\tprincipal\x12#\n" +
-	"\rmapped_groups\x18\x03 \x03(\tR\fmappedGroups\"H\n" +
+	"\rmapped_groups\x18\x03 \x03(\tR\fmappedGroups\x12\x1c\n" +
+	"\tendpoints\x18\x04 \x03(\tR\tendpoints\"H\n" +
 	"\x0eLoginProviders\x126\n" +
 	"\tproviders\x18\x01 \x03(\v2\x18.warder.v1.LoginProviderR\tproviders\"\x8a\x03\n" +
 	"\rLoginProvider\x12\x1c\n" +

@@ -1017,8 +1017,10 @@ type LocalStatus struct {
 	NonVoting bool `protobuf:"varint,2,opt,name=non_voting,json=nonVoting,proto3" json:"non_voting,omitempty"`
 	// True while the node creates, joins or restores a cluster.
 	BecomingMember bool `protobuf:"varint,3,opt,name=becoming_member,json=becomingMember,proto3" json:"becoming_member,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// True from RecoverQuorum until the node has removed the other members.
+	RecoveringQuorum bool `protobuf:"varint,4,opt,name=recovering_quorum,json=recoveringQuorum,proto3" json:"recovering_quorum,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *LocalStatus) Reset() {
@@ -1068,6 +1070,13 @@ func (x *LocalStatus) GetNonVoting() bool {
 func (x *LocalStatus) GetBecomingMember() bool {
 	if x != nil {
 		return x.BecomingMember
+	}
+	return false
+}
+
+func (x *LocalStatus) GetRecoveringQuorum() bool {
+	if x != nil {
+		return x.RecoveringQuorum
 	}
 	return false
 }
@@ -1592,13 +1601,14 @@ const file_warder_v1_system_proto_rawDesc = "" +
 	"\tmore_bots\x18\x1f \x01(\rR\bmoreBots\x12,\n" +
 	"\x05local\x18# \x01(\v2\x16.warder.v1.LocalStatusR\x05local\x12%\n" +
 	"\x0etrading_unused\x18( \x01(\bR\rtradingUnused\x12!\n" +
-	"\fproducts_off\x18- \x03(\tR\vproductsOff\"t\n" +
+	"\fproducts_off\x18- \x03(\tR\vproductsOff\"\xa1\x01\n" +
 	"\vLocalStatus\x12\x1d\n" +
 	"\n" +
 	"api_listen\x18\x01 \x01(\tR\tapiListen\x12\x1d\n" +
 	"\n" +
 	"non_voting\x18\x02 \x01(\bR\tnonVoting\x12'\n" +
-	"\x0fbecoming_member\x18\x03 \x01(\bR\x0ebecomingMember\"\xa1\x01\n" +
+	"\x0fbecoming_member\x18\x03 \x01(\bR\x0ebecomingMember\x12+\n" +
+	"\x11recovering_quorum\x18\x04 \x01(\bR\x10recoveringQuorum\"\xa1\x01\n" +
 	"\fBrokerStatus\x12\x12\n" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x12+\n" +
 	"\x0frate_limit_left\x18\x02 \x01(\x01H\x00R\rrateLimitLeft\x88\x01\x01\x12<\n" +

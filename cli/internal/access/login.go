@@ -77,8 +77,14 @@ unchanged. "warder whoami" shows who you are.`,
 	return cmd
 }
 
+// signInResponse is what both ways to sign in return.
+type signInResponse interface {
+	GetCertificate() *warderv1.Certificate
+	GetEndpoints() []string
+}
+
 // exchangeIDToken lets the person sign in at an identity provider, and exchanges the ID token for a certificate.
-func exchangeIDToken(ctx context.Context, c *session.Client, csr *x509.CertificateRequest, o loginOptions) (*warderv1.Certificate, error) {
+func exchangeIDToken(ctx context.Context, c *session.Client, csr *x509.CertificateRequest, o loginOptions) (signInResponse, error) {
 	provider, err := chooseProvider(ctx, c, o.issuer)
 	if err != nil {
 		return nil, err
@@ -104,7 +110,7 @@ func exchangeIDToken(ctx context.Context, c *session.Client, csr *x509.Certifica
 	if groups := reply.GetMappedGroups(); len(groups) > 0 {
 		c.Noticef("your groups from the provider: %s", output.Safe(strings.Join(groups, " ")))
 	}
-	return reply.GetCertificate(), failure.WithHint(err, client.ErrUnauthenticated,
+	return reply, failure.WithHint(err, client.ErrUnauthenticated,
 		"your account may lack a link or a mapped group; an operator can see the cause with: warder issuer show "+
 			output.FullName(provider.GetNamespace(), provider.GetName()))
 }
@@ -161,11 +167,13 @@ func logOut(ctx context.Context, sess *session.Session) error {
 const useAppHelp = "use your authenticator app; without a terminal, stdin has one line with the password and one with the code"
 
 // signInWithFactor gets a certificate for a certificate request. It uses a security key unless o.totp is set.
-func signInWithFactor(ctx context.Context, c *session.Client, csr *x509.CertificateRequest, o loginOptions) (issued *warderv1.Certificate, err error) {
+func signInWithFactor(
+	ctx context.Context, c *session.Client, csr *x509.CertificateRequest, o loginOptions,
+) (issued signInResponse, err error) {
 	p := session.FactorPrompt{Title: "Sign in", Cluster: session.ClusterLabel(c.Settings), UseApp: o.totp, NoBrowser: o.noBrowser, Purpose: challenge.SignIn(csr.RawSubjectPublicKeyInfo)}
 	p.Submit = func(proof *warderv1.FactorProof) error {
 		reply, err := c.Factors.SignInWithFactor(ctx, &warderv1.SignInWithFactorRequest{Csr: csr.Raw, Proof: proof})
-		issued = reply.GetCertificate()
+		issued = reply
 		return err
 	}
 	if !p.UseApp {

@@ -57,10 +57,11 @@ func logIn(ctx context.Context, sess *session.Session, o loginOptions) error {
 	if o.securityKey || o.totp {
 		prove = signInWithFactor
 	}
-	certificate, err := prove(ctx, c, csr, o)
+	response, err := prove(ctx, c, csr, o)
 	if err != nil {
 		return err
 	}
+	certificate := response.GetCertificate()
 	pair, err := tls.X509KeyPair([]byte(certificate.GetChainPem()), keyPEM)
 	if err != nil {
 		return failure.New("report this as a bug of the server", "the new certificate does not match the key: %w", err)
@@ -72,6 +73,7 @@ func logIn(ctx context.Context, sess *session.Session, o loginOptions) error {
 	if err := saveLogin(ctx, sess, previous, append([]byte(certificate.GetChainPem()), keyPEM...)); err != nil {
 		return err
 	}
+	learnEndpoints(sess, response.GetEndpoints())
 	return sess.Show(map[string]string{"principal": principal, "validUntil": until}, func(t *output.Table) {
 		t.Row("signed in as", principal)
 		t.Row("valid until", until)
@@ -112,6 +114,17 @@ func saveLoginContext(sess *session.Session, s settings.Context, principal strin
 	}
 	s.CA, s.Namespace = filepath.Base(ca), cmp.Or(sess.Flags.Namespace, signedIn.GetNamespace())
 	return certfile.WriteNew(path, s.YAML(), 0o600)
+}
+
+// learnEndpoints adds the other nodes to a context that only serves to sign in, so that its commands work while one node is down.
+func learnEndpoints(sess *session.Session, endpoints []string) {
+	path, _ := sess.ContextPath()
+	if saved, err := settings.Read(path); err != nil || saved.Certificate != "" {
+		return
+	}
+	if err := session.AddEndpoints(path, endpoints); err != nil {
+		sess.Noticef("the other nodes were not added to %s: %v", path, err)
+	}
 }
 
 // saveLogin writes a session's certificate and key. previous is the certificate in the existing file, or nil.

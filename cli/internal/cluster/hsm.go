@@ -3,8 +3,10 @@ package cluster
 import (
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
@@ -22,20 +24,18 @@ changes no other key, and tries the PIN once. The flags mean the same as the key
 
 With --kms-region, it tries AWS KMS as the given node, and shows whose credentials it has used. KMS deletes its two keys after 7 days.
 
+--timeout means the same as hsm.timeout, and has the same default here: 10s. Generating keys may take 18 times as long.
+
 Run it as the user that will run the node. It exits with 1 if a node cannot use the token.`,
 		Example: "  warder hsm check --module /usr/lib/softhsm/libsofthsm2.so --label warder-node-1\n" +
 			"  warder hsm check --kms-region eu-west-1 --trust-domain example.org --node node-1",
 		RunE: func(*cobra.Command, []string) error {
-			token.Timeout = sess.Flags.Timeout
+			token.Timeout = givenTimeout(sess)
 			return checkHSM(sess, token)
 		},
 	}
 	f := check.Flags()
-	f.StringVar(&token.Module, "module", "", "absolute path of the vendor's PKCS#11 library")
-	f.StringVar(&token.Label, "label", "", "label of the token")
-	f.StringVar(&token.Serial, "serial", "", "serial number of the token")
-	f.StringVar(&token.PINSource, "pin", "prompt", "source of the PIN: prompt, file:/path, env:NAME or fd:N")
-	f.StringVar(&token.InitArgs, "init-args", "", "arguments of C_Initialize, which some libraries need")
+	addTokenFlags(f, &token)
 	f.IntVar(&token.RootKeyBits, "root-key-bits", 3072, "size of the root key: 3072, or 2048 for a TPM that holds no larger one")
 	sess.AddKMSFlags(f, &token.KMS)
 	f.StringVar(&token.KMS.TrustDomain, "trust-domain", "", "with --kms-region: the node's trust domain")
@@ -46,7 +46,25 @@ Run it as the user that will run the node. It exits with 1 if a node cannot use 
 	for _, ofToken := range []string{"module", "label", "serial", "pin", "init-args", "root-key-bits"} {
 		check.MarkFlagsMutuallyExclusive("kms-region", ofToken)
 	}
-	return command.Parent("hsm", "Try a hardware security module, or AWS KMS", check, newHSMPolicyCmd(sess))
+	return command.Parent("hsm", "Try a hardware security module or AWS KMS, and find a removed node's keys",
+		check, newHSMKeysCmd(sess), newHSMPolicyCmd(sess))
+}
+
+// addTokenFlags adds the flags that say where a PKCS#11 token is.
+func addTokenFlags(f *pflag.FlagSet, token *session.HSMToken) {
+	f.StringVar(&token.Module, "module", "", "absolute path of the vendor's PKCS#11 library")
+	f.StringVar(&token.Label, "label", "", "label of the token")
+	f.StringVar(&token.Serial, "serial", "", "serial number of the token")
+	f.StringVar(&token.PINSource, "pin", "prompt", "source of the PIN: prompt, file:/path, env:NAME or fd:N")
+	f.StringVar(&token.InitArgs, "init-args", "", "arguments of C_Initialize, which some libraries need")
+}
+
+// givenTimeout returns --timeout. Without that flag it returns 0, so that a token has the time limits that it would have at a node.
+func givenTimeout(sess *session.Session) time.Duration {
+	if !sess.Cmd.Flags().Changed("timeout") {
+		return 0
+	}
+	return sess.Flags.Timeout
 }
 
 // hsmAbility is one result of "hsm check".

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -13,7 +12,6 @@ import (
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/certfile"
 	"warder/cli/internal/command"
@@ -83,7 +81,7 @@ func extendTimeoutForKeygen(sess *session.Session) {
 }
 
 // maxKeygenTime is longer than a node works on one request with the largest hsm.timeout. So the node's own limit decides.
-const maxKeygenTime = 3 * time.Hour
+const maxKeygenTime = 8 * time.Hour
 
 // awaitKeygen sends a request for which the local node generates keys, and reports on stderr while it waits.
 func awaitKeygen[Request, Reply any](c *session.Client, send func(context.Context, Request) (Reply, error), request Request) (reply Reply, err error) {
@@ -293,51 +291,6 @@ hex digits. To see it, run "warder operator status --socket …" on the node's m
 	command.DurationVar(cmd.Flags(), &ttl, "ttl", 10*time.Minute, "lifetime of the token")
 	command.AddWeakerKeyFlag(cmd, &acceptsWeakerKey)
 	return cmd
-}
-
-// removeMember asks another endpoint if the first one is the node itself, which cannot complete its own removal.
-// The context that it returns leads further calls to a node that is still a member.
-func removeMember(c *session.Client, node string) (context.Context, *warderv1.RemoveMemberResponse, error) {
-	request := &warderv1.RemoveMemberRequest{NodeId: node}
-	reply, err := c.Cluster.RemoveMember(c.Context(), request)
-	refusal, isRefused := errors.AsType[*client.Error](err)
-	if !isRefused || refusal.Reason != warderv1.Reason_REASON_ILLEGAL_STATE {
-		return c.Context(), reply, err
-	}
-	for _, endpoint := range c.Endpoints() {
-		if endpoint == refusal.Endpoint {
-			continue
-		}
-		atOther := client.At(c.Context(), endpoint)
-		reply, err := c.Cluster.RemoveMember(atOther, request)
-		if !errors.Is(err, client.ErrUnreachable) {
-			return atOther, reply, err
-		}
-	}
-	return c.Context(), nil, err
-}
-
-func newOperatorRemoveCmd(sess *session.Session) *cobra.Command {
-	var noWait bool
-	cmd := &cobra.Command{
-		Use:     "remove NODE",
-		Short:   "Remove a node from the cluster, and rotate the data keys",
-		Example: "  warder operator remove n3",
-		RunE: sess.Call(func(c *session.Client) error {
-			c.WarnOfLastCustody(c.Args[0])
-			atMember, reply, err := removeMember(c, c.Args[0])
-			if err != nil {
-				return err
-			}
-			c.PrintText("node %s is removed", c.Args[0])
-			c.Noticef("take its address out of each caller's endpoints, in context files and WARDER_ENDPOINT, and out of load balancers")
-			c.Noticef("if somebody else may have its disk or has controlled it, continue with: warder operator exposure %s", c.Args[0])
-			c.LogWarnings(reply.GetWarnings())
-			return awaitRotation(atMember, c, reply.GetRotation(), noWait)
-		}),
-	}
-	cmd.Flags().BoolVar(&noWait, "no-wait", false, "do not wait until the data keys are rotated")
-	return sess.WithConfirmation(cmd, "remove node %s from the cluster and rotate the data keys")
 }
 
 func newOperatorSealCmd(sess *session.Session) *cobra.Command {

@@ -16,7 +16,7 @@ import (
 )
 
 func newOperatorRecoverQuorumCmd(sess *session.Session) *cobra.Command {
-	var yes, dryRun, noWait bool
+	var yes, dryRun, noWait, losesChanges bool
 	cmd := &cobra.Command{
 		Use:   "recover-quorum",
 		Short: "Continue with the node on this machine alone, after a majority of the nodes is lost for good",
@@ -27,6 +27,7 @@ had received are lost. You cannot undo this.
 
 Run the command on one node only, as root or as the daemon's user. The node must be unsealed. It refuses while it knows a
 leader, or while a majority of the voters responds. A voter that has restarted without its HSM does not count.
+It also refuses if a node with a longer log responds, unless you add --lose-changes.
 Once it has begun, the node completes the recovery even after a crash.`,
 		Example: "  sudo warder operator recover-quorum --dry-run\n  sudo warder operator recover-quorum",
 		RunE: session.Run(sess.DialLocalNodeOnly, func(c *session.Client) error {
@@ -34,8 +35,14 @@ Once it has begun, the node completes the recovery even after a crash.`,
 			if err != nil {
 				return err
 			}
-			if err := showQuorumPlan(c, plan, dryRun); err != nil || dryRun {
+			if err := showQuorumPlan(c, plan, dryRun); err != nil {
 				return err
+			}
+			if err := refuseShorterLog(plan); err != nil && !losesChanges {
+				return err
+			}
+			if dryRun {
+				return nil
 			}
 			node := output.Safe(plan.GetSurvivor().GetNodeId())
 			if err := c.Confirm(yes, "remove all nodes except %s for good, and lose the changes that only they have", node); err != nil {
@@ -46,8 +53,29 @@ Once it has begun, the node completes the recovery even after a crash.`,
 	}
 	command.AddYesFlag(cmd, &yes)
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only show what would happen")
+	cmd.Flags().BoolVar(&losesChanges, "lose-changes", false, "continue even if another node that responds has changes that this one lacks")
 	cmd.Flags().BoolVar(&noWait, "no-wait", false, "do not wait until the data keys are rotated")
 	return command.WithSocket(cmd)
+}
+
+// refuseShorterLog returns an error if another node has log entries that the survivor lacks.
+func refuseShorterLog(plan *warderv1.PlanQuorumRecoveryResponse) error {
+	longest := plan.GetSurvivor()
+	for _, other := range plan.GetRemoved() {
+		if other.GetLastIndex() > longest.GetLastIndex() {
+			longest = other
+		}
+	}
+	if longest == plan.GetSurvivor() {
+		return nil
+	}
+	node := output.Safe(longest.GetNodeId())
+	next := "run the command on node " + node
+	if longest.GetUnproven() {
+		next = "repair the HSM of node " + node
+	}
+	return failure.Refusal(next+", or add --lose-changes", "node %s has a longer log: you would lose the entries %d to %d, "+
+		"which can be acknowledged changes", node, plan.GetSurvivor().GetLastIndex()+1, longest.GetLastIndex())
 }
 
 // showQuorumPlan prints the members, and warns if this node is a bad choice.
@@ -55,16 +83,6 @@ func showQuorumPlan(c *session.Client, plan *warderv1.PlanQuorumRecoveryResponse
 	survivor := plan.GetSurvivor()
 	if !survivor.GetVoter() {
 		c.Logf("warning: this node is not a voter, so it may lack many changes")
-	}
-	for _, other := range plan.GetRemoved() {
-		switch {
-		case other.GetLastIndex() <= survivor.GetLastIndex():
-		case other.GetUnproven():
-			c.Logf("warning: you lose the log entries %d to %d, which can be acknowledged changes; to keep them, repair the HSM of node %s",
-				survivor.GetLastIndex()+1, other.GetLastIndex(), output.Safe(other.GetNodeId()))
-		default:
-			c.Logf("warning: node %s has a longer log; run the command there to lose fewer changes", output.Safe(other.GetNodeId()))
-		}
 	}
 	c.LogWarnings(plan.GetWarnings())
 	if c.JSON() && !dryRun {
@@ -99,7 +117,7 @@ func recoverQuorum(ctx context.Context, c *session.Client, node string, noWait b
 	return awaitRotation(ctx, c, reply.GetRotation(), noWait)
 }
 
-// awaitQuorumRecovery waits until the node reports no problem. It returns an error if the daemon has stopped.
+// awaitQuorumRecovery waits until the node has removed the other members. It returns an error if the daemon has stopped.
 func awaitQuorumRecovery(ctx context.Context, c *session.Client) error {
 	var reported time.Time
 	for {
@@ -111,10 +129,10 @@ func awaitQuorumRecovery(ctx context.Context, c *session.Client) error {
 		switch problems := status.GetProblems(); {
 		case err != nil && client.Reason(err) == warderv1.Reason_REASON_UNSPECIFIED:
 			return err
+		case err == nil && !status.GetLocal().GetRecoveringQuorum():
+			return nil
 		case len(problems) > 0:
 			waitingFor = problems[0]
-		case err == nil:
-			return nil
 		}
 		if time.Since(reported) >= progressInterval {
 			c.Logf("recovering: %s", output.Safe(waitingFor))

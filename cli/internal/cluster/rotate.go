@@ -57,6 +57,7 @@ deletes it only after 7 days, and an administrator of the account can cancel tha
 
 func newOperatorRotateDataCmd(sess *session.Session) *cobra.Command {
 	var noWait, skipBackup bool
+	var pinChangedFor []string
 	cmd := &cobra.Command{
 		Use:   "data",
 		Short: "Create a new data key and re-encrypt every record with it",
@@ -67,11 +68,15 @@ next start. If backups are scheduled, that waits until a backup has the changes 
 and so does "warder diagnose".
 
 --skip-backup does not wait, and keeps these changes out of all later backups, with any value that you have destroyed.
-No moment between the last backup and the next one can then be restored.`,
+No moment between the last backup and the next one can then be restored.
+
+A removed node that shared an HSM token with a member can open each new keyring, until the token's PIN changes. Change the PIN, and
+then name that node with --pin-changed-for.`,
 		Example: `  warder operator rotate data
-  warder operator rotate data --skip-backup`,
+  warder operator rotate data --skip-backup
+  warder operator rotate data --pin-changed-for n3`,
 		RunE: sess.Call(func(c *session.Client) error {
-			reply, err := c.Cluster.RotateData(c.Context(), &warderv1.RotateDataRequest{SkipBackup: skipBackup})
+			reply, err := c.Cluster.RotateData(c.Context(), &warderv1.RotateDataRequest{SkipBackup: skipBackup, PinChangedFor: pinChangedFor})
 			if err != nil {
 				return err
 			}
@@ -80,6 +85,7 @@ No moment between the last backup and the next one can then be restored.`,
 	}
 	cmd.Flags().BoolVar(&noWait, "no-wait", false, "do not wait until the rotation is complete")
 	cmd.Flags().BoolVar(&skipBackup, "skip-backup", false, "keep the history since the last backup out of all later backups")
+	cmd.Flags().StringSliceVar(&pinChangedFor, "pin-changed-for", nil, "confirm that these removed `nodes` do not know their token's new PIN")
 	return sess.WithConfirmation(cmd, "create a new data key and re-encrypt every record")
 }
 

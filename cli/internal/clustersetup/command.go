@@ -175,7 +175,7 @@ func (s *setup) run() error {
 	if err != nil {
 		return err
 	}
-	if err := s.addEndpoints(session.NamesOf(members, (*warderv1.Member).GetApiAddress)); err != nil {
+	if err := session.AddEndpoints(s.contextFile, session.NamesOf(members, (*warderv1.Member).GetApiAddress)); err != nil {
 		return failure.New(runAgain, "add the nodes' addresses to %s: %w", s.contextFile, err)
 	}
 	r := result{ClusterID: s.gateway.status.GetClusterId(), Members: session.NamesOf(members, (*warderv1.Member).GetId), Context: s.contextFile}

@@ -4,17 +4,14 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"slices"
 
 	"github.com/gofrs/flock"
-	"go.yaml.in/yaml/v3"
 
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/certfile"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/settings"
 	"warder/internal/durable"
-	"warder/internal/usertext"
 )
 
 const keyFile, certificateFile, caFile = "key.pem", "certificate.pem", "ca.pem"
@@ -66,36 +63,4 @@ func (s *setup) writeContext(first *node, issue func(first *node, csr []byte) (_
 		return failure.New(runAgain, "write your context: %w", err)
 	}
 	return errors.Join(os.Remove(s.markFile()), first.readStatus(s.Context()))
-}
-
-// addEndpoints adds the members' addresses to a context that lists one of them. Other contexts use a balancer or a forwarded port.
-func (s *setup) addEndpoints(addresses []string) error {
-	path, err := filepath.EvalSymlinks(s.contextFile)
-	if err != nil {
-		return err
-	}
-	text, err := usertext.ReadFile(path)
-	if err != nil {
-		return err
-	}
-	var listed settings.Context
-	var document yaml.Node // keeps the comments
-	if err := errors.Join(yaml.Unmarshal(text, &listed), yaml.Unmarshal(text, &document)); err != nil {
-		return err
-	}
-	missing := slices.DeleteFunc(slices.Clone(addresses), func(address string) bool { return slices.Contains(listed.Endpoints, address) })
-	if len(missing) == 0 || len(missing) == len(addresses) {
-		return nil
-	}
-	for pair := range slices.Chunk(document.Content[0].Content, 2) {
-		for _, address := range missing {
-			if pair[0].Value == "endpoints" && address != "" {
-				pair[1].Content = append(pair[1].Content, &yaml.Node{Kind: yaml.ScalarNode, Value: address})
-			}
-		}
-	}
-	if text, err = yaml.Marshal(&document); err != nil {
-		return err
-	}
-	return certfile.ReplaceShared(path, text)
 }

@@ -86,7 +86,9 @@ func (s *setup) removeReplaced() error {
 		if n.hasCluster() || !slices.Contains(s.replace, n.name) {
 			continue
 		}
-		s.api.WarnOfLastCustody(n.id())
+		if err := s.api.RefuseLastWithCustodyKey(n.id()); err != nil {
+			return err
+		}
 		s.Notice("removing the earlier member " + n.id() +
 			"; afterwards, acknowledge its lost audit log: see docs/operate/alerts.md#a-lost-audit-log")
 		reply, err := s.api.Cluster.RemoveMember(s.Context(), &warderv1.RemoveMemberRequest{NodeId: n.id()})
@@ -94,6 +96,9 @@ func (s *setup) removeReplaced() error {
 			return err
 		}
 		s.LogWarnings(reply.GetWarnings())
+		if reply.GetTokenExposed() {
+			s.Notice("the earlier member knows the PIN of a shared HSM token; afterwards, run: warder operator exposure " + n.id())
+		}
 	}
 	return nil
 }

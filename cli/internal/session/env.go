@@ -26,6 +26,8 @@ type HSM interface {
 	CreateToken(ctx context.Context, token HSMToken) error
 	// CheckToken tries what a node needs. An error means that the token cannot be opened.
 	CheckToken(ctx context.Context, token HSMToken) (HSMReport, error)
+	// ListKeys returns the keys that nodes have stored in a PKCS#11 token.
+	ListKeys(ctx context.Context, token HSMToken) ([]HSMKey, error)
 }
 
 // ErrWrongPIN is an error of [HSM].
@@ -40,6 +42,15 @@ type HSMToken struct {
 	Env                             []string // additional variables for the library
 	RootKeyBits                     int
 	KMS                             KMSToken // replaces the library if it has a region
+}
+
+// HSMKey is a key that a node has stored in a token.
+type HSMKey struct {
+	Kind        string `json:"kind"` // root, node, transport or custody
+	Label       string `json:"label"`
+	ID          string `json:"id"` // in hex
+	Fingerprint string `json:"-"`
+	Owner       string `json:"-"` // stands for the node's trust domain and name; empty for a key from before release 0.9.0
 }
 
 // KMSToken names one node's keys in AWS KMS.

@@ -19,7 +19,7 @@ const (
 	tpmDevice  = "/dev/tpmrm0"
 	// tctiVariable tells tpm2-pkcs11 how to reach the TPM.
 	tctiVariable = "TPM2_PKCS11_TCTI"
-	// hsmTimeout is the setting hsm.timeout. Generating a key may take six times as long, and a TPM can need minutes.
+	// hsmTimeout is the setting hsm.timeout. Generating a key may take 18 times as long, and a TPM can need minutes.
 	hsmTimeout = time.Minute
 )
 

@@ -207,7 +207,7 @@ func (p *Pipeline) recheckNode(g *Grant, refused error) error {
 		cause := p.Seal.WhySealed()
 		for _, known := range []error{
 			seal.ErrSealedByOperator, seal.ErrNoKeyring, seal.ErrForeignKeyring, keyring.ErrNotRecipient, hsm.ErrPINRefused, hsm.ErrPINLocked,
-			hsm.ErrPINSource, hsm.ErrModuleMissing, hsm.ErrTokenMissing, hsm.ErrKeyNotFound, hsm.ErrTimeout, hsm.ErrUnavailable,
+			hsm.ErrLockedOut, hsm.ErrPINSource, hsm.ErrModuleMissing, hsm.ErrTokenMissing, hsm.ErrKeyNotFound, hsm.ErrTimeout, hsm.ErrUnavailable,
 		} {
 			if errors.Is(cause, known) {
 				return fmt.Errorf("%w: %w", ErrSealed, known)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"warder/api/archive"
 	"warder/api/recovery"
@@ -54,14 +55,14 @@ func keysFromHSM(ctx context.Context, token hsm.Token, m *archive.Manifest) (key
 // checkKeyringBinding returns an error unless this HSM has accepted the keyring before. That the HSM can decrypt the keyring is not
 // enough: anybody could encrypt a forged backup's keyring to the HSM's public root key.
 func checkKeyringBinding(ctx context.Context, token hsm.Token, m *archive.Manifest, ring *keyring.Keyring) error {
-	nodeKey, err := token.NodeKey(ctx)
+	nodeKeys, err := seal.NodeKeysIn(ctx, token)
 	if err != nil {
 		return err
 	}
 	commitment := ring.Commitment()
 	for node, binding := range m.KeyringBindings {
 		member := seal.NodeIdentity{ClusterID: m.Cluster.ID, Node: node, Commitment: commitment[:], KeyringBinding: binding}
-		if member.CheckKeyringBinding(nodeKey, commitment) == nil {
+		if slices.ContainsFunc(nodeKeys, member.IsBindingSignedBy) {
 			return nil
 		}
 	}

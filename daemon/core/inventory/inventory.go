@@ -24,6 +24,20 @@ const (
 	Secured // no node trusts the former CA
 )
 
+// TokenState says whether a removed node can use a member's keys, because it knows the PIN of their HSM token.
+type TokenState string
+
+// The states, in their order. They are stored.
+const (
+	TokenNotShared  TokenState = ""
+	TokenShared     TokenState = "shared"
+	TokenPINChanged TokenState = "pin-changed" // an operator has confirmed a new PIN
+	TokenSecured    TokenState = "secured"     // the data keys have rotated since
+)
+
+// IsExposed reports whether the removed node may have the present data keys through the token.
+func (s TokenState) IsExposed() bool { return s == TokenShared || s == TokenPINChanged }
+
 // Removal is the record of what has happened since a node was removed.
 type Removal struct {
 	Node    string    `json:"node"`
@@ -32,7 +46,8 @@ type Removal struct {
 	Reached time.Time `json:"reached"`            // when the stage began
 	NodeKey []byte    `json:"node_key,omitempty"` // of the node's HSM, if that is known
 
-	Now time.Time `json:"-"` // for a [Finder]
+	Token TokenState `json:"-"` // it has a record of its own
+	Now   time.Time  `json:"-"` // for a [Finder]
 }
 
 // Exposes reports whether the node's intruder may have a secret that was created at the given time.

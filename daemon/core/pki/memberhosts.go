@@ -1,10 +1,12 @@
 package pki
 
 import (
+	"context"
 	"net/url"
 	"slices"
 	"strings"
 
+	"warder/daemon/core/kvread"
 	"warder/daemon/core/seal"
 	"warder/keystore/kv"
 )
@@ -20,4 +22,14 @@ func MemberHosts(tx *kv.Tx) (hosts []string, _ error) {
 		hosts = slices.Concat(hosts, NodeHosts(addresses), strings.Fields(m.TLS.Hosts))
 	}
 	return hosts, err
+}
+
+// MemberEndpoints returns the members' addresses for callers, sorted. They are only a hint, so it returns none after an error.
+func (a *Authority) MemberEndpoints(ctx context.Context) (endpoints []string) {
+	members, _ := kvread.View(ctx, a.db, seal.Members)
+	for _, m := range members {
+		endpoints = append(endpoints, m.Endpoint)
+	}
+	slices.Sort(endpoints)
+	return slices.Compact(endpoints) // the nodes behind a load balancer advertise one address
 }

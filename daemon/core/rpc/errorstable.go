@@ -86,6 +86,7 @@ var libraryErrors = []struct {
 	{hsm.ErrTimeout, private(problem.HSMUnavailable)},
 	{hsm.ErrPINRefused, private(problem.HSMUnavailable)},
 	{hsm.ErrPINLocked, private(problem.HSMUnavailable)},
+	{hsm.ErrLockedOut, private(problem.HSMUnavailable)},
 	{hsm.ErrPINSource, private(problem.HSMUnavailable)},
 	{hsm.ErrBadInput, private(problem.InvalidArgument)},
 	{hsm.ErrKeyNotFound, private(problem.HSMUnavailable)},

@@ -64,6 +64,11 @@ func (k *Keeper) EvictOthers(ctx context.Context) error {
 
 // evict deletes the records of one or more members, seals the keyring to the remaining ones, and requests a rotation of the data keys.
 func (k *Keeper) evict(tx *kv.Tx, members []Member) error {
+	all, err := Members(tx)
+	if err != nil {
+		return err
+	}
+	remaining := slices.DeleteFunc(all, func(m Member) bool { return findMember(members, m.Node) != nil })
 	for _, member := range members {
 		deleteMember(tx, member.Node)
 		if err := deleteJoinTokens(tx, member); err != nil {
@@ -72,11 +77,14 @@ func (k *Keeper) evict(tx *kv.Tx, members []Member) error {
 		if err := k.recordEviction(tx, member); err != nil {
 			return err
 		}
+		if err := recordRemovedKeys(tx, member, remaining); err != nil {
+			return err
+		}
 	}
 	if err := kvjson.Put(tx, pendingRotationKey(), PendingRotation{Evicted: members[0].Node, Since: k.cfg.Clock().UTC()}); err != nil {
 		return err
 	}
-	_, err := k.resealKeyring(tx, sameDataKeys, currentAndNextRoots)
+	_, err = k.resealKeyring(tx, sameDataKeys, currentAndNextRoots)
 	return err
 }
 
@@ -115,6 +123,7 @@ func (k *Keeper) recordEviction(tx *kv.Tx, member Member) error {
 		if k.cfg.SteadyClock().Sub(at) > evictionRetention {
 			tx.Delete(evictedKey(other))
 			tx.Delete(removalKey(other))
+			tx.Delete(removedKeysKey(other))
 		} else if earlier, _ := ReadRemoval(tx, other); bytes.Equal(earlier.NodeKey, member.NodeKey) { // that HSM has got the new keys too
 			earlier.Stage = inventory.Removed
 			err = errors.Join(err, putRemoval(tx, earlier))

@@ -63,13 +63,17 @@ type Config struct {
 type Keeper struct {
 	cfg Config
 
-	// Only Run uses these two fields.
+	// Only Run uses these fields.
 	reportedEncryptions int64    // how many of this node's encryptions the cluster has counted
 	newRoot             *RootKey // this node's new root key for a rotation; may not be published yet
 	generatesROCA       bool     // further keys would only wear the token out
+	tokenKeys           tokenKeys
 
-	loginMu sync.Mutex // held while logging in to the HSM
-	openMu  sync.Mutex // held while opening the keyring, so that an older version never replaces a newer one
+	loginMu   sync.Mutex // held while logging in to the HSM
+	lastLogin time.Time  // guarded by loginMu
+
+	openMu      sync.Mutex // held while opening the keyring, so that an older version never replaces a newer one
+	claimedRoot string     // guarded by openMu; see useOwnRootKey
 
 	mu               sync.Mutex // guards the fields below
 	token            hsm.Token  // nil while the HSM cannot be used; then tokenErr says why
@@ -98,7 +102,7 @@ func NewKeeper(cfg Config) *Keeper {
 	cfg.CheckInterval = cmp.Or(cfg.CheckInterval, time.Minute)
 	cfg.MaintenanceInterval = cmp.Or(cfg.MaintenanceInterval, time.Second)
 	cfg.EncryptionLimit = cmp.Or(cfg.EncryptionLimit, DefaultEncryptionLimit)
-	return &Keeper{cfg: cfg, tokenErr: hsm.ErrUnavailable, hsmErr: hsm.ErrUnavailable}
+	return &Keeper{cfg: cfg, tokenKeys: tokenKeys{}, tokenErr: hsm.ErrUnavailable, hsmErr: hsm.ErrUnavailable}
 }
 
 // SetHSMToken gives the keeper an HSM that is already logged in, to avoid a second login. The keeper closes the token.
@@ -259,8 +263,8 @@ func (k *Keeper) maintain(ctx context.Context) error {
 		return err
 	}
 	steps := []func(context.Context) error{
-		k.confirmKeyringOpened, k.scheduleNewRootKeyRetry, k.publishNewRoot, k.destroyUnpublishedRoot, k.destroyPreviousRoot, k.importCustodyKey, k.shareCustodyKey,
-		k.reportEncryptions,
+		k.noteTokenPeers, k.confirmKeyringOpened, k.scheduleNewRootKeyRetry, k.publishNewRoot, k.destroyUnpublishedRoot, k.destroyPreviousRoot,
+		k.importCustodyKey, k.shareCustodyKey, k.reportEncryptions,
 	}
 	if k.cfg.Cluster.IsLeader() {
 		steps = append(steps, k.advanceRotation, k.rotateDataKeyIfDue)
@@ -282,9 +286,10 @@ func (k *Keeper) login(ctx context.Context, forOperator bool) error {
 	if open {
 		return nil
 	}
-	if !forOperator && (errors.Is(lastErr, hsm.ErrPINRefused) || errors.Is(lastErr, hsm.ErrPINLocked)) {
+	if !forOperator && !mayLogInAgain(lastErr, time.Since(k.lastLogin)) {
 		return lastErr
 	}
+	k.lastLogin = time.Now()
 	token, err := k.cfg.OpenToken(ctx)
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -292,10 +297,26 @@ func (k *Keeper) login(ctx context.Context, forOperator bool) error {
 	return err
 }
 
+// mayLogInAgain reports whether the node may log in without an operator, some time after a login has failed.
+func mayLogInAgain(failure error, since time.Duration) bool {
+	if errors.Is(failure, hsm.ErrLockedOut) {
+		return since >= hsm.LockoutRetry
+	}
+	return !errors.Is(failure, hsm.ErrPINRefused) && !errors.Is(failure, hsm.ErrPINLocked)
+}
+
 // openKeyring decrypts the newest version of the sealed keyring. It does nothing if that version is open.
 func (k *Keeper) openKeyring(ctx context.Context) error {
 	k.openMu.Lock()
 	defer k.openMu.Unlock()
+	if err := k.openNewestKeyring(ctx); err != nil {
+		return err
+	}
+	return k.useOwnRootKey(ctx)
+}
+
+// openNewestKeyring is openKeyring with any root key that the HSM has. The caller holds openMu.
+func (k *Keeper) openNewestKeyring(ctx context.Context) error {
 	if token, err := k.Token(); err == nil && k.cfg.Endorse != nil { // first, because an unsealed node proposes changes at once
 		k.cfg.Endorse(ctx, token)
 	}
@@ -349,7 +370,7 @@ func (k *Keeper) decrypt(ctx context.Context, sealed []byte) (ring *keyring.Keyr
 	if err != nil {
 		return nil, 0, "", err
 	}
-	ring, rootKey, err := OpenWithHSM(ctx, token, sealed)
+	ring, rootKey, err := OpenWithHSM(ctx, token, sealed, k.ownRootKeys(ctx)...)
 	if err != nil {
 		return nil, 0, "", err
 	}

@@ -288,3 +288,22 @@ func TestRefusedPINIsNotTriedLater(t *testing.T) {
 		}
 	})
 }
+
+func TestNodeUnsealsAfterALockout(t *testing.T) {
+	virtualtime.Test(t, func(t *testing.T) {
+		_, n1 := newTestCluster(t)
+		n1.stop()
+		n1.logins.Store(0)
+		n1.loginErr.Store(&hsm.ErrLockedOut)
+		n1.start(t)
+		time.Sleep(5 * hsm.LockoutRetry / 2)
+		if got := n1.logins.Load(); got != 3 {
+			t.Errorf("%d logins during the lockout, want 3", got)
+		}
+		n1.loginErr.Store(nil)
+		time.Sleep(hsm.LockoutRetry)
+		if n1.keeper.Sealed() {
+			t.Errorf("the node stays sealed: %v", n1.keeper.WhySealed())
+		}
+	})
+}

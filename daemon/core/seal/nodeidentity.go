@@ -8,6 +8,7 @@ import (
 	"crypto/elliptic"
 	"crypto/sha256"
 	"crypto/subtle"
+	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -170,14 +171,38 @@ func (i *NodeIdentity) SignKeyringBinding(ctx context.Context, key hsm.Signer) e
 // CheckKeyringBinding returns [ErrForeignKeyring] unless key signed the binding and the binding is for the keyring with this
 // commitment. key is the node key of the node's HSM.
 func (i NodeIdentity) CheckKeyringBinding(key hsm.Signer, commitment [32]byte) error {
-	digest := i.keyringBindingDigest()
-	if !signedByNode(key.Public(), digest[:], i.KeyringBinding) {
+	if !i.IsBindingSignedBy(key.Public()) {
 		return fmt.Errorf("%w: the node key in this HSM did not sign the keyring binding in %s", ErrForeignKeyring, nodeIdentityFile)
 	}
 	if subtle.ConstantTimeCompare(i.Commitment, commitment[:]) != 1 {
 		return fmt.Errorf("%w: the keyring's commitment differs from the commitment in node.json", ErrForeignKeyring)
 	}
 	return nil
+}
+
+// IsBindingSignedBy reports whether KeyringBinding is a signature of this node key.
+func (i NodeIdentity) IsBindingSignedBy(key crypto.PublicKey) bool {
+	digest := i.keyringBindingDigest()
+	return signedByNode(key, digest[:], i.KeyringBinding)
+}
+
+// NodeKeysIn returns the public halves of all node keys in an HSM. A shared token has those of several nodes, or of a node's predecessors.
+func NodeKeysIn(ctx context.Context, token hsm.Token) (keys []crypto.PublicKey, _ error) {
+	shared, canShare := token.(hsm.SharedToken)
+	if !canShare {
+		own, err := token.NodeKey(ctx)
+		if err != nil {
+			return nil, err
+		}
+		return []crypto.PublicKey{own.Public()}, nil
+	}
+	stored, err := shared.Keys(ctx)
+	for _, key := range stored {
+		if public, err := x509.ParsePKIXPublicKey(key.Public); err == nil { // only a node key has it
+			keys = append(keys, public)
+		}
+	}
+	return keys, err
 }
 
 func (i NodeIdentity) keyringBindingDigest() [32]byte {

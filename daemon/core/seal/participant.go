@@ -132,9 +132,7 @@ func (k *Keeper) scheduleNewRootKeyRetry(ctx context.Context) error {
 	if self == nil || self.Next == nil || k.RootFingerprint() == self.Next.Fingerprint().String() {
 		return nil
 	}
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.revision = 0
+	k.forgetRevision()
 	return nil
 }
 

@@ -58,6 +58,18 @@ func recipientID(hash hsm.Hash, fingerprint hsm.Fingerprint) string {
 	return strings.Join([]string{recipientScheme, string(hash), strings.TrimPrefix(fingerprint.String(), "sha256:")}, ":")
 }
 
+// preferredLast returns the recipients, with those of the preferred keys moved to the end.
+func preferredLast(recipients []string, preferred []RootKey) []string {
+	ordered := slices.Clone(recipients)
+	for _, key := range preferred {
+		id := recipientID(hsm.Hash(key.Hash), key.Fingerprint())
+		if at := slices.Index(ordered, id); at >= 0 {
+			ordered = append(slices.Delete(ordered, at, at+1), id)
+		}
+	}
+	return ordered
+}
+
 // findRootKey searches the HSM for the recipients' root keys and returns the first match. It starts with the last recipient, which is the newest.
 // It returns [keyring.ErrNotRecipient] if the HSM has none of the keys.
 func findRootKey(ctx context.Context, token hsm.Token, recipients []string) (hsm.RootKey, error) {

@@ -25,12 +25,19 @@ func ReadRemoval(tx *kv.Tx, node string) (removal inventory.Removal, _ error) {
 	if evicted.IsZero() {
 		return removal, fmt.Errorf("%w: %q", errNotRemoved, node)
 	}
+	keys, err := readRemovedKeys(tx, node)
+	if err != nil {
+		return removal, err
+	}
 	_, err = kvjson.Find(tx, removalKey(node), &removal)
 	if !removal.Time.Equal(evicted) {
 		removal = inventory.Removal{Node: node, Time: evicted, Stage: inventory.Removed, Reached: evicted}
 	}
 	if _, err := ReadRecovery(tx); errors.Is(err, ErrNoRecovery) { // there is no key to replace
 		removal.Stage = max(removal.Stage, inventory.RecoveryReplaced)
+	}
+	if removal.Token = keys.Token; removal.Token == inventory.TokenShared { // no replacement counts while the node can open the keyring
+		removal.Stage = inventory.Removed
 	}
 	return removal, err
 }
@@ -64,5 +71,5 @@ func advanceRemovalsAfter(tx *kv.Tx, rotation Rotation) error {
 	if err != nil || isRequested || rotation.Kind != RotateData {
 		return err
 	}
-	return AdvanceRemovals(tx, inventory.DataRotated, rotation.Finished)
+	return errors.Join(secureTokens(tx), AdvanceRemovals(tx, inventory.DataRotated, rotation.Finished))
 }

@@ -16,12 +16,13 @@ import (
 
 // OpenWithHSM decrypts a sealed keyring, and returns it with the root key that decrypted it. The error is
 // [keyring.ErrNotRecipient] if the keyring is sealed to no root key in this HSM. The caller must make sure that the keyring is genuine.
-func OpenWithHSM(ctx context.Context, token hsm.Token, sealed []byte) (*keyring.Keyring, RootKey, error) {
+// If the HSM has the keys of several nodes, it uses one of the preferred ones.
+func OpenWithHSM(ctx context.Context, token hsm.Token, sealed []byte, preferred ...RootKey) (*keyring.Keyring, RootKey, error) {
 	header, err := keyring.ParseHeader(sealed)
 	if err != nil {
 		return nil, RootKey{}, err
 	}
-	key, err := findRootKey(ctx, token, header.Recipients)
+	key, err := findRootKey(ctx, token, preferredLast(header.Recipients, preferred))
 	if err != nil {
 		return nil, RootKey{}, err
 	}
@@ -78,7 +79,7 @@ func ReplaceMembers(tx *kv.Tx, ring *keyring.Keyring, only Member) (evictions ma
 	evicted := only.Admitted.Add(-time.Second) // the new member may have a former member's name, and its certificate must be newer
 	for _, member := range former {
 		deleteMember(tx, member.Node)
-		if err := kvjson.Put(tx, evictedKey(member.Node), evicted); err != nil {
+		if err := errors.Join(kvjson.Put(tx, evictedKey(member.Node), evicted), recordRemovedKeys(tx, member, nil)); err != nil {
 			return nil, err
 		}
 	}

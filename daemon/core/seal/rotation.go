@@ -104,9 +104,10 @@ func (k *Keeper) StartRotation(ctx context.Context, kind RotationKind, node stri
 	return k.startRotation(ctx, Rotation{Kind: kind, Node: node})
 }
 
-// StartDataRotation is [Keeper.StartRotation] for the data keys, with [Rotation.SkipsBackup].
-func (k *Keeper) StartDataRotation(ctx context.Context, skipsBackup bool) (Rotation, error) {
-	return k.startRotation(ctx, Rotation{Kind: RotateData, SkipsBackup: skipsBackup})
+// StartDataRotation is [Keeper.StartRotation] for the data keys, with [Rotation.SkipsBackup]. pinChangedFor names removed
+// nodes that do not know the PIN of their shared token any more.
+func (k *Keeper) StartDataRotation(ctx context.Context, skipsBackup bool, pinChangedFor ...string) (Rotation, error) {
+	return k.startRotation(ctx, Rotation{Kind: RotateData, SkipsBackup: skipsBackup}, pinChangedFor...)
 }
 
 // StartRootRotation is [Keeper.StartRotation] for root keys, which may become weaker if that is accepted.
@@ -114,7 +115,7 @@ func (k *Keeper) StartRootRotation(ctx context.Context, node string, acceptsWeak
 	return k.startRotation(ctx, Rotation{Kind: RotateRoot, Node: node, AcceptsWeakerKey: acceptsWeakerKey})
 }
 
-func (k *Keeper) startRotation(ctx context.Context, wanted Rotation) (Rotation, error) {
+func (k *Keeper) startRotation(ctx context.Context, wanted Rotation, pinChangedFor ...string) (Rotation, error) {
 	var started Rotation
 	err := k.updateKeyring(ctx, func(tx *kv.Tx) error {
 		var member Member
@@ -129,6 +130,11 @@ func (k *Keeper) startRotation(ctx context.Context, wanted Rotation) (Rotation, 
 		}
 		if last.Running() {
 			return ErrRotating
+		}
+		for _, node := range pinChangedFor {
+			if err := k.confirmNewPIN(tx, node); err != nil {
+				return err
+			}
 		}
 		started = wanted
 		started.ID, started.Started = last.ID+1, k.cfg.Clock().UTC()

@@ -22,6 +22,7 @@ type Member struct {
 	Previous     *RootKey  `json:"previous,omitempty"` // was replaced by Root, but is not destroyed yet
 	Admitted     time.Time `json:"admitted"`
 	TLS          TLSReport `json:"tls,omitzero"`
+	TokenPeers   []string  `json:"token_peers,omitempty"` // the other members whose keys it has found in its HSM token
 }
 
 // RootKey is the public part of a root key. The keyring is sealed to it; only the HSM with the private part can open it.

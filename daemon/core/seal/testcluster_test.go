@@ -93,6 +93,7 @@ type testMember struct {
 	ended    chan error
 
 	encryptionLimit int64 // 0 for the default
+	sharesToken     bool  // its HSM is an [hsm.SharedToken]
 
 	// Tests set these fields before they start the member. All may be nil.
 	beforeRootKey func(hsm.Fingerprint) error // called before a root key is looked up; an error fails the lookup
@@ -249,6 +250,9 @@ func (m *testMember) newKeeper() {
 			}
 			if err := m.loginErr.Load(); err != nil {
 				return nil, *err
+			}
+			if m.sharesToken {
+				return sharedToken{testToken{m.hsm, m}}, nil
 			}
 			return testToken{m.hsm, m}, nil
 		},

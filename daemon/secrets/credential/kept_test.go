@@ -311,14 +311,15 @@ func TestDestructionReachesTheCopiesOfAValue(t *testing.T) {
 func TestExpiredVersionsCountAgainstNoLimit(t *testing.T) {
 	f := openSecret(t)
 	f.put("first")
+	f.rotate("second", time.Hour)
 	f.check(nil, f.db.Update(t.Context(), func(tx *kv.Tx) error { // one transaction is much faster than a thousand
 		entry, err := keystore.Get(tx, keystore.Ref{Kind: credential.Kind, Namespace: "shop", Name: "db"})
 		if err != nil {
 			return err
 		}
-		material, first, err := keystore.Material(tx, entry.Ref, 1)
+		material, second, err := keystore.Material(tx, entry.Ref, 2)
 		for err == nil && len(entry.Versions) < keystore.MaxVersions {
-			entry, err = keystore.AddVersion(tx, entry, material, first.Info, f.now, f.now.Add(time.Hour))
+			entry, err = keystore.AddVersion(tx, entry, material, second.Info, f.now, f.now.Add(time.Hour))
 		}
 		return err
 	}))

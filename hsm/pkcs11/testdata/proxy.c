@@ -4,7 +4,8 @@
  * PROXY_MODULE  the other module
  * PROXY_CALLS   a file to which each call appends the name of its function
  * PROXY_IMITATE a product whose documented refusals the module adds: yubihsm, kms, cloudhsm, luna, opensc or nethsm;
- *               or nolabels, which keeps no key's label
+ *               opensc-0.23 or tpm; or nolabels, which keeps no key's label
+ * PROXY_USER    with cloudhsm: the user, who sees only its own private keys, but all public ones
  * PROXY_FAULTS  a file with one fault on each line. It is read at each call, so it may change while the module runs:
  *
  *   FUNCTION rv 0x30            the function returns this code and does nothing
@@ -17,6 +18,7 @@
  *   FUNCTION ignore 1           the function ignores the template and makes the new key extractable; 2: not sensitive
  *   C_GenerateKeyPair late 0x30 the key pair is generated, and the function returns this code
  *   C_GetAttributeValue leak 1  all keys are reported as extractable; 2: as not sensitive
+ *   FUNCTION expire 0           with yubihsm: the login ends, and the module notices that only when its last session is closed
  *   C_GetTokenInfo flags 2      the token reports these flags besides its own
  *   C_GetTokenInfo swap 1       the token reports another serial number; 2: another label
  *
@@ -36,6 +38,7 @@
 static CK_FUNCTION_LIST_PTR real;
 static CK_FUNCTION_LIST ours;
 static CK_SLOT_ID slot;
+static _Atomic int sessions, expired;
 
 /*
  * running is read-locked during each call, and write-locked while "drop" closes all sessions. SoftHSM crashes if a session is closed
@@ -92,6 +95,11 @@ static int fault(const char *name, CK_MECHANISM_TYPE mechanism, struct lie *lie,
 	}
 	if (f)
 		fclose(f);
+	if (found && strcmp(kind, "expire") == 0)
+		expired = 1;
+	*rv = CKR_SESSION_CLOSED;
+	if (expired && !strstr("C_GetTokenInfo C_OpenSession C_CloseSession C_Login", name))
+		return 1;
 	if (!found)
 		return 0;
 	*rv = CKR_MECHANISM_INVALID;
@@ -131,6 +139,11 @@ static int imitates(const char *product)
 	return name && strcmp(name, product) == 0;
 }
 
+static int is_opensc(void)
+{
+	return imitates("opensc") || imitates("opensc-0.23");
+}
+
 static CK_ATTRIBUTE_PTR find(CK_ATTRIBUTE_TYPE type, CK_ATTRIBUTE_PTR t, CK_ULONG n)
 {
 	for (; n > 0; n--, t++)
@@ -145,7 +158,7 @@ static CK_RV place(CK_ATTRIBUTE_PTR t, CK_ULONG n)
 	CK_ATTRIBUTE_PTR token = find(CKA_TOKEN, t, n);
 	if (token && imitates("kms"))
 		return CKR_TEMPLATE_INCONSISTENT;
-	if (token && (imitates("opensc") || imitates("nethsm")))
+	if (token && (is_opensc() || imitates("nethsm")))
 		*(CK_BBOOL *)token->pValue = CK_TRUE;
 	return token && !*(CK_BBOOL *)token->pValue && imitates("yubihsm") ? CKR_ATTRIBUTE_VALUE_INVALID : CKR_OK;
 }
@@ -160,6 +173,24 @@ static void rename_key(CK_ATTRIBUTE_PTR t, CK_ULONG n)
 		label->ulValueLen = 0;
 }
 
+/* owner returns the attribute that marks the private keys of a CloudHSM's user. */
+static CK_ATTRIBUTE owner(void)
+{
+	char *user = getenv("PROXY_USER");
+	return (CK_ATTRIBUTE){CKA_SUBJECT, user ? user : "user", strlen(user ? user : "user")};
+}
+
+/* is_taken reports whether any user has an object with this attribute. */
+static int is_taken(CK_SESSION_HANDLE s, CK_ATTRIBUTE_PTR attribute)
+{
+	CK_OBJECT_HANDLE found;
+	CK_ULONG count = 0;
+	real->C_FindObjectsInit(s, attribute, 1);
+	real->C_FindObjects(s, &found, 1, &count);
+	real->C_FindObjectsFinal(s);
+	return count != 0;
+}
+
 /* kms_generate accepts what Cloud KMS accepts: no public template, an algorithm, and a valid name that no key has. */
 static CK_RV kms_generate(CK_SESSION_HANDLE s, CK_MECHANISM_PTR m, CK_ULONG n, CK_ATTRIBUTE_PTR b, CK_ULONG o, CK_OBJECT_HANDLE_PTR p, CK_OBJECT_HANDLE_PTR q)
 {
@@ -167,16 +198,13 @@ static CK_RV kms_generate(CK_SESSION_HANDLE s, CK_MECHANISM_PTR m, CK_ULONG n, C
 	static CK_ULONG bits = 3072;
 	static CK_BYTE exponent[] = {1, 0, 1}, p256[] = {6, 8, 0x2a, 0x86, 0x48, 0xce, 0x3d, 3, 1, 7};
 	CK_ATTRIBUTE_PTR label = find(CKA_LABEL, b, o), algorithm = find(0x8001E101, b, o);
-	CK_ULONG i, taken = 0, rsa = m->mechanism == CKM_RSA_PKCS_KEY_PAIR_GEN;
+	CK_ULONG i, rsa = m->mechanism == CKM_RSA_PKCS_KEY_PAIR_GEN;
 	if (n != 0 || o != 2 || !label || !algorithm || *(CK_ULONG *)algorithm->pValue != (rsa ? 9 : 12))
 		return CKR_TEMPLATE_INCONSISTENT;
 	for (i = 0; i < label->ulValueLen; i++)
 		if (i == 63 || !(isalnum(((CK_BYTE_PTR)label->pValue)[i]) || strchr("_-", ((char *)label->pValue)[i])))
 			return CKR_ATTRIBUTE_VALUE_INVALID;
-	real->C_FindObjectsInit(s, label, 1);
-	real->C_FindObjects(s, p, 1, &taken);
-	real->C_FindObjectsFinal(s);
-	if (taken)
+	if (is_taken(s, label))
 		return CKR_ARGUMENTS_BAD;
 	CK_ATTRIBUTE id = {CKA_ID, label->pValue, label->ulValueLen}, token = {CKA_TOKEN, &yes, 1};
 	CK_ATTRIBUTE size = {CKA_MODULUS_BITS, &bits, sizeof bits}, curve = {CKA_EC_PARAMS, p256, sizeof p256};
@@ -217,8 +245,8 @@ static CK_RV kms_generate(CK_SESSION_HANDLE s, CK_MECHANISM_PTR m, CK_ULONG n, C
 
 static CK_RV p_Initialize(CK_VOID_PTR a) CALL(C_Initialize, NONE, (a))
 static CK_RV p_GetSlotList(CK_BBOOL p, CK_SLOT_ID_PTR l, CK_ULONG_PTR n) CALL(C_GetSlotList, NONE, (p, l, n))
-static CK_RV p_Login(CK_SESSION_HANDLE s, CK_USER_TYPE u, CK_UTF8CHAR_PTR p, CK_ULONG n) CALL(C_Login, NONE, (s, u, p, n))
-static CK_RV p_CloseSession(CK_SESSION_HANDLE s) CALL(C_CloseSession, NONE, (s))
+static CK_RV login(CK_SESSION_HANDLE s, CK_USER_TYPE u, CK_UTF8CHAR_PTR p, CK_ULONG n) CALL(C_Login, NONE, (s, u, p, n))
+static CK_RV close_session(CK_SESSION_HANDLE s) CALL(C_CloseSession, NONE, (s))
 static CK_RV search(CK_SESSION_HANDLE s, CK_ATTRIBUTE_PTR t, CK_ULONG n) CALL(C_FindObjectsInit, NONE, (s, t, n))
 static CK_RV p_FindObjects(CK_SESSION_HANDLE s, CK_OBJECT_HANDLE_PTR o, CK_ULONG m, CK_ULONG_PTR n) PASS(C_FindObjects, (s, o, m, n))
 static CK_RV p_FindObjectsFinal(CK_SESSION_HANDLE s) PASS(C_FindObjectsFinal, (s))
@@ -233,30 +261,70 @@ static CK_RV generate_pair(CK_SESSION_HANDLE s, CK_MECHANISM_PTR m, CK_ATTRIBUTE
 static CK_RV wrap(CK_SESSION_HANDLE s, CK_MECHANISM_PTR m, CK_OBJECT_HANDLE w, CK_OBJECT_HANDLE k, CK_BYTE_PTR o, CK_ULONG_PTR n) CALL(C_WrapKey, m->mechanism, (s, m, w, k, o, n))
 static CK_RV p_UnwrapKey(CK_SESSION_HANDLE s, CK_MECHANISM_PTR m, CK_OBJECT_HANDLE w, CK_BYTE_PTR b, CK_ULONG n, CK_ATTRIBUTE_PTR t, CK_ULONG c, CK_OBJECT_HANDLE_PTR k) MAKE(C_UnwrapKey, m->mechanism, t, c, (s, m, w, b, n, t, c, k))
 
+/* A YubiHSM's module refuses a password of less than 8 characters, which follows the 4 digits of a key's ID. */
+static CK_RV p_Login(CK_SESSION_HANDLE s, CK_USER_TYPE u, CK_UTF8CHAR_PTR p, CK_ULONG n)
+{
+	return imitates("yubihsm") && n < 4 + 8 ? CKR_ARGUMENTS_BAD : login(s, u, p, n);
+}
+
+/* A TPM's handles outlast a logout, and those of SoftHSM do not. */
+static CK_RV p_Logout(CK_SESSION_HANDLE s)
+{
+	return imitates("tpm") ? CKR_OK : real->C_Logout(s);
+}
+
+static CK_RV p_CloseSession(CK_SESSION_HANDLE s)
+{
+	CK_RV rv = close_session(s);
+	if (rv == CKR_OK && --sessions == 0)
+		expired = 0;
+	return rv;
+}
+
+/* cloudhsm_generate refuses an ID that any user's key has. */
+static CK_RV cloudhsm_generate(CK_SESSION_HANDLE s, CK_MECHANISM_PTR m, CK_ATTRIBUTE_PTR a, CK_ULONG n, CK_ATTRIBUTE_PTR b, CK_ULONG o, CK_OBJECT_HANDLE_PTR p, CK_OBJECT_HANDLE_PTR q)
+{
+	CK_ATTRIBUTE_PTR id = find(CKA_ID, b, o);
+	CK_ATTRIBUTE owned[o + 1];
+	if (id && is_taken(s, id))
+		return CKR_ATTRIBUTE_VALUE_INVALID;
+	memcpy(owned, b, o * sizeof *b);
+	owned[o] = owner();
+	return generate_pair(s, m, a, n, owned, o + 1, p, q);
+}
+
 static CK_RV p_GenerateKeyPair(CK_SESSION_HANDLE s, CK_MECHANISM_PTR m, CK_ATTRIBUTE_PTR a, CK_ULONG n, CK_ATTRIBUTE_PTR b, CK_ULONG o, CK_OBJECT_HANDLE_PTR p, CK_OBJECT_HANDLE_PTR q)
 {
 	place(a, n);
 	rename_key(a, n);
 	rename_key(b, o);
+	if (imitates("cloudhsm"))
+		return cloudhsm_generate(s, m, a, n, b, o, p, q);
 	return imitates("kms") ? kms_generate(s, m, n, b, o, p, q) : generate_pair(s, m, a, n, b, o, p, q);
 }
 
 /* A YubiHSM searches by capabilities, and takes a key for ECDH for one that decrypts. So the type of the key does not narrow such a search. */
 static CK_RV p_FindObjectsInit(CK_SESSION_HANDLE s, CK_ATTRIBUTE_PTR t, CK_ULONG n)
 {
-	CK_ATTRIBUTE_PTR type = find(CKA_KEY_TYPE, t, n), decrypt = find(CKA_DECRYPT, t, n);
+	CK_ATTRIBUTE_PTR type = find(CKA_KEY_TYPE, t, n), decrypt = find(CKA_DECRYPT, t, n), class = find(CKA_CLASS, t, n);
 	CK_ATTRIBUTE wider[n + 1];
 	CK_ULONG i;
 	for (i = 0; i < n; i++)
 		wider[i] = imitates("yubihsm") && decrypt && t + i == type ? *decrypt : t[i];
+	if (imitates("cloudhsm") && class && *(CK_OBJECT_CLASS *)class->pValue == CKO_PRIVATE_KEY)
+		wider[n++] = owner();
 	return search(s, wider, n);
 }
 
 static CK_RV p_GetInfo(CK_INFO_PTR info)
 {
 	CK_RV rv = real->C_GetInfo(info);
-	if (imitates("opensc"))
+	if (is_opensc()) {
 		memcpy(info->manufacturerID, "OpenSC Project                  ", 32);
+		info->libraryVersion = (CK_VERSION){0, imitates("opensc") ? 26 : 23};
+	}
+	if (imitates("tpm"))
+		memcpy(info->manufacturerID, "tpm2-software.github.io         ", 32);
 	return rv;
 }
 
@@ -277,6 +345,7 @@ static CK_RV p_OpenSession(CK_SLOT_ID i, CK_FLAGS f, CK_VOID_PTR a, CK_NOTIFY n,
 	slot = i;
 	if (fault("C_OpenSession", NONE, NULL, &rv))
 		return rv;
+	sessions++;
 	PASS(C_OpenSession, (i, f, a, n, s))
 }
 
@@ -314,7 +383,7 @@ static CK_RV p_GetAttributeValue(CK_SESSION_HANDLE s, CK_OBJECT_HANDLE o, CK_ATT
 	for (i = 0; i < n; i++) {
 		if (lie.leak == 1 && t[i].type == CKA_EXTRACTABLE && t[i].pValue)
 			*(CK_BBOOL *)t[i].pValue = CK_TRUE;
-		if (lie.leak == 2 && t[i].type == CKA_SENSITIVE && t[i].pValue)
+		if ((lie.leak == 2 || imitates("opensc-0.23")) && t[i].type == CKA_SENSITIVE && t[i].pValue)
 			*(CK_BBOOL *)t[i].pValue = CK_FALSE;
 	}
 	return rv;
@@ -335,6 +404,7 @@ CK_RV C_GetFunctionList(CK_FUNCTION_LIST_PTR_PTR list)
 	ours.C_OpenSession = p_OpenSession;
 	ours.C_CloseSession = p_CloseSession;
 	ours.C_Login = p_Login;
+	ours.C_Logout = p_Logout;
 	ours.C_FindObjectsInit = p_FindObjectsInit;
 	ours.C_FindObjects = p_FindObjects;
 	ours.C_FindObjectsFinal = p_FindObjectsFinal;

@@ -1,6 +1,7 @@
 package testcluster
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
@@ -19,12 +20,26 @@ type SoftHSM struct {
 	Timeout time.Duration
 	// LabelSuffix is added to the label of each token. A label has at most 32 bytes.
 	LabelSuffix string
+	// Imitate names a product whose traits the proxy module adds, such as "yubihsm". Each node is a user of its own at "cloudhsm".
+	Imitate string
+
+	sharedDir string // see ShareToken
+}
+
+// ShareToken gives all further nodes the same new token, and returns the variables with which other programs find it.
+func (h *SoftHSM) ShareToken(t testing.TB) (env []string) {
+	t.Helper()
+	h.sharedDir = t.TempDir()
+	tools := &Node{ID: "tools", Dir: t.TempDir()}
+	h.configLines(t, tools)
+	h.initToken(t, tools)
+	return tools.Env
 }
 
 // The user PIN of every token, and a PIN that the tokens refuse.
 const (
-	pin      = "e2e-1234"
-	WrongPIN = "e2e-4321"
+	pin      = "0001e2e-1234"
+	WrongPIN = "0001e2e-4321"
 )
 
 // NewSoftHSM prepares SoftHSM for a test cluster, behind a PKCS#11 proxy that can inject faults.
@@ -76,12 +91,20 @@ func mustRunCommand(t testing.TB, env []string, name string, args ...string) {
 // Config creates a node's token, and returns the configuration lines for it.
 func (h *SoftHSM) Config(t testing.TB, n *Node) string {
 	t.Helper()
+	if h.sharedDir != "" {
+		return h.configLines(t, n)
+	}
 	if err := os.Mkdir(h.TokenDir(n), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	lines := h.configLines(t, n)
-	mustRunCommand(t, n.Env, "softhsm2-util", "--init-token", "--free", "--label", h.Label(n), "--so-pin", "e2e-so-1234", "--pin", pin)
+	h.initToken(t, n)
 	return lines
+}
+
+func (h *SoftHSM) initToken(t testing.TB, n *Node) {
+	t.Helper()
+	mustRunCommand(t, n.Env, "softhsm2-util", "--init-token", "--free", "--label", h.Label(n), "--so-pin", "e2e-so-1234", "--pin", pin)
 }
 
 // CopyToken copies a node's token for a copy of the node, and returns the configuration lines for it. See [Cluster.CopyNode].
@@ -100,15 +123,23 @@ func (h *SoftHSM) configLines(t testing.TB, n *Node) string {
 		t.Fatal(err)
 	}
 	n.Env = append(n.Env, "SOFTHSM2_CONF="+config, "PROXY_MODULE="+h.module, "PROXY_FAULTS="+h.faultFile(n), "PROXY_CALLS="+h.callLogPath(n))
+	n.Env = append(n.Env, "PROXY_IMITATE="+h.Imitate, "PROXY_USER="+n.ID)
 	h.SetPIN(t, n, pin)
 	return fmt.Sprintf("hsm:\n  module: %s\n  label: %q\n  pin: file:%s\n  timeout: %s\n", h.loaded, h.Label(n), filepath.Join(n.Dir, "pin"), h.Timeout)
 }
 
 // Label returns the label of a node's token.
-func (h *SoftHSM) Label(n *Node) string { return "e2e-" + n.ID + h.LabelSuffix }
+func (h *SoftHSM) Label(n *Node) string {
+	if h.sharedDir != "" {
+		return "e2e-shared"
+	}
+	return "e2e-" + n.ID + h.LabelSuffix
+}
 
 // TokenDir returns the folder with a node's token.
-func (h *SoftHSM) TokenDir(n *Node) string { return filepath.Join(n.Dir, "tokens") }
+func (h *SoftHSM) TokenDir(n *Node) string {
+	return cmp.Or(h.sharedDir, filepath.Join(n.Dir, "tokens"))
+}
 
 func (h *SoftHSM) faultFile(n *Node) string   { return filepath.Join(n.Dir, "faults") }
 func (h *SoftHSM) callLogPath(n *Node) string { return filepath.Join(n.Dir, "calls") }

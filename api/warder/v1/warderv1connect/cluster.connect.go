@@ -76,7 +76,7 @@ type ClusterServiceClient interface {
 	JoinCluster(context.Context, *v1.JoinClusterRequest) (*v1.JoinClusterResponse, error)
 	// RemoveMember removes a node, takes away its access to the keyring, and rotates the data keys.
 	RemoveMember(context.Context, *v1.RemoveMemberRequest) (*v1.RemoveMemberResponse, error)
-	// StepDown moves the leadership to another node.
+	// StepDown moves the leadership to another voter that can run the cluster's jobs.
 	StepDown(context.Context, *v1.StepDownRequest) (*v1.StepDownResponse, error)
 	// RotateRoot replaces the root key in the HSM of one node or of every node.
 	RotateRoot(context.Context, *v1.RotateRootRequest) (*v1.RotateRootResponse, error)
@@ -281,7 +281,7 @@ type ClusterServiceHandler interface {
 	JoinCluster(context.Context, *v1.JoinClusterRequest) (*v1.JoinClusterResponse, error)
 	// RemoveMember removes a node, takes away its access to the keyring, and rotates the data keys.
 	RemoveMember(context.Context, *v1.RemoveMemberRequest) (*v1.RemoveMemberResponse, error)
-	// StepDown moves the leadership to another node.
+	// StepDown moves the leadership to another voter that can run the cluster's jobs.
 	StepDown(context.Context, *v1.StepDownRequest) (*v1.StepDownResponse, error)
 	// RotateRoot replaces the root key in the HSM of one node or of every node.
 	RotateRoot(context.Context, *v1.RotateRootRequest) (*v1.RotateRootResponse, error)
