@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"regexp"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -86,15 +87,28 @@ func (g *gunicorn) request() error {
 	return nil
 }
 
-// watch sends requests until its result is called. That returns the longest time without a success, and the number of failures.
-func (g *gunicorn) watch() (stop func() (longest time.Duration, failures int)) {
+// acceptsLogin returns a check that the server does not lock the login that is active now. Unlike a request, it opens no session of
+// that login. A rotation that sees such sessions waits for their end, and never reaches the lock test.
+func (g *gunicorn) acceptsLogin() func() error {
+	login := g.active().name
+	return func() error {
+		testcluster.Sleep(g, 400*time.Millisecond) // each query starts a program
+		if !strings.Contains(g.unlockedLogins(), login) {
+			return errors.New(login + " is locked")
+		}
+		return nil
+	}
+}
+
+// watch repeats a check until its result is called. That returns the longest time without a success, and the number of failures.
+func (g *gunicorn) watch(check func() error) (stop func() (longest time.Duration, failures int)) {
 	var longest time.Duration
 	var failures int
 	var running sync.WaitGroup
 	stopping := make(chan struct{})
 	running.Go(func() {
 		for lastSuccess := time.Now(); ; {
-			if g.request() == nil {
+			if check() == nil {
 				lastSuccess = time.Now()
 			} else {
 				failures++
@@ -118,10 +132,8 @@ func (g *gunicorn) watch() (stop func() (longest time.Duration, failures int)) {
 
 func (g *gunicorn) wantServing() {
 	g.Helper()
-	for range 5 {
-		if err := g.request(); err != nil {
-			g.Fatalf("gunicorn fails: %v; %v", err, g.source())
-		}
+	if err := g.request(); err != nil {
+		g.Fatalf("gunicorn fails: %v; %v", err, g.source())
 	}
 }
 
@@ -129,7 +141,7 @@ func (g *gunicorn) wantServing() {
 func (g *gunicorn) awaitNamed() (id string) {
 	g.Helper()
 	named := regexp.MustCompile(`the old login is used by agent secrets on \S+ \(workload:shop/web, (\S+)\)`)
-	testcluster.Eventually(g, "the rotation names the program", 5*time.Minute, func() error {
+	testcluster.Eventually(g, "the rotation names the program", 8*time.Minute, func() error {
 		source := g.source()
 		if found := named.FindStringSubmatch(source.GetFailure()); found != nil {
 			id = found[1]
@@ -144,12 +156,12 @@ func (g *gunicorn) awaitNamed() (id string) {
 func TestGunicornWithPreloadKeepsItsLogin(t *testing.T) {
 	withRotatedSecretAt(t, probedKinds, 1, func(r *rotated) {
 		g := r.startGunicorn("--preload", "$URL")
-		stop := g.watch()
+		stop := g.watch(g.acceptsLogin())
 		output := r.run("! warder rotation start shop/db --timeout 3m")
 		id := g.awaitNamed()
 		testcluster.Sleep(r, 3*time.Second)
-		longest, failures := stop()
-		r.Logf("%d requests have failed, for at most %s", failures, longest)
+		longest, _ := stop()
+		r.Logf("the login was locked for %s", longest)
 		if longest > maxDowntime || !regexp.MustCompile("still uses the old login.*"+id).MatchString(output) {
 			r.Errorf("gunicorn was down for %s, and the command says:\n%s", longest, output)
 		}
@@ -161,7 +173,7 @@ func TestGunicornWithPreloadKeepsItsLogin(t *testing.T) {
 		r.awaitEnd(done)
 		g.wantServing()
 
-		stop = g.watch() // without --preload, the signal is enough
+		stop = g.watch(g.request) // without --preload, the signal is enough
 		r.rotate()
 		if _, failures := stop(); failures > 0 {
 			r.Errorf("%d requests have failed after a working reload", failures)
@@ -186,14 +198,15 @@ func TestLeaderIsKilledAtEachStepOfTheLockTest(t *testing.T) {
 		} {
 			var leader *testcluster.Node
 			release := func() {}
-			stop := g.watch()
+			acceptsLogin := g.acceptsLogin()
+			stop := g.watch(acceptsLogin)
 			if c.request == nil {
 				leader = r.beginAndAwait(c.step)
 			} else {
 				leader, release = r.beginAndHold(c.step, c.request, c.isResponse)
 			}
 			leader.Kill()
-			testcluster.Eventually(r, "the next leader unlocks after "+c.step.String(), time.Minute, g.request)
+			testcluster.Eventually(r, "the next leader unlocks after "+c.step.String(), time.Minute, acceptsLogin)
 			release()
 			leader.Start(r) // a rotation waits for a node that is down
 			id := g.awaitNamed()

@@ -53,7 +53,7 @@ func TestHurriedTeam(t *testing.T) {
 	t.Parallel()
 	team := &hurriedTeam{server: startServer(t, "postgresql"), shell: newShell(t, 1)}
 	team.moveIn()
-	stop := team.balancer.watch()
+	stop := team.balancer.watch(team.balancer.request)
 	team.mistakeValues()
 	team.mistakeAccess()
 	team.rotateTheLogin()

@@ -137,7 +137,7 @@ func (r *rotated) rotate() {
 // awaitEnd checks that the active value works until the rotation has ended, and that then no other does.
 func (r *rotated) awaitEnd(want warderv1.RotationOutcome) {
 	r.Helper()
-	testcluster.Eventually(r, "the rotation ends", 3*time.Minute, func() error {
+	testcluster.Eventually(r, "the rotation ends", 8*time.Minute, func() error {
 		source := r.source()
 		r.wantActiveWorks()
 		r.wantClean("the status", fmt.Sprint(source), "")
@@ -158,12 +158,16 @@ func (r *rotated) awaitEnd(want warderv1.RotationOutcome) {
 			r.Errorf("an old password: %v", err)
 		}
 	}
-	unlocked := r.server.sql(r.T, map[string]string{
+	if unlocked := r.unlockedLogins(); unlocked != active.name {
+		r.Errorf("%q can log in, want only %s", unlocked, active.name)
+	}
+}
+
+// unlockedLogins returns those of Warder's logins that the server does not lock, one on each line.
+func (r *rotated) unlockedLogins() string {
+	return r.server.sql(r.T, map[string]string{
 		"postgresql": "SELECT rolname FROM pg_roles WHERE rolcanlogin AND rolname",
 		"mysql":      "SELECT user FROM mysql.user WHERE account_locked = 'N' AND user",
 		"mariadb":    `SELECT user FROM mysql.global_priv WHERE priv NOT LIKE '%"account_locked":true%' AND user`,
 	}[r.server.kind]+" LIKE 'wr%'")
-	if unlocked != active.name {
-		r.Errorf("%q can log in, want only %s", unlocked, active.name)
-	}
 }

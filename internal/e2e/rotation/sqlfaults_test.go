@@ -43,7 +43,7 @@ func (r *rotated) beginAndHold(step warderv1.RotationStep, request *regexp.Regex
 		}
 	})
 	r.begin()
-	testcluster.Eventually(r, "the rotation reaches "+step.String(), time.Minute, func() error {
+	testcluster.Eventually(r, "the rotation reaches "+step.String(), 3*time.Minute, func() error {
 		if !isHeld.Load() {
 			return errors.New("the proxy has held nothing")
 		}
