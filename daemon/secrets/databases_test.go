@@ -125,8 +125,8 @@ func TestProgramsGetTheNewAddressOfTheirDatabase(t *testing.T) {
 		f.Warder("audit search --action database.write --format json", "FollowDatabaseFailover")
 		notified.Await("slack", "has failed over")
 
-		f.Warder("database role put shop/app --database main --rights-of app --address pooler.invalid:6432", "address +pooler.invalid:6432")
-		p.await(&p.stdout, "pooler.invalid:6432\n$")
+		f.Warder("database role put shop/app --database main --rights-of app --address 127.0.0.2:6432", "address +127.0.0.2:6432")
+		p.await(&p.stdout, "127.0.0.2:6432\n$")
 		f.Warder("identity revoke workload:shop/web --yes")
 		p.expectEnd(2, "the program was stopped")
 	})

@@ -3,16 +3,13 @@ package database
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/upgrade"
 	"warder/daemon/secrets/database/engine"
 	"warder/internal/version"
-	"warder/internal/wait"
 	"warder/keystore/kv"
 )
 
@@ -75,14 +72,10 @@ func (s *Store) tryTLS(ctx context.Context, d Database, r Role, user, password s
 	})
 	for _, address := range addresses {
 		server := engine.Server{Engine: d.Engine, Address: address, TLS: protection.TLS, CA: protection.CA}
-		err := s.tryNewLogin(ctx, server, r.DBName, user, password)
+		err := s.tryLogin(ctx, server, r.DBName, user, password)
 		if engine.IsTLSFailure(err) {
 			return nil, fmt.Errorf("programs could not connect to %s with %s; give that address a certificate from the database's CA, "+
-				"or choose another mode with --tls (in a file, tls): %w", address, protection.TLS, err)
-		}
-		if errors.Is(err, engine.ErrRefused) || errors.Is(err, engine.ErrNoDatabase) {
-			return nil, fmt.Errorf("%s refuses a new user; a standby must first catch up, and a pooler must look users up in the server: %w",
-				address, err)
+				"or choose another mode with --tls: %w", address, protection.TLS, err)
 		}
 		if err != nil {
 			warnings = append(warnings, fmt.Sprintf("this node could not log in at %s with %s, so check that your programs can: %s",
@@ -90,18 +83,4 @@ func (s *Store) tryTLS(ctx context.Context, d Database, r Role, user, password s
 		}
 	}
 	return warnings, nil
-}
-
-// tryNewLogin gives a standby two seconds to get a new user.
-func (s *Store) tryNewLogin(ctx context.Context, server engine.Server, dbname, user, password string) error {
-	const attempts = 8
-	for attempt := 1; ; attempt++ {
-		err := s.tryLogin(ctx, server, dbname, user, password)
-		if attempt == attempts || !errors.Is(err, engine.ErrRefused) {
-			return err
-		}
-		if err := wait.Sleep(ctx, 250*time.Millisecond); err != nil {
-			return err
-		}
-	}
 }

@@ -58,11 +58,10 @@ func TestRotationsOfTheLastReleaseContinue(t *testing.T) {
 	s.run(fmt.Sprintf("warder rotation source shop/%s --overlap 1h; warder rotation start shop/%[1]s --no-wait", nameOf(returning)))
 	s.await("warder rotation status shop/" + nameOf(returning) + " | grep 'end of the overlap'")
 	s.run("warder rotation source shop/" + nameOf(waiting) + " --overlap 1h")
-	script := "warder rotation cancel --no-wait shop/" + nameOf(returning)
 	for _, step := range steps[1:] {
-		script += "; warder rotation start --no-wait shop/" + nameOf(step)
+		s.run("warder rotation start --no-wait shop/" + nameOf(step))
 	}
-	s.run(script)
+	s.run("warder rotation cancel --no-wait shop/" + nameOf(returning)) // last, because this step gives up after a few timeouts
 	testcluster.Eventually(t, "each secret is at its step", time.Minute, func() error {
 		for _, step := range steps {
 			if got := stepOf(nameOf(step)); got != step {

@@ -183,7 +183,7 @@ func checkMySQLSettings(f *storeFixture) {
 	f.wantError(f.put(func(s *engine.Server) { s.Standbys = []string{s.Address} }), "only for PostgreSQL")
 	f.wantError(f.putRole(database.Role{MemberOf: "app", Addresses: []string{"a.invalid", "b.invalid"}}), "only for PostgreSQL")
 	f.wantError(f.put(func(s *engine.Server) { s.Engine = engine.PostgreSQL }), "--engine")
-	f.check(f.putRole(database.Role{MemberOf: "app", Addresses: []string{"proxy.invalid"}}))
+	f.check(f.putRole(database.Role{MemberOf: "app", Addresses: []string{"127.0.0.2"}, TLS: database.UnsetTLS}))
 	if to, err := f.Destination(f.Context(), f.id); to.Fields()["MYSQL_TCP_PORT"] != "3306" {
 		f.Errorf("the addresses are %q: %v", to.Addresses, err)
 	}

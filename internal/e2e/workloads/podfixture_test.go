@@ -161,7 +161,7 @@ func (f podFixture) follow(title string, replacements ...string) string {
 func (f podFixture) await(what string, check func() bool) {
 	f.Helper()
 	for began := time.Now(); !check(); testcluster.Sleep(f, time.Second) {
-		if time.Since(began) > 4*time.Minute {
+		if time.Since(began) > 8*time.Minute { // after new sessions of an old login, a rotation waits for five
 			f.Fatal("timed out waiting for", what)
 		}
 	}
