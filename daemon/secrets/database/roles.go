@@ -92,9 +92,6 @@ func (s *Store) PutRole(ctx context.Context, r Role, by registry.Identity) (_ Ro
 	if r.TLS, err = s.chooseTLS(ctx, r, stored, d); err != nil {
 		return r, nil, err
 	}
-	if err := s.checkOpenLogins(ctx, d, r, stored); err != nil {
-		return r, nil, err
-	}
 	if kvwrite.Rehearsal(ctx) == nil {
 		err = s.withConn(ctx, &d, ErrSettings, func(conn engine.Conn) error {
 			warnings, err = s.tryRole(ctx, conn, d, r, by)
@@ -102,6 +99,9 @@ func (s *Store) PutRole(ctx context.Context, r Role, by registry.Identity) (_ Ro
 		})
 	}
 	if err != nil {
+		return r, nil, err
+	}
+	if err := s.checkOpenLogins(ctx, d, r, stored); err != nil { // last, because --allow-login mends nothing else
 		return r, nil, err
 	}
 	warnings = append(warnings, s.hostListWarnings(ctx, r)...)

@@ -75,7 +75,7 @@ func (s *Store) tryTLS(ctx context.Context, d Database, r Role, user, password s
 		err := s.tryLogin(ctx, server, r.DBName, user, password)
 		if engine.IsTLSFailure(err) {
 			return nil, fmt.Errorf("programs could not connect to %s with %s; give that address a certificate from the database's CA, "+
-				"or choose another mode with --tls: %w", address, protection.TLS, err)
+				"or choose another mode with --tls (in a file, tls): %w", address, protection.TLS, err)
 		}
 		if err != nil {
 			warnings = append(warnings, fmt.Sprintf("this node could not log in at %s with %s, so check that your programs can: %s",
