@@ -82,11 +82,13 @@ func callPatiently[Request, Response any](s *shell, rpc func(context.Context, Re
 
 func (s *shell) addRotatedSecrets(role string, count int) {
 	api := s.cluster.Client
-	settings := &warderv1.SourceSettings{DatabaseRole: role, Every: durationpb.New(period), Overlap: durationpb.New(time.Second)}
+	settings := &warderv1.SourceSettings{
+		DatabaseRole: role, Fields: []string{"username", "password"}, Every: durationpb.New(period), Overlap: durationpb.New(time.Second),
+	}
 	for i := range count {
 		name := fmt.Sprint(role, "-", i)
 		callPatiently(s, api.Credentials.PutCredential, &warderv1.PutCredentialRequest{
-			Namespace: "shop", Name: name, Profile: "static", Fields: []*warderv1.SecretField{{Name: "password", Value: []byte("first")}},
+			Namespace: "shop", Name: name, Profile: "static", Fields: []*warderv1.SecretField{{Name: "note", Value: []byte("first")}},
 		})
 		callPatiently(s, api.Sources.PutSource, &warderv1.PutSourceRequest{Namespace: "shop", Name: name, Settings: settings})
 		callPatiently(s, api.Sources.StartRotation, &warderv1.StartRotationRequest{Namespace: "shop", Name: name})
