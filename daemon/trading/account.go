@@ -9,12 +9,15 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/rpc"
+	"warder/daemon/exchange/broker"
 	"warder/daemon/secrets"
+	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/bot"
 	"warder/daemon/trading/reader"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/loss"
+	"warder/internal/slicesx"
 )
 
 func (s riskService) GetAccount(ctx context.Context, request *warderv1.GetAccountRequest) (*warderv1.GetAccountResponse, error) {
@@ -62,8 +65,33 @@ func (s riskService) GetAccount(ctx context.Context, request *warderv1.GetAccoun
 			func(ctx context.Context) (reader.Source, error) {
 				return s.controls.Accounts.Reader(of).Open(ctx)
 			})
+		response.WorstCase = s.worstCase(of, who, profile, response.GetEquity())
 	}
 	return response, err
+}
+
+// worstCase returns what a bot can lose. An identity that does not exist has no groups.
+func (s riskService) worstCase(
+	of credential.Handle, who identity.Principal, profile *broker.Profile, equity *warderv1.AccountEquity,
+) *warderv1.WorstCase {
+	stored := bot.Stored{Credential: of, Profile: profile, Policies: s.policies}
+	stored.Identity, _ = s.selectors.Identities.Get(who)
+	stored.Principal = who
+	exposure := bot.Exposure{
+		Credential: of, Profile: profile, Rights: stored.Rights(), Equity: equity,
+		Limits: s.controls.Rules.EnforcedLimits(of, who), Bounds: s.controls.Reports.AtRisk(of, who, profile),
+		Observing: slicesx.First(s.controls.Rules.ObservingLimits(), func(l *risk.Limit) bool {
+			return l.Credential == of && (l.Identity == who || l.Identity == identity.Principal{})
+		}),
+	}
+	worst := exposure.WorstCase()
+	message := &warderv1.WorstCase{
+		Currency: worst.Currency, PerDay: worst.PerDay, Summary: worst.Summary, NextStep: worst.NextStep, OtherCoins: worst.OtherCoins,
+	}
+	if worst.Amount != nil {
+		message.Amount = worst.Amount.String()
+	}
+	return message
 }
 
 func (s riskService) AssignCoins(ctx context.Context, request *warderv1.AssignCoinsRequest) (*warderv1.AssignCoinsResponse, error) {

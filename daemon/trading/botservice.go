@@ -99,7 +99,7 @@ func (s botService) PlanBot(ctx context.Context, request *warderv1.PlanBotReques
 	if err != nil {
 		return nil, err
 	}
-	bot.AddDefaults(of.Profile, &limit)
+	bot.AddDefaults(of.Profile, &limit, "without_quorum", "allow_slippage", "bound_market_entries")
 	if stated := request.GetWithoutQuorum(); stated != nil {
 		limit.WithoutQuorum = stated.AsDuration()
 	}
@@ -116,8 +116,11 @@ func (s botService) PlanBot(ctx context.Context, request *warderv1.PlanBotReques
 	if err := limit.FitTo(of.Profile); err != nil {
 		return nil, err
 	}
+	if err := s.controls.Limits.CheckFormat(ctx, &limit); err != nil {
+		return nil, err
+	}
 	limit.Credential, limit.Currency = of.Credential, limit.CurrencyAt(of.Profile)
-	response := &warderv1.PlanBotResponse{Limit: fromLimit(limit), Warnings: notes}
+	response := &warderv1.PlanBotResponse{Limit: fromLimit(limit), Warnings: notes, NeedsLowestPrice: limit.Unsellable(of.Profile)}
 	if proposed := bot.WithDrawdown(limit, wanted.Budget); proposed != nil {
 		response.ProposedMaxDrawdown = proposed.MaxDrawdown.String()
 	}
@@ -174,6 +177,12 @@ func toBotRequest(request *warderv1.PlanBotRequest) (wanted bot.Request, err err
 	wanted.Markets = slicesx.Map(request.GetMarkets(), func(kind string) trade.MarketKind { return trade.MarketKind(kind) })
 	if wanted.Budget, err = risk.ParseAmount(request.GetBudget()); err != nil {
 		return wanted, fmt.Errorf("budget: %w", err)
+	}
+	wanted.LowestPrices = map[string]money.Amount{}
+	for _, own := range request.GetSymbolLimits() {
+		if wanted.LowestPrices[own.GetSymbol()], err = risk.ParseAmount(own.GetLowestPrice()); err != nil {
+			return wanted, fmt.Errorf("lowest_price: %w", err)
+		}
 	}
 	wanted.Identity, err = rpc.ToOptionalPrincipal(request.GetIdentity())
 	return wanted, err
@@ -247,6 +256,9 @@ func (s botService) checkAtBroker(ctx context.Context, of gateway.Account, state
 	survey, err := bot.SurveyAccount(ctx, client, limit)
 	if err != nil {
 		return err
+	}
+	if why := bot.CannotBuy(&limit, of.Profile); why != "" {
+		survey.Problems = append(survey.Problems, why)
 	}
 	response.Account, response.Problems, response.Warnings = survey.Facts, survey.Problems, slices.Concat(response.Warnings, unidentified, survey.Warnings)
 	s.addBalances(ctx, of, site, limit, survey, request.GetAdopt(), response)

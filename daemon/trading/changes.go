@@ -62,8 +62,8 @@ func (s riskService) judgeSetLimit(_ context.Context, tx *kv.Tx, change *access.
 	if err != nil {
 		return err
 	}
-	after, _ = withSymbolBounds(after, change.Message.(*warderv1.SetLimitRequest), replacement.Before) // the handler returns the error
-	replacement.After.BySymbol = after.BySymbol
+	after, _ = completeLimit(after, change.Message.(*warderv1.SetLimitRequest), replacement.Before, profile) // the handler returns the error
+	replacement.After = new(after.WithPairs())
 	change.Replaces(replacement.Before)
 	if replacement.IsNew {
 		if replacement.MayHavePositions, err = limitchange.HasActiveWorkload(tx, after.Credential.Namespace); err != nil {

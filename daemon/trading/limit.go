@@ -48,13 +48,17 @@ func withoutCounters(message any) *warderv1.SetLimitRequest {
 	return request
 }
 
-// withSymbolBounds returns a limit with the request's bounds of single symbols. previous is the limit that it replaces.
-func withSymbolBounds(limit risk.Limit, request *warderv1.SetLimitRequest, previous *risk.Limit) (risk.Limit, error) {
+// completeLimit returns a limit with the request's bounds of single symbols, and with the defaults that it asks for. previous is the limit
+// that it replaces. profile is nil if it is unknown.
+func completeLimit(limit risk.Limit, request *warderv1.SetLimitRequest, previous *risk.Limit, profile *broker.Profile) (risk.Limit, error) {
 	limit.BySymbol = map[string]risk.SymbolLimit{}
 	for _, bounds := range request.GetLimit().GetSymbolLimits() {
 		if err := limit.ChangeBounds(bounds.GetSymbol(), previous, func(own *risk.SymbolLimit) error { return mergeBounds(own, bounds) }); err != nil {
 			return limit, err
 		}
+	}
+	if profile != nil {
+		bot.AddDefaults(profile, &limit, request.GetDefaults()...)
 	}
 	return limit, nil
 }
@@ -99,7 +103,7 @@ func (s riskService) SetLimit(ctx context.Context, request *warderv1.SetLimitReq
 	if expected := request.ExpectedRevision; expected != nil && *expected != previous.Revision && kvwrite.Rehearsal(ctx) != nil {
 		return nil, kv.ErrConflict // a real transaction finds that when it is applied
 	}
-	if limit, err = withSymbolBounds(limit, request, &previous); err != nil {
+	if limit, err = completeLimit(limit, request, &previous, profile); err != nil {
 		return nil, err
 	}
 	if err := limit.FitTo(profile); err != nil {

@@ -33,6 +33,7 @@ type riskService struct {
 	cancelOpen  CancelOpenFunc
 	isLeader    func() bool
 	accounts    *sameaccount.Finder
+	policies    *policy.Store
 }
 
 // CancelOpenFunc cancels the open orders of a credential on behalf of a request's caller. It returns the symbols of the cancelled orders, and
@@ -42,10 +43,10 @@ type CancelOpenFunc func(ctx context.Context, by *access.Request, of credential.
 // NewRiskService returns warder.v1.RiskService.
 func NewRiskService(
 	controls *risk.Controls, credentials *exchangekey.Store, profiles *catalog.Registry, identities *registry.Registry,
-	cancelOpen CancelOpenFunc, isLeader func() bool, accounts *sameaccount.Finder,
+	cancelOpen CancelOpenFunc, isLeader func() bool, accounts *sameaccount.Finder, policies *policy.Store,
 ) *rpc.Service {
 	selectors := selector.Resolver{Controls: controls, Credentials: credentials, Profiles: profiles, Identities: identities, CallerOf: rpc.CallerOf}
-	s := riskService{controls, credentials, selectors, cancelOpen, isLeader, accounts}
+	s := riskService{controls, credentials, selectors, cancelOpen, isLeader, accounts, policies}
 	return rpc.NewService[warderv1connect.RiskServiceHandler](warderv1connect.NewRiskServiceHandler, s, rpc.Rows{
 		"HaltTrading": {
 			Action: policy.TradingHalt, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: haltTarget,

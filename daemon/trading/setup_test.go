@@ -68,7 +68,7 @@ func newServer(t testing.TB) *testServer {
 		trading.NewRiskService(s.Risk, s.Credentials, profiles, p.Registry, cancelOpen, func() bool { return false }, &sameaccount.Finder{
 			Controls: s.Risk, Credentials: s.Credentials, Identify: func(context.Context, credential.Handle) (string, error) { return "", nil },
 			Permits: rpc.Permits, Release: rpc.Release,
-		}),
+		}, p.Policies),
 	)
 	return s
 }

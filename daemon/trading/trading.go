@@ -136,7 +136,7 @@ func New(n *feature.Node, credentials *exchangekey.Store, certificates access.Au
 		Name: "trading",
 		Services: []*rpc.Service{
 			NewLeaseService(t.Leases, credentials, profiles, n.Policies, n.Tokens, n.Identities, t.Risk.Reports.WarnOfUnreached),
-			NewRiskService(t.Risk, credentials, profiles, n.Identities, t.Orders.CancelOpen, n.Cluster.IsLeader, t.accounts),
+			NewRiskService(t.Risk, credentials, profiles, n.Identities, t.Orders.CancelOpen, n.Cluster.IsLeader, t.accounts, n.Policies),
 			NewBotService(t.Orders, t.Risk, credentials, n.Policies, n.Identities, n.Cluster.IsLeader, watcher, t.accounts),
 			t.newBotCheckService(n, node),
 			t.newAllowanceService(n),

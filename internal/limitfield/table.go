@@ -53,6 +53,9 @@ var All = []*Field{
 		Flag: "price-range", PerSymbol: []Part{{"MinPrice", "lowest price"}, {"MaxPrice", "highest price"}},
 		Help: "lowest and highest limit price of an order, as SYMBOL=LOWEST-HIGHEST; either can be left out",
 	}, {
+		Flag: "lowest-price", PerSymbol: []Part{{"LowestPrice", "assumed lowest price"}}, Traits: Option | Permissive,
+		Help: "where Warder reads no prices: a price that the coin will not fall below, as SYMBOL=PRICE; a bot needs it to sell",
+	}, {
 		Flag: "max-order-value", Name: "MaxValue", Traits: OrderValue,
 		Help: "largest value of one order",
 	}, {
@@ -95,7 +98,7 @@ var All = []*Field{
 	}, {
 		Flag: "bound-market-entries", Name: "BoundMarketEntries", Kind: Switch, Traits: Option,
 		Otherwise: "market entries at any price",
-		Help:      "give market entries a bound on their price, in symbols that only a pattern allows; =false sends them as they are",
+		Help:      "give market entries a bound on their price, unless they can close a position; =false sends them as they are",
 	}, {
 		Flag: "trading-hours", Name: "Hours", Kind: Text, Otherwise: "orders at all hours",
 		Help: `when orders are allowed, for example "mon-fri 09:00-17:30 Europe/Berlin"`,

@@ -2,7 +2,7 @@
 /** @import { Bot } from "./botlist.js" */
 /** @import { View } from "./list.js" */
 import { act, done } from "./action.js";
-import { ignoreDenial, read } from "./api.js";
+import { ignoreDenial, read, seldom } from "./api.js";
 import { botKey, botName, findBots, haltsOf } from "./botlist.js";
 import { failedView, resultBadge, resultText, stateView } from "./botstate.js";
 import { chart } from "./chart.js";
@@ -78,6 +78,7 @@ function botDetails(bot) {
   const seesAccount = may("limit.read");
   return [
     h("h2", { class: "subject" }, botName(bot)),
+    ...(seesAccount && bot.identity ? [panel("What it can lose if it is stolen", () => worstCase(bot))] : []),
     h("div", { class: "pair" }, seesAccount && [resultsPanel(bot), equityPanel(bot)]),
     h("div", { class: "pair" },
       may("audit.read") && panel("Orders in each minute", async (body) => {
@@ -103,6 +104,17 @@ function botDetails(bot) {
         seesAccount && panel("Positions of the account", async () => positions(bot, await account())),
         may("audit.read") && listPanel("Latest orders", "Search orders", async (view) => latestOrders(await orders(), view)))),
     h("div", { class: "pair uneven" }, seesAccount && [daysPanel(bot), fillsPanel(bot)]),
+  ];
+}
+
+/** The node may ask the exchange for this, so the page keeps it for longer. @param {Bot} bot */
+async function worstCase({ identity, credential: { namespace, name } }) {
+  const { worstCase: worst } = await read("GetAccount", { namespace, name, equityFor: parsePrincipal(identity) }, seldom);
+  if (!worst) return empty("The node does not say.");
+  return [
+    h("p", {}, h("strong", {}, sentence(worst.summary))),
+    worst.otherCoins && h("p", {}, sentence(worst.otherCoins)),
+    worst.nextStep && note(`To lower that: ${worst.nextStep}`),
   ];
 }
 

@@ -82,13 +82,14 @@ export function limitView(limit, account) {
     if (most && used === undefined) bounds.push([control.label, `at most ${amount(most, unit)}`]);
     else if (most && used !== undefined) gauges.push(gauge(control.label, used, most, unit));
   }
-  for (const { symbol, maxQuantity, minPrice, maxPrice, maxPosition } of limit.symbolLimits ?? []) {
+  for (const { symbol, maxQuantity, minPrice, maxPrice, maxPosition, lowestPrice } of limit.symbolLimits ?? []) {
     // An exchange can have its own name for a symbol. So no match proves that nothing is held only if the account has no position.
     const held = countedPositions(limit, account).filter((one) => letters(one.symbol) === letters(symbol));
     const isGauge = maxPosition && (held.length || !account.positions.length);
     if (isGauge) gauges.push(gauge(`Position in ${symbol}`, account.readAt ? exposure(held) : NaN, maxPosition, limit.currency ?? ""));
     bounds.push([symbol, [
       maxPosition && !isGauge && `position at most ${amount(maxPosition, limit.currency)}`, maxQuantity && `quantity at most ${amount(maxQuantity)}`,
+      lowestPrice && `assumed lowest price ${amount(lowestPrice)}`,
       minPrice && `price at least ${amount(minPrice)}`, maxPrice && `price at most ${amount(maxPrice)}`,
     ].filter(Boolean).join(", ")]);
   }

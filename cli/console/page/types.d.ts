@@ -24,11 +24,12 @@ export interface Limit extends Named, Partial<Record<Bound, string>> {
   identity?: Principal; revision: string; currency?: string; symbols: string[]; rates: Rate[];
   markets?: string[]; marginModes?: string[]; tradingHours?: string; noMarketOrders?: boolean; noBorrowing?: boolean; noRepeats?: boolean;
   noAccountModes?: boolean; observe?: boolean; deadMan?: string;
-  symbolLimits?: { symbol: string; maxQuantity: string; minPrice: string; maxPrice: string; maxPosition: string }[];
+  symbolLimits?: { symbol: string; maxQuantity: string; minPrice: string; maxPrice: string; maxPosition: string; lowestPrice: string }[];
   ordersSent?: string; cancelsSent?: string;
 }
 export interface Account {
   readAt?: string; loss: string; lossSince?: string; drawdown?: string; equity?: { value: string }; lossHistory: { readAt: string; loss: string }[];
+  worstCase?: { summary: string; nextStep: string; otherCoins: string };
   positions: { symbol: string; market: string; side: string; value: string; unknownOutcomeValue: string }[];
   spotPositionsOfBots: (Account["positions"][number] & { identity: Principal })[];
   coins: { identity: Principal; symbol: string; quantity: string; inOpenSales: string }[];

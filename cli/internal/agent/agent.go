@@ -216,7 +216,7 @@ func startAgent(ctx context.Context, sess *session.Session, o agentOptions) (*ru
 	served, err := agent.New(ctx, agent.Config{
 		Client: c.Client, Identity: id.String(), Dir: cmp.Or(o.dir, sess.Getenv("STATE_DIRECTORY"), agentDirectory(sess, id.Host+id.Path)),
 		LeaseTTL: o.leaseTTL, KeptKey: bot.LeaseKey, AnyUser: o.anyUser, SystemCAs: sess.Getenv("SSL_CERT_FILE"), Proxy: http.ProxyFromEnvironment, Log: sess.Noticef,
-		Credential: bot.Credential, ExchangeKeys: exchangeKeys, FIXHosts: routes.tlsHosts(), RefuseRealKeys: bot.RefusesRealKeys && !o.allowRealKeys,
+		Credential: bot.Credential, ExchangeKeys: exchangeKeys, FIXHosts: routes.tlsHosts(), RefuseRealKeys: bot.Bot != "" && !o.allowRealKeys,
 		RequireToken: o.requireToken || agent.NeedsToken(strings.TrimPrefix(o.listen, "unix://")) || routes.needToken(),
 		Network:      sess.Env.Network,
 	})

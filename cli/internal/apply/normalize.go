@@ -157,7 +157,8 @@ func normalizeLimit(l *warderv1.TradingLimit) error {
 	slices.SortStableFunc(l.GetSymbolLimits(), func(a, b *warderv1.SymbolLimit) int { return place(a) - place(b) })
 	l.SymbolLimits = slices.CompactFunc(l.GetSymbolLimits(), func(a, b *warderv1.SymbolLimit) bool { return proto.Equal(a, b) })
 	for i, s := range l.GetSymbolLimits() {
-		if place(s) < 0 || i > 0 && l.GetSymbolLimits()[i-1].GetSymbol() == s.GetSymbol() || s.GetMaxQuantity()+s.GetMinPrice()+s.GetMaxPrice()+s.GetMaxPosition() == "" {
+		isRepeated := i > 0 && l.GetSymbolLimits()[i-1].GetSymbol() == s.GetSymbol()
+		if place(s) < 0 || isRepeated || s.GetMaxQuantity()+s.GetMinPrice()+s.GetMaxPrice()+s.GetMaxPosition()+s.GetLowestPrice() == "" {
 			return fmt.Errorf("symbol_limits: %.70q must be spelled as in symbols, appear once, and have a bound", s.GetSymbol())
 		}
 	}

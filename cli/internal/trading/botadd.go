@@ -29,7 +29,7 @@ import (
 type botAddOptions struct {
 	exchange, environment, budget, credential, keyType string
 	withoutQuorum, drawdown, equity, approveAbove      string
-	symbols, markets, fields, adopt                    []string
+	symbols, markets, fields, adopt, lowestPrices      []string
 	realMoney, dedicated, statesAccount, observe, mcp  bool
 	closeOnLoss                                        bool
 	adoptOrders                                        []string
@@ -52,9 +52,10 @@ The bot may read, trade and cancel, but neither transfer nor withdraw. With a bu
   positions          B, long and short each   price of an order  at most 5 % worse than the market's
   one order          1.1 B                    leverage           3
   daily turnover     20 B                     borrowing          only for --markets margin
-  loss in a day      B / 5
+  loss in a day      B / 5                    market entries     get a limit price
+  drawdown           B / 2
 
-Only a maximum drawdown stops many small daily losses. At a terminal, the command proposes B / 2; otherwise add --max-drawdown.
+The result begins with the most that the bot can lose if it is stolen.
 
 In futures and margin, a bot can lose all that the account holds. At a terminal, the command shows that amount, and proposes --max-equity
 and --close-on-loss.
@@ -62,6 +63,9 @@ and --close-on-loss.
 The bot can sell what it has bought. If Warder cannot find out what that is, the bot may oversell by up to B in total. If the account
 holds nothing of yours, add --dedicated-account: then the bot may sell all coins of its symbols. At a terminal, the command shows these
 coins and asks.
+
+At most exchanges, Warder reads no prices. There the command needs a --lowest-price for each symbol, such as half of today's price.
+A purchase lets the bot sell its quantity, but at most its value divided by that price.
 
 If the bot has a spot trade open, name its coins with --adopt. Otherwise they count as yours, and the bot can neither sell them nor
 replace their stop. Name its open spot orders with --adopt-orders, so that their fills change its coins. Dedicated accounts, and
@@ -123,6 +127,8 @@ If the bot runs on another machine, begin with "warder bot key" there. Its priva
 	f.StringVar(&o.exchange, "exchange", "", `the exchange; "warder exchange list" shows all`)
 	f.StringSliceVar(&o.symbols, "symbols", nil, "what the bot may trade: BTC/USDT is spot, BTC/USDT:USDT a futures contract, '*/USDT' every pair in USDT; all need the same quote currency")
 	f.StringVar(&o.budget, "budget", "", "how much the bot may hold, in the quote currency of its symbols")
+	f.StringArrayVar(&o.lowestPrices, "lowest-price", nil,
+		"where Warder reads no prices: `SYMBOL=PRICE` that the coin will not fall below; may be repeated")
 	f.StringSliceVar(&o.markets, "markets", nil, "spot, margin, futures or options (default: what the symbols say)")
 	f.StringVar(&o.environment, "environment", secrets.AnyEnvironment, secrets.EnvironmentHelp)
 	f.StringArrayVar(&o.fields, "field", nil, "a part of the API key: "+secrets.FieldHelp)
@@ -135,7 +141,7 @@ If the bot runs on another machine, begin with "warder bot key" there. Its priva
 	f.StringArrayVar(&o.adopt, "adopt", nil, "`SYMBOL=QUANTITY` of coins that the bot has bought before, and may sell; may be repeated (default: ask at a terminal, otherwise none)")
 	f.StringSliceVar(&o.adoptOrders, "adopt-orders", nil, "the open spot `ORDERS` that are the bot's: all, none, or symbols and IDs (default: ask at a terminal, otherwise the sales that fit the adopted coins)")
 	f.StringVar(&o.withoutQuorum, "without-quorum", "", limitfield.ByFlag("without-quorum").Help+" (default 1h)")
-	f.StringVar(&o.drawdown, "max-drawdown", "", limitfield.ByFlag("max-drawdown").Help+", or none (default: ask at a terminal, otherwise none)")
+	f.StringVar(&o.drawdown, "max-drawdown", "", limitfield.ByFlag("max-drawdown").Help+", or none (default: half the budget)")
 	f.StringVar(&o.equity, "max-equity", "", limitfield.ByFlag("max-equity").Help+"; or none (default: ask at a terminal, otherwise none)")
 	f.BoolVar(&o.closeOnLoss, "close-on-loss", false, "close the positions at a loss limit; needs the action trading.close (default: ask at a terminal for futures and margin)")
 	f.StringVar(&o.approveAbove, "approve-above", "", limitfield.ByFlag("approve-above").Help)
@@ -143,7 +149,8 @@ If the bot runs on another machine, begin with "warder bot key" there. Its priva
 	secrets.AddKeyTypeFlag(cmd, &o.keyType)
 	command.GroupFlags(cmd, "an account that is in use", "adopt adopt-orders dedicated-account")
 	command.GroupFlags(cmd, "the bot's files", "out csr key-type mcp")
-	command.GroupFlags(cmd, "the limit", "markets max-drawdown max-equity close-on-loss approve-above observe without-quorum real-money")
+	command.GroupFlags(cmd, "the limit",
+		"markets lowest-price max-drawdown max-equity close-on-loss approve-above observe without-quorum real-money")
 	command.CompleteFlagValues(cmd, "markets", "spot", "margin", "futures", "options")
 	for _, other := range []string{"exchange", "field", "environment", "dedicated-account", "max-drawdown", "close-on-loss"} {
 		cmd.MarkFlagsMutuallyExclusive("credential", other)
@@ -209,6 +216,9 @@ func (r *botAdder) run(ctx context.Context) error {
 	result.Account, result.Problems, result.Adopted = r.plan.GetAccount(), r.plan.GetProblems(), adoptedTexts(r.request.GetAdopt())
 	result.AdoptedOrders, result.OtherOrders = orderTexts(r.assigned.GetOrders()), orderTexts(r.otherOrders())
 	result.Warnings = append(result.Warnings, r.assigned.GetWarnings()...)
+	if result.worstCase = r.readWorstCase(ctx); result.worstCase != nil {
+		result.WorstCase = output.MessageJSON(result.worstCase)
+	}
 	inspection, err := r.bot.inspect(ctx, r.Client)
 	if err != nil {
 		return r.stoppedAt("look for halts", err)
@@ -230,6 +240,18 @@ func (r *botAdder) run(ctx context.Context) error {
 		return showTrialSetup(r.Session, result)
 	}
 	return showSetup(r.Session, result)
+}
+
+// readWorstCase asks what the stored bot can lose. The bot is ready also if the node cannot say.
+func (r *botAdder) readWorstCase(ctx context.Context) *warderv1.WorstCase {
+	holdsCoins := r.plan.GetLimit().GetDedicatedAccount() || len(r.request.GetAdopt()) > 0 // only a reading values them
+	request := &warderv1.GetAccountRequest{Namespace: r.bot.namespace, Name: r.bot.credential,
+		EquityFor: r.bot.principal(), Refresh: holdsCoins}
+	account, err := r.Risk.GetAccount(ctx, request)
+	if err != nil {
+		return &warderv1.WorstCase{Summary: fmt.Sprintf(`unknown (%s); run "warder bot show %s"`, failure.Summary(err), r.bot)}
+	}
+	return account.GetWorstCase()
 }
 
 func (r *botAdder) stoppedAt(step string, err error) error {
@@ -262,6 +284,9 @@ func (r *botAdder) check(ctx context.Context) (err error) {
 		return err
 	}
 	if r.plan, err = r.planBot(ctx, r.request); err != nil {
+		return err
+	}
+	if err := r.askForLowestPrices(ctx); err != nil {
 		return err
 	}
 	if err := r.noteOpenOrders(); err != nil {
@@ -367,9 +392,6 @@ func (r *botAdder) warnings() []string {
 	}
 	if r.stored.credential != nil && r.stored.identity == nil && !r.sharesCredential() {
 		warnings = append(warnings, "the credential "+r.bot.fullCredential()+" has this key already; the bot's limit applies to all who use it")
-	}
-	if r.plan.GetEquity() != nil && r.plan.GetLimit().GetMaxEquity() == "" {
-		warnings = append(warnings, r.describeEquity()+map[bool]string{true: "; --max-equity bounds that amount"}[r.plan.GetProposedMaxEquity() != ""])
 	}
 	return append(warnings, slices.Concat(r.accountWarnings(), r.orderWarnings(), r.plan.GetWarnings())...)
 }

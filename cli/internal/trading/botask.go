@@ -65,6 +65,9 @@ func (r *botAdder) completeRequest(ctx context.Context) (request *warderv1.PlanB
 			return nil, err
 		}
 	}
+	if request.SymbolLimits, err = parseLowestPrices(o.lowestPrices, request.GetSymbols()); err != nil {
+		return nil, err
+	}
 	if request.Adopt, err = r.parseAdopted(); err != nil {
 		return nil, err
 	}
@@ -89,7 +92,7 @@ func (r *botAdder) isAnswerable() bool {
 	}
 	if r.HasPastedCommands() {
 		r.Notice("more lines were pasted, so this command asks nothing, as in a script: the account's coins stay yours, " +
-			"and only flags such as --max-drawdown add bounds")
+			"and only flags such as --max-equity add further bounds")
 		return false
 	}
 	return true

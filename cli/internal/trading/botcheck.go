@@ -53,7 +53,7 @@ func newBotCheckCmd(sess *session.Session) *cobra.Command {
 		Use:   "check NAME",
 		Short: "Try a bot's key and limit at the exchange",
 		Long: `Fetch all data that the bot's risk limits need. Show a checklist, and how much of the exchange's rate limit these requests use.
-The bot may be running. The exit code is 2 if an item has failed.
+The bot may be running. The exit code is 2 if an item has failed, as for a bot that cannot buy or cannot sell.
 
 Only --test-order changes something: it bids for the smallest quantity, 5 % below the market, and cancels the bid. This is a real order,
 which a sudden fall could fill. It uses your permissions, and obeys halts but not risk limits. After Ctrl-C, the command waits for the
@@ -186,7 +186,7 @@ func (o *botCheckOptions) showItems(t *output.Table, result botCheck, items []*w
 	if result.Passed {
 		text += fmt.Sprintf("%s has passed the check at %s (%s).", result.Bot, result.Exchange, result.Environment)
 		if slices.ContainsFunc(items, isWarning) {
-			text += " Read the warnings above: some can keep it from trading."
+			text += " Read the warnings above."
 		}
 		text += map[bool]string{false: " No order was tried; --test-order does that.\n", true: "\n"}[o.testOrder]
 	}

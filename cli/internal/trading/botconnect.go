@@ -101,6 +101,7 @@ type botSetup struct {
 	Accounts         string         `json:"accounts,omitempty"` // for binary options
 	Key              string         `json:"key,omitempty"`
 	Limit            json.Marshaler `json:"limit,omitempty"`
+	WorstCase        json.Marshaler `json:"worstCase,omitempty"`
 	Halts            []string       `json:"halts,omitempty"`
 	Problems         []string       `json:"problems,omitempty"` // while there are any, entries are refused
 	Account          []string       `json:"account,omitempty"`
@@ -117,9 +118,10 @@ type botSetup struct {
 	Next       []string             `json:"next"`
 	Warnings   []string             `json:"warnings"`
 
-	resumes []string // a command for each of Halts
-	limit   *warderv1.TradingLimit
-	hints   *warderv1.ClientHints
+	resumes   []string // a command for each of Halts
+	limit     *warderv1.TradingLimit
+	worstCase *warderv1.WorstCase
+	hints     *warderv1.ClientHints
 }
 
 type botLease struct {
@@ -298,6 +300,7 @@ func (s *botSetup) isOrdinary() bool {
 func showTrialSetup(sess *session.Session, result botSetup) error {
 	return sess.Show(result, func(t *output.Table) {
 		t.Row("bot", result.Bot)
+		t.RowIfSet("can lose if stolen", result.worstCase.GetSummary())
 		t.Row("may trade", tradedText(result.limit))
 		t.Row("limit", limitSummary(result.limit))
 		t.RowIfSet("leverage", leverageText(result.limit))
@@ -310,6 +313,7 @@ func showTrialSetup(sess *session.Session, result botSetup) error {
 func showSetup(sess *session.Session, result botSetup) error {
 	return sess.Show(result, func(t *output.Table) {
 		t.Row("bot", result.Bot)
+		addWorstCaseRows(t, result.worstCase)
 		t.Row("exchange", fmt.Sprintf("%s (%s)", result.Exchange, result.Environment))
 		t.RowIfSet("experimental", result.ExperimentalNote)
 		t.RowIfSet("accounts", result.Accounts)
@@ -332,7 +336,7 @@ func showSetup(sess *session.Session, result botSetup) error {
 			}
 			t.Row("limit", limitSummary(result.limit))
 			t.RowIfSet("leverage", leverageText(result.limit))
-			t.Row("what is at risk", "warder bot show "+result.Bot)
+			t.Row("further risks", "warder bot show "+result.Bot)
 		}
 		if lease := result.Lease; lease != nil {
 			t.Row("lease", lease.ID)

@@ -20,20 +20,22 @@ import (
 // boundIn returns the amount of a flag in a limit, or in the request that plans one.
 func boundIn(message any, flag string) *string { return limitfield.ByFlag(flag).In(message).(*string) }
 
-// askAboutLosses proposes a maximum drawdown at a terminal, and for futures and margin a bound on the equity and --close-on-loss.
+// askAboutLosses proposes a maximum drawdown, which a script gets unasked. At a terminal, it also proposes a bound on the equity
+// and --close-on-loss for futures and margin.
 func (r *botAdder) askAboutLosses(ctx context.Context) error {
 	err := r.askForBound(ctx, "max-drawdown", r.options.drawdown, r.plan.GetProposedMaxDrawdown(), "The daily loss limit begins anew each day, so it does not end a slow loss.\n"+
 		"Stop the bot's entries once it is "+moneyText(r.plan.GetProposedMaxDrawdown(), r.plan.GetLimit())+" below its best result?")
 	if err != nil || r.plan.GetEquity() == nil {
 		return err
 	}
-	advice := ""
-	if budget := parseNumber(r.request.GetBudget()); parseNumber(r.plan.GetEquity().GetValue()) > 3*budget {
+	advice, held := "", parseNumber(r.plan.GetEquity().GetValue())
+	if budget := parseNumber(r.request.GetBudget()); held > 3*budget {
 		advice = "A bound above that amount protects little. Better answer " + roundedText(1.25*budget) +
 			", and move all but the budget out of the account, or use a subaccount's key. Entries are refused until then.\n"
 	}
-	err = r.askForBound(ctx, "max-equity", r.options.equity, r.plan.GetProposedMaxEquity(), "Whatever its budget, "+r.describeEquity()+".\n"+advice+
-		"Stop its entries while the account holds more than "+r.plan.GetProposedMaxEquity()+" dollars?")
+	err = r.askForBound(ctx, "max-equity", r.options.equity, r.plan.GetProposedMaxEquity(),
+		"Whatever its budget, the bot can lose the "+roundedText(held)+" dollars that the account holds.\n"+advice+
+			"Stop its entries while the account holds more than "+r.plan.GetProposedMaxEquity()+" dollars?")
 	switch limit := r.plan.GetLimit(); {
 	case err != nil || r.Cmd.Flags().Changed("close-on-loss"):
 	case r.storedLimit() != nil:
@@ -43,38 +45,6 @@ func (r *botAdder) askAboutLosses(ctx context.Context) error {
 		limit.CloseOnLoss = slices.Contains([]string{"", "y", "yes"}, strings.ToLower(r.ReadAnswer()))
 	}
 	return cmp.Or(err, r.CheckInterrupted())
-}
-
-// describeEquity says what the planned bot can lose, and advises a subaccount if that is more than three budgets.
-func (r *botAdder) describeEquity() string {
-	planned := botFacts{botObjects: botObjects{sharedLimit: r.plan.GetLimit()}}
-	text := "the bot can lose " + equityText(r.plan.GetEquity(), planned.isConfined(r.plan.GetEquity()))
-	if parseNumber(r.plan.GetEquity().GetValue()) > 3*parseNumber(r.request.GetBudget()) {
-		text += "; " + subaccount
-	}
-	return text
-}
-
-const subaccount = "give the bot a subaccount that holds only its budget"
-
-// isConfined reports whether the limits keep the bot to the wallets of an equity. One that needs the equity refuses entries in others.
-func (f *botFacts) isConfined(e *warderv1.AccountEquity) bool {
-	needsEquity := f.anyLimit(func(l *warderv1.TradingLimit) bool {
-		return limitfield.Has(l, limitfield.Loss) || l.GetMaxEquity() != ""
-	})
-	return (needsEquity || f.allowsOnlySpot()) && (e.GetIncludesSpot() || !f.allowsMarket("spot"))
-}
-
-// equityText names what an account holds.
-func equityText(e *warderv1.AccountEquity, isConfined bool) string {
-	where := map[bool]string{false: "all collateral for futures and margin", true: "all collateral, with your own coins or shares"}[e.GetIncludesSpot()]
-	text := fmt.Sprintf("%s dollars (%s, read at %s)", roundedText(parseNumber(e.GetValue())), where, output.Time(e.GetReadAt()))
-	if e.GetValue() == "" {
-		text = "the whole account (" + cmp.Or(e.GetError(), "the node does not state its value") + ")"
-	} else if !isConfined {
-		text += " and any other wallet of the account"
-	}
-	return text + map[bool]string{true: ", and a debt can exceed that"}[e.GetDebtCanExceed()]
 }
 
 // askForBound proposes an amount, unless the flag states one. It repeats its question after a wrong answer, so that the user need not type
@@ -87,7 +57,12 @@ func (r *botAdder) askForBound(ctx context.Context, flag, stated, proposed, ques
 	case stored != nil: // an earlier run has asked
 		*planned = *boundIn(stored, flag)
 		return nil
-	case proposed == "" || !r.mayAsk():
+	case proposed == "":
+		return nil
+	case !r.mayAsk():
+		if flag == "max-drawdown" { // unlike a bound on the equity, it stops only a bot that has lost
+			*planned, *requested = proposed, proposed
+		}
 		return nil
 	}
 	for {
@@ -136,17 +111,6 @@ func (f *botFacts) drawdownNow() string {
 // boundText formats an amount of the node's bounds.
 func (f *botFacts) boundText(amount string) string {
 	return strings.TrimSpace(roundedText(parseNumber(amount)) + " " + f.inspection.GetBounds().GetCurrency())
-}
-
-// risksOfMarketEntries says where one order can cost much more than it counts.
-func (f *botFacts) risksOfMarketEntries() []string {
-	where := strings.Join(f.inspection.GetBounds().GetUnboundedMarketEntries(), ", ")
-	if f.inspection.GetBounds().GetAllMarketEntriesUnbounded() {
-		where = "any symbol"
-	} else if where == "" {
-		return nil
-	}
-	return []string{"all free cash in the account, in a thin market: a market entry in " + where + " has no bound on its price; --no-market-orders refuses it"}
 }
 
 // risksOfLosses says which losses stop entries, and what can be lost beyond them.

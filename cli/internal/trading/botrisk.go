@@ -191,10 +191,19 @@ func (f *botFacts) readings() []string {
 const ownersOrders = "your own open orders, also stops: it can cancel those in its symbols, those in symbols that bots have traded, " +
 	"and any that the exchange cancels by ID alone or all at once"
 
-func (f *botFacts) atRisk() []string {
-	lines := f.risksOfAccount()
-	if len(f.limits()) > 0 && !f.inspection.GetTakesStakes() {
-		lines = slices.Concat(lines, f.risksOfMarketEntries(), f.risksOfLosses(), []string{ownersOrders})
+// furtherRisks returns what the node's worst case does not state.
+func (f *botFacts) furtherRisks() []string {
+	var lines []string
+	switch worst := f.account.GetWorstCase(); {
+	case f.inspection.GetTakesStakes() && f.inspection.GetMayUseRealMoney():
+		lines = []string{"your own open contracts, if the exchange can close them early: the bot can do that at a loss"}
+	case f.inspection.GetTakesStakes() || len(f.limits()) == 0:
+	case !f.allowsOnlySpot():
+		lines = slices.Concat(f.risksOfDerivatives(), f.risksOfLosses(), []string{ownersOrders})
+	case worst.GetAmount() == "" || worst.GetPerDay():
+		lines = append(f.risksOfLosses(), ownersOrders)
+	default:
+		lines = []string{ownersOrders}
 	}
 	lines = append(lines, f.risksOfOtherCoins()...)
 	if others := f.inspection.GetOtherCredentials(); len(others) > 0 {
@@ -203,66 +212,26 @@ func (f *botFacts) atRisk() []string {
 	return lines
 }
 
-func (f *botFacts) risksOfAccount() []string {
-	lines := f.risksOfPolicies()
-	wholeAccount := equityText(f.account.GetEquity(), f.isConfined(f.account.GetEquity())) + ", because "
-	bounds := f.inspection.GetBounds()
-	switch {
-	case len(lines) > 0:
-		return append(lines, "the limits do not cover that; find the policy with: warder policy list --namespace "+f.bot.namespace)
-	case f.inspection.GetTakesStakes():
-		return f.risksOfStakes()
-	case len(f.limits()) == 0:
-		return []string{wholeAccount + "the bot has no limit that is enforced", subaccount}
-	case !f.allowsOnlySpot():
-		lines = append(lines, wholeAccount+"the limits allow more than spot: futures, margin and options can lose more than a loss limit")
-		if most := bounds.GetMaxEquity(); most != "" {
-			lines = append(lines, "it enters only while that collateral is at most "+most+" dollars; what you add while a position or an order is open is at risk too")
-		} else if slices.Contains(f.inspection.GetControls(), "--max-equity") && f.account.GetEquity().GetValue() != "" {
-			lines = append(lines, "all later deposits and profits; to bound the amount, run: "+f.limitCommand("--max-equity", "DOLLARS"))
-		}
-		return append(lines, "a limit changes no leverage that the account has; --max-leverage bounds only what the bot sets", subaccount)
-	case !f.anyLimit((*warderv1.TradingLimit).GetNoBorrowing):
-		return []string{wholeAccount + "no limit keeps the bot from borrowing", "turn off margin trading at the exchange, or " + subaccount}
-	case bounds.GetPosition() == "":
-		return []string{wholeAccount + "without a position limit, the bot can go on buying, and can sell your own coins", subaccount}
-	case bounds.GetBadPrices() == "":
-		return []string{wholeAccount + "without both a price collar and a daily turnover, the bot can repeat trades at bad prices", subaccount}
+func (f *botFacts) risksOfDerivatives() (lines []string) {
+	if most := f.inspection.GetBounds().GetMaxEquity(); most != "" {
+		lines = append(lines, "it enters only while that collateral is at most "+most+" dollars; "+
+			"what you add while a position or an order is open is at risk too")
+	} else if slices.Contains(f.inspection.GetControls(), "--max-equity") && f.account.GetEquity().GetValue() != "" {
+		lines = append(lines, "all later deposits and profits; to bound the amount, run: "+f.limitCommand("--max-equity", "DOLLARS"))
 	}
-	return f.risksOfSpot(bounds)
+	return append(lines, "a limit changes no leverage that the account has; --max-leverage bounds only what the bot sets")
 }
 
-// risksOfPolicies returns what the policies let the bot do outside its limits.
-func (f *botFacts) risksOfPolicies() (lines []string) {
-	because := equityText(f.account.GetEquity(), false) + ", because a policy can let the bot "
-	if f.inspection.GetMayReveal() {
-		lines = append(lines, because+"read the API key, and trade without Warder")
-	}
-	for _, class := range f.inspection.GetClasses() {
-		if what := map[warderv1.EndpointClass]string{
-			warderv1.EndpointClass_ENDPOINT_CLASS_TRANSFER:       "transfer funds",
-			warderv1.EndpointClass_ENDPOINT_CLASS_WITHDRAW:       "withdraw, if the key may",
-			warderv1.EndpointClass_ENDPOINT_CLASS_KEY_MANAGEMENT: "manage API keys",
-			warderv1.EndpointClass_ENDPOINT_CLASS_TOKEN:          "get logins, which can trade at some exchanges",
-		}[class]; what != "" {
-			lines = append(lines, because+what)
-		}
-	}
-	return lines
+// worstCaseLines returns the most that a bot can lose, and the coins that it can sell beyond that.
+func worstCaseLines(worst *warderv1.WorstCase) []string {
+	return slices.DeleteFunc([]string{worst.GetSummary(), worst.GetOtherCoins()}, func(line string) bool { return line == "" })
 }
 
-// risksOfSpot returns the risks of a bot that trades spot without borrowing, under a position limit, a collar and a daily turnover.
-func (f *botFacts) risksOfSpot(bounds *warderv1.BotBounds) []string {
-	lines := []string{
-		fmt.Sprintf("the coins that it holds: it buys up to %s, and they can lose all their value", f.boundText(bounds.GetPosition())),
-		fmt.Sprintf("about %s a day, plus fees, by buying and selling at bad prices: twice the collar of %s %%, times the turnover",
-			f.boundText(bounds.GetBadPrices()), bounds.GetMaxPriceDeviation()),
-	}
-	if !f.anyLimit((*warderv1.TradingLimit).GetNoMarketOrders) {
-		lines = append(lines, fmt.Sprintf("in a thin market up to the whole turnover, %s a day, because market orders that reduce pass at any price; --no-market-orders refuses them",
-			f.boundText(bounds.GetTurnover())))
-	}
-	return lines
+// addWorstCaseRows adds the rows with which "warder bot add" and "warder bot show" begin.
+func addWorstCaseRows(t *output.Table, worst *warderv1.WorstCase) {
+	t.RowIfSet("can lose if stolen", worst.GetSummary())
+	t.RowIfSet("and", worst.GetOtherCoins())
+	t.RowIfSet("to lower that", worst.GetNextStep())
 }
 
 func (f *botFacts) sameAccount() []string {

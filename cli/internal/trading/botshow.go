@@ -199,21 +199,25 @@ type botReport struct {
 	DeadMan       []string       `json:"deadMan"`
 	WithoutQuorum []string       `json:"withoutQuorum"`
 	Readings      []string       `json:"readings"`
+	WorstCase     json.Marshaler `json:"worstCase"`
 	AtRisk        []string       `json:"atRisk"`
 	Bounds        json.Marshaler `json:"bounds"`
 	OwnersCoins   json.Marshaler `json:"ownersCoins"`
 	SameAccount   []string       `json:"sameAccount"`
 	MissingLimits []missingLimit `json:"missingLimits"`
+
+	worstCase    *warderv1.WorstCase
+	furtherRisks []string
 }
 
 func newBotShowCmd(sess *session.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "show NAME",
-		Short: "Show when a bot's entries stop, and what remains at risk",
-		Long: `Show a bot's limits on position, turnover, daily loss and drawdown, and how much of each is used. At a limit, Warder refuses
-entries: orders that can increase a position.
+		Short: "Show the most that a bot can lose, and when its entries stop",
+		Long: `Show the most that a bot can lose if it is stolen, and the step that lowers that most. Then show its limits on position,
+turnover, daily loss and drawdown, and how much of each is used. At a limit, Warder refuses entries: orders that can increase a position.
 
-The command also states what the bot could lose if compromised, who else uses its account, and which limits are missing. It reads the
+The command also states who else uses the account, and which limits are missing. It reads the
 account at the exchange, unless the last snapshot is only seconds old.`,
 		Example: "  warder bot show trading/grid",
 		RunE:    sess.Call(showBot),
@@ -244,7 +248,9 @@ func showBot(c *session.Client) (err error) {
 	}
 	r.addStatus(readBotStatuses(ctx, c, f.bot.namespace))
 	r.NotEnforced = f.dropObservingLimits()
-	r.MayTrade, r.EntriesStop, r.AtRisk = f.mayTrade(), f.entriesStop(), f.atRisk()
+	r.MayTrade, r.EntriesStop, r.furtherRisks = f.mayTrade(), f.entriesStop(), f.furtherRisks()
+	r.worstCase, r.WorstCase = f.account.GetWorstCase(), output.MessageJSON(f.account.GetWorstCase())
+	r.AtRisk = append(worstCaseLines(r.worstCase), r.furtherRisks...)
 	if r.Blocked, err = f.bot.blocked(ctx, c); err != nil {
 		return err
 	}
@@ -274,6 +280,7 @@ func (b tradingBot) blocked(ctx context.Context, c *session.Client) ([]string, e
 
 func (r botReport) addRows(t *output.Table) {
 	t.Row("bot", r.Bot)
+	addWorstCaseRows(t, r.worstCase)
 	r.addStateRows(t)
 	t.Row("credential", fmt.Sprintf("%s at %s (%s)", r.Credential, r.Exchange, r.Environment))
 	t.RowIfSet("experimental", r.ExperimentalNote)
@@ -287,7 +294,7 @@ func (r botReport) addRows(t *output.Table) {
 	}{
 		{"not enforced", r.NotEnforced}, {"blocked", r.Blocked}, {"may trade", r.MayTrade}, {"halted", r.Halts}, {"entries stop", r.EntriesStop}, {"dead-man switch", r.DeadMan}, {"readings", r.Readings},
 		{"without quorum", r.WithoutQuorum},
-		{"at risk if hostile", r.AtRisk}, {"same account", r.SameAccount}, {"missing limits", missing},
+		{"also at risk", r.furtherRisks}, {"same account", r.SameAccount}, {"missing limits", missing},
 	} {
 		for i, line := range section.lines {
 			if i > 0 {

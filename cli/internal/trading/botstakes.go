@@ -1,8 +1,6 @@
 package trading
 
 import (
-	"fmt"
-
 	"warder/cli/internal/failure"
 	"warder/cli/internal/output"
 )
@@ -39,19 +37,4 @@ func accountsText(mayUseRealMoney bool) string {
 		return "demo and REAL MONEY"
 	}
 	return "demo only"
-}
-
-// risksOfStakes returns what a bot can lose at an exchange of binary options.
-func (f *botFacts) risksOfStakes() []string {
-	turnover := f.inspection.GetBounds().GetTurnover()
-	switch {
-	case !f.inspection.GetMayUseRealMoney():
-		return []string{"no real money, because the policies permit trades only in demo accounts; the bot can read the real accounts"}
-	case turnover == "":
-		return []string{"the whole account, because no limit bounds the stakes of a day"}
-	}
-	return []string{
-		fmt.Sprintf("its stakes: %s in each day (UTC), in the account's currency, until the account is empty", f.boundText(turnover)),
-		"your own open contracts, if the exchange can close them early: the bot can do that at a loss",
-	}
 }

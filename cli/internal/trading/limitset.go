@@ -36,6 +36,7 @@ Every limit applies to all nodes of the cluster together. If a node cannot find 
 the order. Orders that only reduce a position must meet only the symbols, the markets and the bounds on prices.
 
 Amounts of money are in the quote currency of the symbols. So a limit in money needs --symbols, all with the same quote currency.
+A new limit in money gets --without-quorum 1h, --sell-in-doubt, --allow-slippage and --bound-market-entries, where they apply.
 The command refuses a limit that Warder cannot enforce at the credential's exchange. It asks before it stores a limit
 that lacks the symbol or the market of an open trade.`,
 		Example: `  warder limit set trading/main --symbols BTCUSDT,ETHUSDT --markets spot --no-borrowing \
@@ -55,6 +56,7 @@ that lacks the symbol or the market of an open trade.`,
 				if err := applyLimitFlags(c.Cmd.Flags(), request.GetLimit()); err != nil {
 					return err
 				}
+				request.Defaults = defaultsOf(c.Cmd.Flags(), request.GetLimit())
 				reply, err := askAndSetLimit(c, request, yes)
 				defer c.LogWarnings(reply.GetWarnings())
 				return c.ShowResponse(reply, err, func(t *output.Table) {
@@ -76,7 +78,7 @@ that lacks the symbol or the market of an open trade.`,
 			cmd.Flags().String(f.Flag, "", f.Help)
 		}
 	}
-	command.GroupFlags(cmd, "each order", "max-order-value max-order-quantity price-range max-price-deviation no-market-orders "+
+	command.GroupFlags(cmd, "each order", "max-order-value max-order-quantity price-range lowest-price max-price-deviation no-market-orders "+
 		"market-order-margin bound-market-entries allow-slippage approve-above no-repeats")
 	command.GroupFlags(cmd, "leverage and loans", "max-leverage margin-modes no-borrowing no-account-modes")
 	command.GroupFlags(cmd, "outages", "dead-man without-quorum")
@@ -107,9 +109,9 @@ func prepareLimitUpdate(ctx context.Context, c *session.Client, owner *warderv1.
 // askAndSetLimit stores a limit. It asks first if the limit would refuse the exit of an open trade.
 func askAndSetLimit(c *session.Client, request *warderv1.SetLimitRequest, yes bool) (*warderv1.SetLimitResponse, error) {
 	request.KeepExits = !yes && slices.ContainsFunc([]string{"symbols", "markets", "observe"}, c.Cmd.Flags().Changed)
-	limit := request.GetLimit()
-	if boundsMarketEntriesByDefault(c.Cmd.Flags(), limit) {
-		limit.BoundMarketEntries = true
+	if limit := request.GetLimit(); slices.Contains(request.GetDefaults(), "bound_market_entries") {
+		// A node before 0.9.0 ignores the defaults, and a limit with a pattern needs this one.
+		limit.BoundMarketEntries = slices.ContainsFunc(limit.GetSymbols(), func(name string) bool { return strings.HasPrefix(name, "*") })
 	}
 	reply, err := c.Risk.SetLimit(c.Context(), request)
 	refused, isRefused := errors.AsType[*client.Error](err)
@@ -125,12 +127,14 @@ func askAndSetLimit(c *session.Client, request *warderv1.SetLimitRequest, yes bo
 	return c.Risk.SetLimit(c.Context(), request)
 }
 
-// boundsMarketEntriesByDefault reports whether a limit is new, has a pattern, and has no flag that decides about its market entries.
-func boundsMarketEntriesByDefault(flags *pflag.FlagSet, limit *warderv1.TradingLimit) bool {
-	if limit.GetRevision() != 0 || flags.Changed("bound-market-entries") {
-		return false
+// defaultsOf returns the fields of a new limit that the node shall set as for "warder bot add", because no flag decides about them.
+func defaultsOf(flags *pflag.FlagSet, limit *warderv1.TradingLimit) (fields []string) {
+	for _, flag := range []string{"without-quorum", "sell-in-doubt", "allow-slippage", "bound-market-entries"} {
+		if limit.GetRevision() == 0 && !flags.Changed(flag) {
+			fields = append(fields, limitfield.ByFlag(flag).Key())
+		}
 	}
-	return slices.ContainsFunc(limit.GetSymbols(), func(name string) bool { return strings.HasPrefix(name, "*") })
+	return fields
 }
 
 // applyLimitFlags updates limit from the flags that the user has set.
@@ -294,7 +298,7 @@ func applyPerSymbolFlag(f *pflag.Flag, limit *warderv1.TradingLimit) error {
 		}
 	}
 	limit.SymbolLimits = slices.DeleteFunc(limit.SymbolLimits, func(own *warderv1.SymbolLimit) bool {
-		return own.GetMaxQuantity()+own.GetMinPrice()+own.GetMaxPrice()+own.GetMaxPosition() == ""
+		return own.GetMaxQuantity()+own.GetMinPrice()+own.GetMaxPrice()+own.GetMaxPosition()+own.GetLowestPrice() == ""
 	})
 	return nil
 }

@@ -90,6 +90,24 @@ func (l Lot) limitsOf(side string, last money.Amount) (lowest, highest money.Amo
 	return b.lowest.Mul(price), b.highest.Mul(price)
 }
 
+// BandWidth returns by how many per cent a limit price may be worse than the price around which the exchange keeps its band. It returns 0
+// without a band. Unlike the band's edges, its width stays true while the price moves.
+func (l Lot) BandWidth(side string) money.Amount {
+	one, hundred := money.Int(1), money.Int(100)
+	highest, lowest := l.buyBand.highest, l.sellBand.lowest
+	var width money.Amount
+	switch statesPrices := l.bandPrice == one; {
+	case statesPrices && !highest.IsZero() && !lowest.IsZero():
+		width = highest.Sub(lowest).Div(highest.Add(lowest), money.Down)
+	case statesPrices:
+	case side == "buy" && !highest.IsZero():
+		width = highest.Sub(one)
+	case side == "sell" && !lowest.IsZero():
+		width = one.Sub(lowest)
+	}
+	return money.Max(width.Mul(hundred), money.Amount{})
+}
+
 // InBand returns the multiple of Tick near a wanted limit that the band allows. Exchanges measure the band from another price than the last
 // one, and it moves. So the result keeps a fifth of the distance between the band's edge and the last price in reserve.
 func (l Lot) InBand(side string, wanted, last money.Amount) money.Amount {

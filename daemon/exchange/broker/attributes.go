@@ -120,7 +120,8 @@ func (x *Attributes) compile(p *Profile) error {
 		&x.RemovesMargin, &x.ChangesAccountMode, &x.Amends, &x.GetsNewID, &x.Currency, &x.Hedged)
 	errs := []error{
 		checkExitFlag(x.ExitFlag), checkIDInstead(x.IDInstead), x.Cancelled.compile(p, sc),
-		checkEdit("price_bound", x.PriceBound, pricePlaceholder), checkEdit("in_coins", x.InCoins, qtyPlaceholder), checkEdit("restate", x.Restate, pricePlaceholder),
+		checkPriceBound(x.PriceBound), checkEdit("in_coins", x.InCoins, qtyPlaceholder),
+		checkEdit("restate", x.Restate, pricePlaceholder),
 		sc.CompileAll(expr.Text, &x.Symbol, &x.Side, &x.Qty, &x.Price, &x.QuoteQty, &x.Market, &x.Kind, &x.Trigger, &x.TriggerWhen, &x.ReducesInMode, &x.Leverage,
 			&x.LongLeverage, &x.ShortLeverage, &x.MarginMode, &x.SideInMode, &x.ExitsInMode, &x.Replaces, &x.AmendedID, &x.ClientID, &x.ListedIn, &x.Account, &x.Currency),
 		sc.CompileAll(expr.Bool, &x.QtyInQuote, &x.QtyInCoins, &x.AtMarket, &x.NoValue, &x.ReduceOnly, &x.ByID, &x.Borrows, &x.RemovesMargin, &x.ChangesAccountMode, &x.Amends,

@@ -14,6 +14,18 @@ import (
 // An edit is a list of parameters with values in JSON, such as type="LIMIT" price="{price}". null removes a parameter.
 const pricePlaceholder, qtyPlaceholder, signedQtyPlaceholder = "{price}", "{qty}", "{signed_qty}"
 
+// editSeparator stands between the edits of price_bound, of which each fits other types of orders.
+const editSeparator = " | "
+
+func checkPriceBound(edits string) error {
+	for edit := range strings.SplitSeq(edits, editSeparator) {
+		if err := checkEdit("price_bound", edit, pricePlaceholder); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 func fillEdit(edit, side string, qty, price money.Amount) string {
 	signed := qty
 	if side == "sell" {

@@ -1,40 +1,77 @@
 package broker
 
 import (
+	"cmp"
+	"strings"
+
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/exchange/wire"
 )
 
-// BoundsPurchases reports whether Warder can bound the price of market purchases in all spot markets.
-func (p *Profile) BoundsPurchases() (bounds bool) {
-	for _, market := range p.Markets {
-		if market.Kind == trade.Spot && !market.BoundsPurchases {
-			return false
+// StatesValues reports whether some orders count coins or money. Orders for contracts have no value without the contracts' sizes.
+func (p *Profile) StatesValues() bool {
+	for _, x := range p.Attributes {
+		if cmp.Or(x.QtyInCoins.Source, x.QuoteQty.Source, x.QtyInQuote.Source) != "" {
+			return true
 		}
-		bounds = bounds || market.Kind == trade.Spot
 	}
-	return bounds
+	return len(p.Markets) > 0
 }
 
-// CanBoundPrice reports whether an order of the request is a plain market order, which the profile can turn into an immediate order with a
-// limit price. index is its place in [Call.Orders].
+// BoundsEntries reports whether Warder can bound the price of market entries in some market.
+func (p *Profile) BoundsEntries() bool {
+	for _, market := range p.Markets {
+		if market.CanBoundEntries() {
+			return true
+		}
+	}
+	return false
+}
+
+// UsesKeysOf090 reports whether the profile has a key or a form that releases before 0.9.0 cannot load.
+func (p *Profile) UsesKeysOf090() bool {
+	for _, market := range p.Markets {
+		if market.BoundsEntries || market.AdjustsToBand {
+			return true
+		}
+	}
+	for _, attributes := range p.Attributes {
+		if strings.Contains(attributes.PriceBound, editSeparator) {
+			return true
+		}
+	}
+	return false
+}
+
+// CanBoundPrice reports whether an order of the request is a market order, with or without a trigger, to which the profile may be able
+// to add a limit price. index is its place in [Call.Orders].
 func (c *Call) CanBoundPrice(index int) bool {
 	source, o := &c.endpoint.Attributes, &c.orders[index]
-	if source.Expressions.PriceBound == "" || !o.AtMarket || o.Trigger != "" || len(o.Alternatives) > 0 {
+	if source.Expressions.PriceBound == "" || !o.AtMarket || len(o.Alternatives) > 0 {
 		return false
 	}
 	objects, err := source.findOrders(wire.RootObject(c.request))
 	return err == nil && len(objects) == len(c.orders)
 }
 
-// WithPriceBound returns the call with a limit price in that order. The result is checked and read like a bot's request. ok is false
-// unless it is the same order with that price. symbols is as in [Call.WithSymbols].
+// WithPriceBound returns the call with a limit price in that order. The result is checked and read like a bot's request. It comes from
+// the first of the profile's edits that yields the same order with that price. symbols is as in [Call.WithSymbols].
 func (c LeasedCall) WithPriceBound(index int, price money.Amount, symbols trade.SymbolLookup) (_ LeasedCall, ok bool) {
-	if !c.CanBoundPrice(index) {
+	if !c.CanBoundPrice(index) || price.IsZero() {
 		return c, false
 	}
 	old := &c.orders[index]
-	call, ok := c.withParams(index, c.endpoint.Attributes.Expressions.PriceBound, old.Qty, price, symbols)
-	return call, ok && !call.orders[index].AtMarket && !price.IsZero()
+	for edit := range strings.SplitSeq(c.endpoint.Attributes.Expressions.PriceBound, editSeparator) {
+		if call, ok := c.withParams(index, edit, old.Qty, price, symbols); ok && isLimitFormOf(&call.orders[index], old) {
+			return call, true
+		}
+	}
+	return c, false
+}
+
+// isLimitFormOf reports whether an order has a limit price, and is placed whenever a market order would be.
+func isLimitFormOf(limit, market *trade.OrderFacts) bool {
+	hasSameDirection := market.Trigger == "" || market.TriggerWhen == trade.WhenUnknown || limit.TriggerWhen == market.TriggerWhen
+	return !limit.AtMarket && limit.Trigger == market.Trigger && hasSameDirection
 }

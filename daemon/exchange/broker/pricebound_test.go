@@ -12,7 +12,7 @@ import (
 	"warder/daemon/exchange/wsstream"
 )
 
-func TestPriceBoundChangesOnlyAPlainMarketOrder(t *testing.T) {
+func TestPriceBoundChangesOnlyAMarketOrder(t *testing.T) {
 	const (
 		binance = "POST https://api.binance.com/api/v3/"
 		buy     = "symbol=BTCUSDT&side=BUY&quantity=2"
@@ -26,7 +26,10 @@ func TestPriceBoundChangesOnlyAPlainMarketOrder(t *testing.T) {
 	}{
 		{"binance", binance + "order?type=MARKET&" + buy, 0, "?price=105&timeInForce=IOC&type=LIMIT&" + buy + " "},
 		{"binance", binance + "order type=MARKET&timeInForce=GTC&price=999&" + buy, 0, " type=LIMIT&timeInForce=IOC&price=105&" + buy},
-		{"binance", binance + "order?type=STOP_LOSS&stopPrice=101&" + buy, 0, ""},
+		{"binance", binance + "order?type=STOP_LOSS&stopPrice=101&" + buy, 0, "type=STOP_LOSS_LIMIT&stopPrice=101&" + buy + " "},
+		{"binance", binance + "order?type=TAKE_PROFIT&stopPrice=101&" + buy, 0, "type=TAKE_PROFIT_LIMIT&stopPrice=101&" + buy + " "},
+		{"kraken", "POST https://api.kraken.com/0/private/AddOrder nonce=1&pair=XBTUSD&type=buy&ordertype=stop-loss&price=100&volume=2", 0,
+			" price2=105&nonce=1&pair=XBTUSD&type=buy&ordertype=stop-loss-limit&price=100&volume=2"},
 		{"binance", binance + "order?type=LIMIT&pegPriceType=MARKET_PEG&" + buy, 0, ""},
 		{"binance", binance + pending + "&pendingType=MARKET", 1, ""},
 		{"okx", "POST https://www.okx.com/api/v5/trade/batch-orders [" + okx + "," + okx + "]", 1,

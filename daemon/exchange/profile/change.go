@@ -9,7 +9,9 @@ import (
 
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/problem"
+	"warder/daemon/core/upgrade"
 	"warder/daemon/exchange/broker"
+	"warder/internal/version"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -38,6 +40,11 @@ func (s *Store) Put(ctx context.Context, file, by string, now time.Time) (pin Pi
 	}
 	digest := Digest(file)
 	err = s.db.Update(ctx, func(tx *kv.Tx) error {
+		if p.UsesKeysOf090() && !p.ExtendsBuiltin() { // each node applies an addition to its own built-in profile
+			if err := upgrade.Require(tx, version.Release090, "a profile with bounds_entries, adjusts_to_band or several edits"); err != nil {
+				return err
+			}
+		}
 		all, err := readHistories(tx)
 		if err != nil {
 			return err

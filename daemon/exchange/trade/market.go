@@ -26,10 +26,22 @@ type Market struct {
 	LowerCase bool `yaml:"lower_case"`
 	// BoundsPurchases means that each plain market purchase of spot states an amount of money, or can get a limit price.
 	BoundsPurchases bool `yaml:"bounds_purchases"`
+	// BoundsEntries means that each plain market order of futures can get a limit price.
+	BoundsEntries bool `yaml:"bounds_entries"`
+	// AdjustsToBand means that the exchange moves such a limit price into its price band, instead of rejecting the order.
+	AdjustsToBand bool `yaml:"adjusts_to_band"`
 
 	Ticker Ticker `yaml:"ticker"`
 	// Contracts says where the broker publishes contract sizes. It is empty if all quantities count coins.
 	Contracts ContractSizeSource `yaml:"contracts"`
+}
+
+// CanBoundEntries reports whether the market's plain entries have a bound on their cost, or can get one.
+func (m *Market) CanBoundEntries() bool {
+	if m.Kind == Spot {
+		return m.BoundsPurchases
+	}
+	return m.Kind == Futures && m.BoundsEntries
 }
 
 // Spell returns the broker's symbol for a pair of coins, such as BTC and USDT. It returns "" if the profile does not have the form.

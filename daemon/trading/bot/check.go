@@ -226,7 +226,7 @@ func (c *Checker) checkEntries(ctx context.Context, spot []listing, i *Item) {
 		_, noneFits = e.Check(ctx)
 	}
 	switch detail := strings.Join(warnings, ". Also, "); {
-	case noneFits:
+	case noneFits || (detail != "" && e.coinsExceedLimit(ctx)):
 		i.set(Failed, "%s", detail)
 	case detail != "":
 		i.set(Warning, "%s", detail)

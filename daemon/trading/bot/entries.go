@@ -106,6 +106,16 @@ func largestEntry(limits []risk.Limit, name string) (most money.Amount, of *risk
 	return most, of
 }
 
+// coinsExceedLimit reports whether the coins leave no room under an enforced position limit.
+func (e Entries) coinsExceedLimit(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, entriesTimeout)
+	defer cancel()
+	ctx, prices, stop := e.Site.openPrices(ctx)
+	defer stop()
+	e.Limits = slices.DeleteFunc(slices.Clone(e.Limits), func(l risk.Limit) bool { return l.Observe })
+	return len(e.checkCoins(ctx, prices)) > 0
+}
+
 func (e Entries) checkCoins(ctx context.Context, prices *market.Prices) (warnings []string) {
 	for _, l := range e.Limits {
 		var value money.Amount

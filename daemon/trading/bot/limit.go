@@ -5,7 +5,6 @@ package bot
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/broker"
@@ -34,6 +33,8 @@ type Request struct {
 	Identity identity.Principal
 	// Dedicated means that all coins in the account are the bots'.
 	Dedicated bool
+	// LowestPrices are by symbol, in any spelling.
+	LowestPrices map[string]money.Amount
 }
 
 // DefaultLimit returns a limit with safe defaults, without a credential. It leaves out the controls that the broker does not support, and
@@ -41,6 +42,9 @@ type Request struct {
 func DefaultLimit(p *broker.Profile, r Request) (l risk.Limit, notes []string, err error) {
 	if r.Budget.Less(minBudget) || maxBudget.Less(r.Budget) {
 		return l, nil, fmt.Errorf("%w: the budget must be from %s to %s", risk.ErrInvalid, minBudget, maxBudget)
+	}
+	if p.TakesStakes() && len(r.LowestPrices) > 0 {
+		return l, nil, fmt.Errorf("%w: binary options need no lowest price; leave it out", risk.ErrInvalid)
 	}
 	if p.TakesStakes() {
 		return stakeLimit(p, r)
@@ -53,7 +57,7 @@ func DefaultLimit(p *broker.Profile, r Request) (l risk.Limit, notes []string, e
 		Identity: r.Identity, Symbols: r.Symbols, MaxValue: r.Budget.Add(r.Budget.Div(money.Int(10), money.Down)), // a market order counts 5 % more than it costs
 		Rates: map[risk.Rate]money.Amount{risk.ValuePerDay: r.Budget.Mul(money.Int(20))},
 	}
-	l.Dedicated, l.SellInDoubt, l.CountFills = r.Dedicated, slices.Contains(markets, trade.Spot), true
+	l.Dedicated, l.SellInDoubt, l.CountFills = r.Dedicated, sellsCoins(p, markets) || len(r.LowestPrices) > 0, true
 	controls := Controls(p, markets)
 	supports := func(control, consequence string) bool {
 		if !slices.Contains(controls, control) {
@@ -66,7 +70,7 @@ func DefaultLimit(p *broker.Profile, r Request) (l risk.Limit, notes []string, e
 	} else {
 		l.MaxValue, l.Rates[risk.ValuePerDay] = r.Budget, r.Budget
 	}
-	if supports(MaxPriceDeviation, `it reads no prices there, and refuses sales until you set a lowest price with "warder limit set --price-range"`) {
+	if supports(MaxPriceDeviation, "it reads no prices there, so the bot can trade at any price") {
 		l.MaxPriceDeviation = collar
 	}
 	if supports(Markets, "the bot can trade its symbols in every market that the key may use") {
@@ -91,8 +95,31 @@ func DefaultLimit(p *broker.Profile, r Request) (l risk.Limit, notes []string, e
 	default:
 		l.MaxDailyLoss = r.Budget.Div(money.Int(5), money.Down)
 	}
+	if err := setLowestPrices(&l, r.LowestPrices); err != nil {
+		return l, nil, err
+	}
 	err = l.FitTo(p)
 	return l, slices.Concat(notes, l.MissingExits(p), l.PatternWarnings(&risk.Limit{})), err
+}
+
+// sellsCoins reports whether a bot can have spot orders. A profile with one market for all symbols, like Deribit's, calls that futures.
+func sellsCoins(p *broker.Profile, markets []trade.MarketKind) bool {
+	hasOneMarket := len(p.Markets) == 1 && !p.Supports(broker.ControlMarkets)
+	return hasOneMarket || slices.Contains(markets, trade.Spot)
+}
+
+func setLowestPrices(l *risk.Limit, prices map[string]money.Amount) error {
+	l.BySymbol = map[string]risk.SymbolLimit{}
+	for name, price := range prices {
+		err := l.ChangeBounds(name, &risk.Limit{}, func(own *risk.SymbolLimit) error {
+			own.LowestPrice = price
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // WithDrawdown returns a default limit with a maximum drawdown of half the budget. It returns nil if the limit has one, or cannot count losses.
@@ -168,14 +195,4 @@ func Controls(p *broker.Profile, markets []trade.MarketKind) (controls []string)
 		}
 	}
 	return controls
-}
-
-// defaultWithoutQuorum is the time without quorum of a new bot.
-const defaultWithoutQuorum = time.Hour
-
-// AddDefaults adds the defaults for outages and for the prices of market orders to a new bot's limit.
-func AddDefaults(p *broker.Profile, l *risk.Limit) {
-	l.WithoutQuorum = defaultWithoutQuorum
-	l.AllowSlippage = l.BoundsSlippage(p)
-	l.BoundMarketEntries = l.HasPattern()
 }

@@ -14,6 +14,7 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk"
+	"warder/internal/limitfield"
 )
 
 // Stored is a bot that exists, with one of its credentials. It says what Warder itself allows the bot.
@@ -105,6 +106,29 @@ func (b *Stored) checkPolicies() (Result, string) {
 	return OK, "the bot may read, trade and cancel"
 }
 
+// allowedOf returns the symbols that all limits of the bot allow.
+func (b *Stored) allowedOf(symbols []string) []string {
+	return slices.DeleteFunc(symbols, func(name string) bool {
+		return slices.ContainsFunc(b.Limits, func(l risk.Limit) bool { return !l.Allows(name, "") && !l.Allows(name, trade.Spot) })
+	})
+}
+
+// CannotBuy says why a limit refuses every entry at an exchange, or returns "".
+func CannotBuy(l *risk.Limit, p *broker.Profile) string {
+	if p.StatesValues() || !l.Has(limitfield.OrderValue) {
+		return ""
+	}
+	return fmt.Sprintf("the bot cannot buy, because orders at %s count contracts whose value Warder does not know; "+
+		"limit their quantity instead: %s --max-order-value none --value-per-day none --max-order-quantity SYMBOL=CONTRACTS",
+		p.Title, l.SetCommand())
+}
+
+// CannotSell says that a limit lacks the lowest prices of some symbols, and names the command that adds them.
+func CannotSell(l *risk.Limit, p *broker.Profile, symbols []string) string {
+	return fmt.Sprintf("the bot cannot sell %s, because Warder reads no prices at %s; run: %s --sell-in-doubt --lowest-price %s=PRICE",
+		strings.Join(symbols, ", "), p.Title, l.SetCommand(), strings.Join(symbols, "=PRICE,"))
+}
+
 // CheckRules returns the items about what Warder itself allows the bot.
 func (b *Stored) CheckRules(halts []risk.Halt, withPolicies bool) (items []Item) {
 	add := func(name string, result Result, format string, args ...any) {
@@ -122,10 +146,54 @@ func (b *Stored) CheckRules(halts []risk.Halt, withPolicies bool) (items []Item)
 	default:
 		add("limit", OK, "the limit is enforced")
 	}
+	for i := range b.Limits {
+		l := &b.Limits[i]
+		switch symbols := b.allowedOf(l.Unsellable(b.Profile)); {
+		case l.Observe:
+		case CannotBuy(l, b.Profile) != "":
+			add("entries", Failed, "%s", CannotBuy(l, b.Profile))
+		case len(symbols) > 0:
+			add("sales", Failed, "%s", CannotSell(l, b.Profile, symbols))
+		}
+	}
 	for _, h := range halts {
+		result := Failed
+		if h.Scope.Symbol != "" { // the bot can trade its other symbols
+			result = Warning
+		}
 		if h.Scope.Includes(b.Credential, b.Profile.Name, b.Principal) {
-			add("halt", Warning, `%s is halted: %s; see "warder halt list"`, h.Scope, h.Reason)
+			add("halt", result, `%s is halted: %s; see "warder halt list"`, h.Scope, h.Reason)
 		}
 	}
 	return items
+}
+
+// Rights says what the policies could let a bot do that no limit bounds.
+type Rights struct {
+	// BeyondLimits completes the sentence "a policy can let the bot".
+	BeyondLimits    []string
+	MayUseRealMoney bool // at an exchange of binary options
+}
+
+// Rights returns what the policies could let the bot do with its credential.
+func (b *Stored) Rights() Rights {
+	r := Rights{MayUseRealMoney: b.Policies.Current().CouldPermitRealMoney(b.PolicyRequest(policy.CredentialUse, b.Credential),
+		b.Profile.Name)}
+	if b.CouldPermit(policy.CredentialReveal, b.Credential) {
+		r.BeyondLimits = append(r.BeyondLimits, "read the API key, and trade without Warder")
+	}
+	for _, other := range []struct {
+		class broker.Class
+		what  string
+	}{
+		{broker.ClassTransfer, "transfer funds"},
+		{broker.ClassWithdraw, "withdraw, if the key may"},
+		{broker.ClassKeyManagement, "manage API keys"},
+		{broker.ClassToken, "get logins, which can trade at some exchanges"},
+	} {
+		if b.CouldPermitClass(policy.CredentialUse, other.class) || b.CouldPermitClass(policy.CredentialSign, other.class) {
+			r.BeyondLimits = append(r.BeyondLimits, other.what)
+		}
+	}
+	return r
 }

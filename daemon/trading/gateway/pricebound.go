@@ -8,20 +8,25 @@ import (
 	"warder/daemon/trading/risk"
 )
 
-// boundPrice turns a market order of the request into an immediate order with a limit price of at most highest.
-func (o *order) boundPrice(ctx context.Context, index int, highest money.Amount) error {
+// boundPrice gives a market order of the request a limit price within a bound. The price also keeps to half of the exchange's band,
+// because that lies around a mark price or an index, and not around the last price.
+func (o *order) boundPrice(ctx context.Context, index int, bound risk.PriceBound) error {
 	if !o.call.CanBoundPrice(index) {
 		return risk.ErrNoPriceBound
 	}
-	lot, err := o.lotOf(ctx, &o.call.Orders()[index])
+	facts := &o.call.Orders()[index]
+	lot, err := o.lotOf(ctx, facts)
 	if err != nil {
 		return err
 	}
 	if lot.Tick.IsZero() {
 		return errors.New("the exchange does not state the step of its prices; give the order a limit price")
 	}
-	price := highest.Div(lot.Tick, money.Down).Round(0, money.Down).Mul(lot.Tick)
-	bounded, ok := o.call.WithPriceBound(index, price, o.symbols(ctx))
+	isAdjusted := facts.Market.AdjustsToBand && facts.Trigger == ""
+	if width := lot.BandWidth(facts.Side); !width.IsZero() && !isAdjusted {
+		bound.Percent = money.Min(bound.Percent, width.Div(money.Int(2), money.Down))
+	}
+	bounded, ok := o.call.WithPriceBound(index, bound.Price(lot.Tick), o.symbols(ctx))
 	if !ok {
 		return risk.ErrNoPriceBound
 	}

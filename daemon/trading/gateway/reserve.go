@@ -96,7 +96,7 @@ func (o *order) reserveCall(ctx context.Context, caller access.Caller) (risk.Res
 	if err != nil {
 		return reservation, err
 	}
-	err = reservation.BoundEntries(ctx, func(index int, highest money.Amount) error { return o.boundPrice(ctx, index, highest) })
+	err = reservation.BoundEntries(ctx, func(index int, bound risk.PriceBound) error { return o.boundPrice(ctx, index, bound) })
 	if err != nil {
 		reservation.Settle(o.cfg.Clock(), risk.Settlement{})
 		return risk.Reservation{}, err

@@ -55,7 +55,8 @@ var comparisons = map[string]comparison{
 	"dead-man": shorterIsSafe, "without-quorum": shorterIsSafe,
 
 	"symbols": compareSymbols, "markets": compareMarkets, "margin-modes": compareModes, "currency": compareCurrency,
-	"price-range": comparePrices, "market-order-margin": compareMargin, "trading-hours": compareHours,
+	"price-range": comparePrices, "lowest-price": compareLowestPrices,
+	"market-order-margin": compareMargin, "trading-hours": compareHours,
 	"observe": func(*report, *limitfield.Field) {}, "dedicated-account": onIsSafe, // Change.Effects judges setting these
 }
 
@@ -195,6 +196,15 @@ func comparePrices(r *report, _ *limitfield.Field) {
 	}
 }
 
+// compareLowestPrices notes a first lowest price, with which a bot can sell. [report.comparePart] notes a lower one.
+func compareLowestPrices(r *report, _ *limitfield.Field) {
+	for _, name := range slices.Sorted(maps.Keys(r.After.BySymbol)) {
+		if before, _ := boundsOf(r.Before, name); before.LowestPrice.IsZero() && !r.After.BySymbol[name].LowestPrice.IsZero() {
+			r.loosen("lets bots sell %s, whose price Warder cannot read", name)
+		}
+	}
+}
+
 func compareLists[Item ~string](r *report, f *limitfield.Field, was, is []Item) {
 	r.noteRemoval(f)
 	for _, item := range is {
@@ -247,9 +257,9 @@ func (r *report) comparePart(part limitfield.Part, name string, was, is money.Am
 	key, words := strings.ToLower(innerCapital().ReplaceAllString(part.Name, "_$0"))+" of "+name, part.Label+" of "+name
 	switch {
 	case was.IsZero():
-	case !isAllowed:
+	case !isAllowed, part.Name == "LowestPrice" && is.IsZero():
 		r.removedAids = append(r.removedAids, key)
-	case part.Name != "MinPrice" || is.IsZero():
+	case is.IsZero(), part.Name != "MinPrice" && part.Name != "LowestPrice":
 		r.compareBound(key, words, was, is)
 	case is.Less(was):
 		r.loosen("lowers %s from %s to %s", words, was, is)

@@ -142,8 +142,7 @@ func (c Change) addedSymbols() []string {
 		added := symbol.ParseEntry(name)
 		return slices.ContainsFunc(was.Symbols, func(entry string) bool {
 			allowed := symbol.ParseEntry(entry)
-			// A listed symbol loses the bound that a pattern gives its market entries.
-			return allowed == added || allowed.IsPattern() && allowed.Names(added, false) && !was.BoundMarketEntries
+			return allowed == added || (allowed.IsPattern() && allowed.Names(added, false))
 		})
 	})
 }

@@ -37,6 +37,7 @@ func describe(c limitchange.Change) string {
 
 func TestEffects(t *testing.T) {
 	const btc, tightens = "'symbols':['BTCUSDT']", "interrupts! can refuse the exits and stops of open positions, because it tightens "
+	const lowest = ",'by_symbol':{'BTCUSDT':{'lowest_price':"
 	const bounded = "'symbols':['*/USDT'],'bound_market_entries':true"
 	profiles, err := catalog.Builtin()
 	if err != nil {
@@ -49,7 +50,7 @@ func TestEffects(t *testing.T) {
 		{btc, "'symbols':['*/USDT']", "loosens allows */USDT; " + tightens + "symbols"},
 		{btc, "'no_borrowing':true", "loosens! removes symbols"},
 		{"'symbols':['*/USDT']", "'symbols':['*/USDT','ETHUSDT']", ""},
-		{"'symbols':['*/USDT'],'bound_market_entries':true", "'symbols':['*/USDT','ETHUSDT'],'bound_market_entries':true", "loosens allows ETHUSDT"},
+		{"'symbols':['*/USDT'],'bound_market_entries':true", "'symbols':['*/USDT','ETHUSDT'],'bound_market_entries':true", ""},
 		{"'markets':['spot']", "'markets':['spot','futures']", "loosens adds futures to the markets"},
 		{"'hours':'mon-fri 09:00-17:00 UTC'", "'hours':'mon-thu 10:00-17:00 UTC'", ""},
 		{"'hours':'mon-fri 09:00-17:00 UTC'", "'hours':'mon-fri 09:00-17:00 Europe/London'",
@@ -63,6 +64,9 @@ func TestEffects(t *testing.T) {
 		{"'dedicated':true,'observe':true", "'dedicated':true", "loosens the bots may sell all coins of the account"},
 		{"'dedicated':true", "'no_borrowing':true", "interrupts! removes dedicated_account"},
 		{btc + ",'by_symbol':{'BTCUSDT':{'min_price':'5'}}", btc + ",'by_symbol':{'BTCUSDT':{'min_price':'4'}}", "loosens lowers lowest price of BTCUSDT from 5 to 4"},
+		{btc, btc + lowest + "'5'}}", "loosens lets bots sell BTCUSDT, whose price Warder cannot read"},
+		{btc + lowest + "'5'}}", btc + lowest + "'4'}}", "loosens lowers assumed lowest price of BTCUSDT from 5 to 4"},
+		{btc + lowest + "'5'}}", btc + lowest + "'6'}}", ""},
 		{btc + ",'by_symbol':{'BTCUSDT':{'min_price':'5'}}", btc + ",'by_symbol':{'BTCUSDT':{'min_price':'6'}}", tightens + "the prices of BTCUSDT"},
 		{"'symbols':['*/USDT','BTCUSDT'],'by_symbol':{'BTCUSDT':{'max_quantity':'5'}}", "'symbols':['*/USDT']",
 			"loosens! removes max_quantity of BTCUSDT; " + tightens + "symbols"},

@@ -111,7 +111,7 @@ func raisesBids(was, is risk.Limits) bool {
 // bidMargins returns each margin that can set the price of a market entry. Limits that only observe count unless they would refuse the order.
 func bidMargins(all risk.Limits) (margins []money.Amount) {
 	for _, l := range enforced(all) {
-		if l.BoundMarketEntries && l.HasPattern() {
+		if l.BoundMarketEntries {
 			margins = append(margins, cmp.Or(all.ValuingMargin(), l.MarketMargin()), cmp.Or(enforced(all).ValuingMargin(), l.MarketMargin()))
 		}
 	}

@@ -30,6 +30,7 @@ type Accounts struct {
 	clock        func() time.Time
 	ledger       *ledger.Ledger
 	readers      *reader.Readers
+	exits        recentExits
 
 	mu       sync.Mutex
 	traded   map[credential.Handle][]traded // guarded by mu; only appended to

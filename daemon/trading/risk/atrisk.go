@@ -26,6 +26,10 @@ type AtRisk struct {
 	// UnboundedMarketEntries are the symbols and patterns in which one market entry can cost all free cash, or [AllSymbols].
 	UnboundedMarketEntries []string
 	SaleBounds
+	// MostSold takes the place of SaleBounds where Warder has no prices, and so cannot value what is sold.
+	MostSold []MostSold
+	// Held is the value of the spot coins and purchases that count against Position. It can be above that.
+	Held money.Amount
 }
 
 // AllSymbols stands for the symbols of a bot whose limits list none.
@@ -69,14 +73,16 @@ func (r *Reports) AtRisk(of credential.Handle, who identity.Principal, p *broker
 		shared := r.rules.last().limits[limitScope{credential: of}]
 		risk.IsUnbounded = risk.IsUnbounded || (shared != nil && shared.Dedicated) // also if that limit only observes
 	}
+	isOwnLimit := func(l *Limit) bool {
+		return l.Identity == who && !risk.Position.IsZero() && l.MaxPosition == risk.Position
+	}
+	isShared := !slices.ContainsFunc(limits, isOwnLimit)
+	risk.Held = r.accounts.ledger.Book(of).Used(book.Bound{Covers: func(slot book.Slot) bool {
+		return slot.Kind == trade.Spot && slot.Side == book.Buy && (isShared || slot.Owner == who)
+	}})
+	risk.MostSold = limits.mostSold(p, risk.Turnover)
 	if limits.AllowMarket(trade.Spot) && timeWithoutQuorum(limits) != 0 {
-		isShared := !slices.ContainsFunc(limits, func(l *Limit) bool {
-			return l.Identity == who && !risk.Position.IsZero() && l.MaxPosition == risk.Position
-		})
-		held := r.accounts.ledger.Book(of).Used(book.Bound{Covers: func(slot book.Slot) bool {
-			return slot.Kind == trade.Spot && slot.Side == book.Buy && (isShared || slot.Owner == who)
-		}})
-		risk.PerSeparatedNode = money.Max(held, money.Max(risk.Position, risk.Total))
+		risk.PerSeparatedNode = money.Max(risk.Held, money.Max(risk.Position, risk.Total))
 	}
 	return risk
 }
@@ -90,16 +96,18 @@ func (all Limits) AllowOnlySpot() bool {
 func stricter(a, b money.Amount) money.Amount { return money.Min(cmp.Or(a, b), cmp.Or(b, a)) }
 
 func (all Limits) unboundedMarketEntries(p *broker.Profile) []string {
-	listing := &Limit{Symbols: []string{AllSymbols}}
+	if p.TakesStakes() || slices.ContainsFunc(all, func(l *Limit) bool { return l.BoundsEntryPrices(p) }) {
+		return nil
+	}
+	symbols := []string{AllSymbols}
 	for _, l := range all { // an entry needs the symbols of each limit, so those of one are enough
 		if len(l.Symbols) > 0 {
-			listing = l
+			symbols = l.Symbols
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(listing.Symbols), func(name string) bool {
-		return p.TakesStakes() || listing.BoundsEntryPrices(p, name) || slices.ContainsFunc(all, func(l *Limit) bool {
-			hasRange := !cmp.Or(l.BySymbol[name].MinPrice, l.BySymbol[name].MaxPrice).IsZero() // a range refuses market entries
-			return l.NoMarketOrders || hasRange || p.MarketOrdersHavePrices() && !l.MaxPriceDeviation.IsZero()
+	return slices.DeleteFunc(slices.Clone(symbols), func(name string) bool {
+		return slices.ContainsFunc(all, func(l *Limit) bool { // a range refuses market entries
+			return !cmp.Or(l.BySymbol[name].MinPrice, l.BySymbol[name].MaxPrice).IsZero()
 		})
 	})
 }

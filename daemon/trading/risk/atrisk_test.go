@@ -56,7 +56,7 @@ func TestAtRisk(t *testing.T) {
 			"only observing":  {[]risk.Limit{observing}, "0 0 0 0 0 0 0 [*]"},
 			"futures":         {[]risk.Limit{{MaxPosition: n(1000), MaxDrawdown: n(500), NoMarketOrders: true}}, "1000 0 0 500 0 0 0 []"},
 			"a range":         {[]risk.Limit{{BySymbol: map[string]risk.SymbolLimit{"BTCUSDT": {MaxPrice: n(5)}}}}, "0 0 0 0 0 0 0 [ETHUSDT]"},
-			"a bound pattern": {[]risk.Limit{{Symbols: []string{"BTCUSDT", "*/USDT"}, Markets: spot, BoundMarketEntries: true}}, "0 0 0 0 0 0 0 [BTCUSDT]"},
+			"a bound pattern": {[]risk.Limit{{Symbols: []string{"BTCUSDT", "*/USDT"}, Markets: spot, BoundMarketEntries: true}}, "0 0 0 0 0 0 0 []"},
 			"two limits":      {[]risk.Limit{defaults, {Identity: bot("one"), MaxPosition: n(300), MaxPriceDeviation: n(9)}}, "300 20000 200 500 300 2000 0 [BTCUSDT ETHUSDT]"},
 		} {
 			e, _ := openExchange(t)

@@ -23,6 +23,7 @@ func (a *admission) proveEffects(ctx context.Context, current *rules) error {
 		if o.Effect == trade.Reduces && o.Kind == trade.Spot && o.Side == "" && o.List != "" { // closing a position sells what a bot has bought
 			o.Side = "sell"
 		}
+		a.noteLowestPrice(o)
 		switch {
 		case o.ReducesInMode != "" && a.accounts.Reader(a.request.Credential).HasMode(ctx, o.ReducesInMode):
 			if o.Effect == trade.Setting { // the request sets the mode that the account has
@@ -36,7 +37,7 @@ func (a *admission) proveEffects(ctx context.Context, current *rules) error {
 			if err := a.proveAmendment(ctx, current, o); err != nil {
 				return err
 			}
-		case o.Kind == trade.Spot && o.Side == "sell":
+		case o.countsAsCoins() && o.Side == "sell":
 			if err := a.proveSale(ctx, current, o); err != nil {
 				return err
 			}
@@ -129,6 +130,9 @@ func (l *Limit) MissingExits(p *broker.Profile) (warnings []string) {
 	switch {
 	case !l.canRefuseForLong() || p.TakesStakes(): // a binary option ends by itself, and loses at most its stake
 		return nil
+	case len(p.Markets) == 0 && l.hasLowestPrices() && l.SellInDoubt:
+		return []string{fmt.Sprintf("Warder cannot see at %s whether a sale was filled, so a cancelled sale counts as sold; "+
+			"a bot that moves its sales or stops can run out of coins that it may sell", p.Title)}
 	case !p.RecognizesExits():
 		return []string{fmt.Sprintf(text, p.Title, "any market")}
 	}

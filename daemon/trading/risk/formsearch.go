@@ -116,7 +116,8 @@ func (s *formSearch) tryEntry(ctx context.Context, f form) (Reservation, error) 
 	limited, cancel := s.entryContext(ctx, f)
 	defer cancel()
 	if f == asReversal {
-		r.closes = s.confirmedQty(limited)
+		r.listed = s.confirmedQty(limited)
+		r.closes = s.accounts.exits.leftOf(r.listed, &r)
 		if s.position == reversedPosition { // the exchange may have listed a larger position
 			s.reviewPosition(ctx, f)
 		}
@@ -163,7 +164,7 @@ func (s *formSearch) kindOfRefusal(err error) entryRefusal {
 		return barred
 	case errors.As(err, new(noRoomError)):
 		return noRoom
-	case isTimeout(err), errors.Is(err, book.ErrUnread), errors.Is(err, market.ErrUnknown):
+	case isTimeout(err), errors.Is(err, errOvertaken), errors.Is(err, book.ErrUnread), errors.Is(err, market.ErrUnknown):
 		return uncertain
 	case errors.Is(err, ErrLimit):
 		return overLimit

@@ -44,6 +44,7 @@ var samples = map[string]struct {
 	"no-account-modes":      {values: "true"},
 	"max-order-quantity":    {values: "BTCUSDT=3|BTCUSDT=9|ETHUSDT=3"},
 	"price-range":           {values: "BTCUSDT=90-110|BTCUSDT=50-|BTCUSDT=-200"},
+	"lowest-price":          {"BTCUSDT=50", settings{"value-per-day": "5000", "sell-in-doubt": "true"}},
 	"max-order-value":       {values: "320|510|2000"},
 	"approve-above":         {values: "1200|5000"},
 	"no-repeats":            {values: "true"},

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"warder/daemon/core/identity"
+	"warder/daemon/core/upgrade"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
@@ -22,6 +23,7 @@ import (
 	"warder/daemon/trading/risk"
 	"warder/internal/testkit/judgetest"
 	"warder/internal/testkit/virtualtime"
+	"warder/internal/version"
 	"warder/keystore/kv"
 )
 
@@ -100,6 +102,9 @@ func (w world) set(owner int, to settings) {
 func (s situation) open(t *testing.T) world {
 	e, _ := openExchange(t)
 	e.profile, e.feeShare, e.balances = s.exchange, 1000, map[string]money.Amount{"BTC": money.Int(8)}
+	if err := e.db.Update(t.Context(), func(tx *kv.Tx) error { return upgrade.InitCluster(tx, version.Current()) }); err != nil {
+		t.Fatal(err)
+	}
 	w := world{member: &member{e: e, dir: t.TempDir(), market: marginMarket{e}}, situation: s, t: t}
 	w.gate = entries.New(entries.Config{DB: e.db, Clock: e.Now, Logger: slog.New(slog.DiscardHandler)})
 	w.restart()
@@ -201,7 +206,12 @@ func (w world) observe(before judgetest.Behaviour) judgetest.Behaviour {
 		}
 		highest := int64(anyPrice)
 		reserved, err := w.reserve(p.request)
-		if err == nil && reserved.BoundEntries(ctx, func(_ int, price money.Amount) error { highest = price.Units(); return nil }) == nil {
+		notePrice := func(_ int, b risk.PriceBound) error {
+			b.Side = "buy" // so that a wider bound is a higher number
+			highest = b.Price(money.FromUnits(1)).Units()
+			return nil
+		}
+		if err == nil && reserved.BoundEntries(ctx, notePrice) == nil {
 			passing[p.name] = highest
 		}
 		reserved.Settle(w.e.now(), risk.Settlement{})
@@ -223,6 +233,8 @@ var probes = sync.OnceValue(func() []probe {
 	type facts = trade.OrderFacts
 	timer, slipping := ofClass(broker.ClassCancel), request(with(reducing(priced(futures("sell", 1), 70)), func(o *facts) { o.PriceIsSlippage = true }))
 	timer.SetsTimer, slipping.Profile = true, profile("hyperliquid")
+	unpriced := request(with(priced(spot("sell", 10), 100), func(o *facts) { o.Market, o.List, o.QtyInCoins = nil, "", true }))
+	unpriced.Profile = profile("bitvavo")
 	return []probe{
 		{"a small purchase", request(spot("buy", 10))},
 		{"a large purchase", request(spot("buy", 50))},
@@ -246,6 +258,7 @@ var probes = sync.OnceValue(func() []probe {
 		{"the exchange's timer", timer},
 		{"exit with the coins of the fee", request(spot("sell", 30))},
 		{"exit with slippage", slipping},
+		{"exit at an exchange without prices", unpriced},
 	}
 })
 

@@ -73,7 +73,7 @@ type Limit struct {
 	CloseOnLoss bool `json:"close_on_loss,omitempty"`
 	// AllowSlippage frees market exits from the bounds on prices where market orders state a price.
 	AllowSlippage bool `json:"allow_slippage,omitempty"`
-	// BoundMarketEntries gives a market entry a bound on its price, if only a pattern allows its symbol.
+	// BoundMarketEntries gives a market entry a bound on its price, unless it can close a position.
 	BoundMarketEntries bool         `json:"bound_market_entries,omitempty"`
 	ApproveAbove       money.Amount `json:"approve_above,omitzero"` // package entries applies this field and the next
 	NoRepeats          bool         `json:"no_repeats,omitempty"`
@@ -100,6 +100,8 @@ type SymbolLimit struct {
 	MaxPrice money.Amount `json:"max_price,omitzero"`
 	// MaxPosition is like Limit.MaxPosition, for this symbol alone.
 	MaxPosition money.Amount `json:"max_position,omitzero"`
+	// LowestPrice stands in for the market's price where Warder has none. Unlike MinPrice, it refuses no order.
+	LowestPrice money.Amount `json:"lowest_price,omitzero"`
 }
 
 // limitScope names whose orders a limit applies to. It is part of the limit's key.

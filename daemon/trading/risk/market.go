@@ -47,7 +47,7 @@ func (a *admission) checkPricesAndValues(ctx context.Context) (entries []trade.O
 			continue
 		}
 		if !margin.IsZero() {
-			if o.Notional, err = a.value(ctx, &o.OrderFacts, margin); err != nil {
+			if o.Notional, err = a.value(ctx, o, margin); err != nil {
 				return nil, err
 			}
 		}
@@ -60,21 +60,26 @@ func (a *admission) checkPricesAndValues(ctx context.Context) (entries []trade.O
 }
 
 // value returns an entry's value, unless a limit refuses it.
-func (a *admission) value(ctx context.Context, o *trade.OrderFacts, margin money.Amount) (money.Amount, error) {
-	value, err := a.accounts.market.Value(ctx, *o, margin)
-	if errors.Is(err, market.ErrNoMarketPrice) && !o.Notional.IsZero() && len(o.Alternatives) == 0 && a.hasLowestPrice(o) {
+func (a *admission) value(ctx context.Context, o *order, margin money.Amount) (money.Amount, error) {
+	value, err := a.accounts.market.Value(ctx, o.OrderFacts, margin)
+	statesValue := errors.Is(err, market.ErrNoMarketPrice) && !o.Notional.IsZero() && len(o.Alternatives) == 0
+	if statesValue && !Limits(a.limits).lowestInRange(o.Symbol, o.Kind).IsZero() {
 		value, err = o.Notional, nil
 	}
 	for _, l := range a.limits {
 		switch {
 		case !l.needsOrderValues():
+		case err != nil && o.notOwn != nil && !o.lowestPrice.IsZero():
+			return money.Amount{}, l.exceededError("a bot may sell only what it has ordered, and a cancelled sale counts as sold: %s",
+				o.describeOwnCoins())
 		case errors.Is(err, market.ErrNoMarketPrice):
-			return money.Amount{}, l.exceededError("the value of orders is limited, and this order has no certain value: %w; an operator can allow sales with --price-range", err)
+			return money.Amount{}, l.exceededError("the value of orders is limited, and this order has no certain value: %w; "+
+				"an operator can allow sales with --lowest-price", err)
 		case err != nil:
 			return money.Amount{}, l.exceededError("the value of orders is limited, and this order has no certain value: %w", err)
 		case !l.MaxValue.IsZero() && l.MaxValue.Less(value.Sub(book.Scale(value, a.request.closes, o.Qty))):
 			return money.Amount{}, l.exceededError("one order may have a value of at most %s, and this one has %s%s",
-				l.MaxValue, value, a.describeMargin(o, l.MaxValue))
+				l.MaxValue, value, a.describeMargin(&o.OrderFacts, l.MaxValue))
 		}
 	}
 	return value, nil
@@ -88,15 +93,6 @@ func (a *admission) describeMargin(o *trade.OrderFacts, room money.Amount) strin
 	margin := Limits(a.limits).ValuingMargin()
 	fitting := book.Scale(room, hundred, hundred.Add(margin))
 	return fmt.Sprintf("; a market order counts with a margin of %s %%, so this limit has room for one of %s", margin, fitting)
-}
-
-// hasLowestPrice reports whether each limit that needs the order's value says below which price the symbol may not be sold. The price of one
-// limit does not count for another, because adding a limit must never admit more orders.
-func (a *admission) hasLowestPrice(o *trade.OrderFacts) bool {
-	return !slices.ContainsFunc(a.limits, func(l *Limit) bool {
-		entry, _ := l.find(o.Symbol, o.Kind)
-		return l.needsOrderValues() && l.BySymbol[entry].MinPrice.IsZero()
-	})
 }
 
 var defaultMarketOrderMargin = money.Int(5) // per cent

@@ -91,6 +91,10 @@ func (o *order) canFollow(p *broker.Profile) bool {
 
 func (a *admission) ledgerOrder(o *order, side string) ledger.Order {
 	entry := ledger.Order{Credential: a.request.Credential, Owner: a.request.Principal, Facts: &o.OrderFacts, Side: side, IsLimited: slices.ContainsFunc(a.limits, (*Limit).needsReading)}
+	if o.countsAsCoins() && o.Kind != trade.Spot {
+		coins := o.OrderFacts
+		coins.Kind, entry.Facts = trade.Spot, &coins
+	}
 	entry.NeedsExit, entry.UnfilledList = a.needsExit(o), a.request.Profile.Account.UnfilledList()
 	if len(o.Alternatives) > 0 && o.canFollow(a.request.Profile) {
 		entry.HasTwoIDs = a.request.Profile.Account.OCO(o.List).SecondID != ""

@@ -58,7 +58,8 @@ type Request struct {
 	Window  time.Duration // from [broker.LeasedCall.Window]
 
 	hasExitFlag  bool
-	closes       money.Amount      // see [formSearch.confirmedQty]
+	closes       money.Amount      // what exits have left of listed
+	listed       money.Amount      // see [formSearch.confirmedQty]
 	whyFlagged   error             // its refusal as an entry
 	tooLarge     *trade.OrderFacts // see [Accounts.findTooLarge]
 	isReversal   bool              // see [reversedPosition]
@@ -75,9 +76,11 @@ type order struct {
 	tickets      []*ledger.Ticket
 	spent        []*spentQuota     // that count the order
 	giveBack     func(isSent bool) // from Request.Gate, or nil
+	recent       *recentExit       // or nil
 	notOwn       *book.NotOwnError // why a spot sale does not reduce, or nil
 	closes       money.Amount      // as in Request
 	counted      money.Amount      // the part of an amendment's value that the turnover has from the order's earlier versions
+	lowestPrice  money.Amount      // see [admission.noteLowestPrice]
 	isProvedSale bool              // it sells only what is the bot's
 	lacksPrice   bool              // it would be the amendment of an exit if it stated both the price and the trigger
 }
@@ -194,6 +197,10 @@ func (d *Admitter) reserve(ctx context.Context, r Request) (Reservation, error) 
 			err = a.checkOwnClock()
 		}
 		if err == nil {
+			err = a.checkNotOvertaken()
+		}
+		if err == nil {
+			d.accounts.exits.note(a)
 			return Reservation{a}, nil
 		}
 		if a.settle(time.Time{}, Settlement{}); !errors.Is(err, errLimitChanged) {
@@ -361,13 +368,17 @@ func (s *rules) checkHalts(r *Request, orders []order) error {
 	return s.checkStale(r, orders)
 }
 
-// Recheck returns an error if trading was halted after the reservation. Call it after the request has waited.
+// Recheck returns an error if trading was halted after the reservation, or if an exit has overtaken a reversal.
+// Call it after the request has waited.
 func (r Reservation) Recheck(ctx context.Context) error {
 	if r.admission == nil {
 		return nil
 	}
 	if len(r.admission.orders) == 0 {
 		return r.admission.rules.checkTimerRequest(ctx, &r.admission.request)
+	}
+	if err := r.admission.checkNotOvertaken(); err != nil {
+		return err
 	}
 	return r.admission.checkHalts(ctx)
 }

@@ -109,9 +109,14 @@ func (a *admission) isPlainAndUnread(o *order) bool {
 	return !a.request.Profile.Account.FollowsSpot() && !o.Amends && !o.NoValue && !o.Borrows && len(o.Attached)+len(o.Alternatives) == 0
 }
 
+// isForPricedCoins reports whether an order is for coins that have a market price or a lowest price.
+func (o *order) isForPricedCoins() bool {
+	return o.countsAsCoins() && (o.Market != nil || !o.lowestPrice.IsZero())
+}
+
 // usesCredit reports whether the bot may sell what it has ordered, because Warder cannot find out what was filled.
 func (a *admission) usesCredit(o *order) bool {
-	return o.Kind == trade.Spot && o.Market != nil && a.isPlainAndUnread(o) && allowDoubt(a.limits)
+	return o.isForPricedCoins() && a.isPlainAndUnread(o) && allowDoubt(a.limits)
 }
 
 // creditFactor is how many more coins a purchase can credit than its value buys at the last price. Without this bound, a bid far below the
@@ -123,7 +128,7 @@ var creditFactor = money.FromUnits(1.1e8)
 func (a *admission) creditPurchases(ctx context.Context) {
 	for i := range a.orders {
 		o := &a.orders[i]
-		if o.Effect != trade.Increases || o.Side != "buy" || o.Kind != trade.Spot || o.Market == nil {
+		if o.Effect != trade.Increases || o.Side != "buy" || !o.isForPricedCoins() {
 			continue
 		}
 		hasNoRoom := a.needsExit(o) && a.accounts.ledger.IsFull(a.request.Credential)
@@ -131,14 +136,29 @@ func (a *admission) creditPurchases(ctx context.Context) {
 		if !givesCredit && (!a.isPlainAndUnread(o) || !slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.CountFills })) {
 			continue
 		}
-		if price, err := a.accounts.market.Price(a.accounts.withKey(ctx, a.request.Credential), o.Market, o.Symbol); err == nil {
-			most := o.Notional.Mul(creditFactor).Div(price, money.Down)
-			if coins := money.Min(most, cmp.Or(o.Qty, most)); !coins.IsZero() {
-				o.tickets = append(o.tickets, a.accounts.ledger.BuyOnCredit(a.ledgerOrder(o, o.Side),
-					book.Credit{Coins: coins, Price: price, GivesNothing: !givesCredit}))
-			}
+		if credit := a.creditFor(ctx, o); !credit.Coins.IsZero() {
+			credit.GivesNothing = !givesCredit
+			o.tickets = append(o.tickets, a.accounts.ledger.BuyOnCredit(a.ledgerOrder(o, o.Side), credit))
 		}
 	}
+}
+
+// creditFor returns the coins that a purchase can buy. Without a price, it returns none.
+func (a *admission) creditFor(ctx context.Context, o *order) book.Credit {
+	price, value := o.lowestPrice, o.Notional
+	if price.IsZero() {
+		last, err := a.accounts.Price(ctx, a.request.Credential, o.Market, o.Symbol)
+		if err != nil {
+			return book.Credit{}
+		}
+		price, value = last, value.Mul(creditFactor)
+	}
+	most := value.Div(price, money.Down)
+	credit := book.Credit{Coins: money.Min(most, cmp.Or(o.Qty, most))}
+	if o.Kind != trade.Futures { // the price allows sales in doubt, which would open a short position there
+		credit.Price = price
+	}
+	return credit
 }
 
 // needsExit reports whether the bot must be able to sell a purchase's coins, although no limit on positions or losses makes Warder follow it.

@@ -31,7 +31,7 @@ func (l *Limit) SettingWarnings(p *broker.Profile, all []Limit) (warnings []stri
 		flag, why string
 	}{
 		{l.CountFills && !hasTurnover, "--count-fills", "this limit has no --value-per-minute, --value-per-hour or --value-per-day"},
-		{l.SellInDoubt && !hasSpot, "--sell-in-doubt", "the market spot is not allowed"},
+		{l.SellInDoubt && !hasSpot && !l.hasLowestPrices(), "--sell-in-doubt", "the market spot is not allowed"},
 		{l.NoFeeExcess && !hasSpot, "--no-fee-excess", "the market spot is not allowed"},
 		{l.Dedicated && !hasSpot, "--dedicated-account", "the market spot is not allowed"},
 		{l.NoFeeExcess && hasSpot && always.coverAllSales(p), "--no-fee-excess", "the bots may sell all coins of a dedicated account"},

@@ -38,6 +38,7 @@ func (a *admission) settle(now time.Time, s Settlement) {
 		a.settleLedger(o)
 		a.settleReader(o)
 		a.settleTraded(o)
+		a.accounts.exits.settle(o)
 	}
 	if !s.IsSent {
 		release(a.spent)

@@ -159,6 +159,7 @@ func (l *Limit) checkSupport(p *broker.Profile) error {
 		{l.Dedicated, p.SpotNeedsCoins || l.needsReading(), "treat an account as dedicated without --max-position or --max-daily-loss, which make it read the balances"},
 		{!l.ApproveAbove.IsZero(), p.RecognizesExits() || p.TakesStakes(), "apply --approve-above, because it cannot tell exits from entries"},
 		{!l.MaxEquity.IsZero(), CanBoundEquity(p, l.Markets), "apply --max-equity, which needs the equity of futures or margin, in these markets"},
+		{l.hasLowestPrices(), len(p.Markets) == 0 && !p.TakesStakes(), "apply --lowest-price, which stands in for prices that it cannot read,"},
 		{l.CloseOnLoss, len(p.Account.Closing.Orders) > 0, "close positions"},
 		{l.AllowSlippage, p.MarketOrdersHavePrices(), "apply --allow-slippage, which is for exchanges whose market orders state a price,"},
 		{len(l.Markets) > 0, p.Supports(broker.ControlMarkets), "tell the market of every order"},

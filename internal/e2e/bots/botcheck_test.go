@@ -127,12 +127,12 @@ func TestSetUpThatCannotEnterIsNamed(t *testing.T) {
 
 		u = f.newUserAt(t, "binance")
 		u.run("bot add typo --out DIR/a --adopt BTC/USDT=0.6"+atBinance, tooMany, "cannot enter; if a quantity is wrong", "!"+uncompared)
-		u.run("bot check typo", tooMany, "warder limit assign trading/typo", "has passed")
+		u.refuse("bot check typo", tooMany, "warder limit assign trading/typo", "has failed: entries")
 		u.run("limit assign typo --identity workload:typo BTC/USDT=0.006")
 		u.run("bot check typo", "!cannot enter")
 		u = f.newUserAt(t, "binance")
 		u.run("bot add full --out DIR/b --dedicated-account" + atBinance)
-		u.run("bot check full", "the account's coins are worth")
+		u.refuse("bot check full", "the account's coins are worth")
 
 		u = f.newUserAt(t, "binance")
 		f.stubs["binance"].AddFault(stubexchange.Fault{Endpoints: stubexchange.Reads, Path: "v3/account", Failure: stubexchange.Disconnected})
@@ -330,7 +330,11 @@ func TestTestOrderObeysHaltsAndPolicies(t *testing.T) {
 			scope.Namespace = namespace
 			_, err := risk.HaltTrading(t.Context(), &warderv1.HaltTradingRequest{Scope: scope, Reason: "a test", ReduceOnly: true})
 			must(t, err)
-			if w.testOrder(orderNotPlaced, "trading is halted", 0); !strings.Contains(checklistText(w.checkBot().GetItems()), "halt WARNING") {
+			want := "halt FAILED"
+			if scope.GetSymbol() != "" {
+				want = "halt WARNING"
+			}
+			if w.testOrder(orderNotPlaced, "trading is halted", 0); !strings.Contains(checklistText(w.checkBot().GetItems()), want) {
 				t.Error("the checklist lacks the halt")
 			}
 			_, err = risk.ResumeTrading(t.Context(), &warderv1.ResumeTradingRequest{Scope: scope})

@@ -182,7 +182,7 @@ func TestBotAddWorksAtEachExchange(t *testing.T) {
 				}
 				atRisk := "dollars (all collateral"
 				if limit := s.defaultLimit(); limit.GetNoBorrowing() && len(limit.GetMarkets()) == 1 && limit.GetMarkets()[0] == "spot" {
-					atRisk = "the coins that it holds"
+					atRisk = "1510 "
 				}
 				f.newUser(t, s.key).run("bot show "+s.credential, "at a position of 1000 ", "at a turnover of 20000 ", "at a loss of 200 ", atRisk, "!cannot be read")
 			})
@@ -232,8 +232,8 @@ func TestBotCommands(t *testing.T) {
 
 		step(t, "show follows limits, halts and policies", func() {
 			u := f.newUserAt(t, "binance")
-			u.run("bot add shown --out DIR/a" + atBinance)
-			u.run("bot show shown", "about 2000 USDT a day", "pass at any price", "every 12 s", "!whole account", "!missing")
+			u.run("bot add shown --out DIR/a"+atBinance, "trading/shown\ncan lose if stolen  1510 USDT", "drawdown 500 USDT")
+			u.run("bot show shown", "1510 USDT: the drawdown of 500 USDT", "--max-position AMOUNT", "every 12 s", "!whole account", "!missing")
 			u.run("bot show shown", "up to 1000 USDT in total while Warder is in doubt", "up to 200 USDT a day in place of fees", "that you deposit or buy in the hour")
 			u.run("limit set shown --sell-in-doubt=false --no-fee-excess")
 			u.run("bot show shown", "none of your other coins")
@@ -246,7 +246,7 @@ func TestBotCommands(t *testing.T) {
 			u.run("bot list", "!all symbols", "!NONE")
 			u.run("limit delete shown --identity workload:trading/shown --yes")
 			u.run("limit set shown --max-position none")
-			u.run("bot show shown", "(news)", "can sell your own coins", "warder limit set trading/shown --max-position AMOUNT")
+			u.run("bot show shown", "(news)", "only the turnover bounds its purchases", "warder limit set trading/shown --max-position AMOUNT")
 			u.write("p.cedar", `permit (principal == Workload::"trading/shown", action == Action::"credential.use", resource == Credential::"trading/shown")
 			when { context.class == "withdraw" && context.method == "POST" };`)
 			u.run("policy put payouts DIR/p.cedar")
@@ -264,7 +264,8 @@ func TestBotCommands(t *testing.T) {
 			u.run("bot add advised --out DIR/a" + atBinance)
 			u.run("bot show advised", "because the node can sell", "!1 ×", "!revoked")
 			const own = "limit set trading/advised --identity workload:trading/advised"
-			u.run(own+" --symbols BTCUSDT --max-order-value 500", own+" --without-quorum 1h --sell-in-doubt")
+			u.run(own+" --symbols BTCUSDT --max-order-value 500", "!switched off")
+			u.run(own+" --without-quorum none --sell-in-doubt=false", own+" --without-quorum 1h --sell-in-doubt")
 			u.run(own+" --without-quorum 1h --sell-in-doubt", "!switched off", "!no effect")
 			u.run(own+" --count-fills", "--count-fills has no effect")
 			u.run(own+" --without-quorum none", "removed the time without quorum, which was 1h", "switched off")
@@ -405,4 +406,44 @@ func (u *user) checkLeaseIsRevoked(dir, lease string) {
 	if client.Reason(err) != warderv1.Reason_REASON_LEASE_REVOKED {
 		u.t.Errorf("the lease of the removed bot got %v", err)
 	}
+}
+
+func TestNewLimitLetsExitsPassAndOnlyNoneRemovesABound(t *testing.T) {
+	withNode(t, func(t *testing.T, f *fixture) {
+		s, u := f.newSessionAt(t, "hyperliquid")
+		set := "limit set " + s.credential + " --format json "
+		const money = "--symbols BTC/USDC --max-order-value 500 --max-price-deviation 5 --orders-per-minute 60"
+		defaults := []string{`"withoutQuorum": "3600s"`, `"sellInDoubt": true`, `"allowSlippage": true`, `"boundMarketEntries": true`}
+		u.run(set+money, defaults...)
+		u.refuse(set+"--max-order-value=", "empty")
+		u.refuse(set+"--orders-per-minute 0", "write none")
+		u.run(set+"--sell-in-doubt=false", "!"+defaults[1], defaults[0], `"maxOrderValue": "500"`, `"limit": "60"`)
+		u.run(set+"--max-order-value 400", "!"+defaults[1])
+
+		u.run("limit delete " + s.credential + " --yes")
+		u.run(set+money+" --without-quorum none", "!"+defaults[0], defaults[1])
+		u.run("limit delete " + s.credential + " --yes")
+		u.run(set+"--orders-per-minute 60", "!"+defaults[0], "!"+defaults[1], "!"+defaults[3])
+	})
+}
+
+func TestBotAtAnExchangeWithoutPricesNeedsALowestPrice(t *testing.T) {
+	withNode(t, func(t *testing.T, f *fixture) {
+		u := f.newUserAt(t, "binance") // one simulator serves all exchanges
+		const add = "bot add euro --out DIR/a --exchange bitstamp --symbols BTC/EUR --budget 1000" + keyFlags
+		u.refuse(add, "could not sell", "--lowest-price BTC/EUR=PRICE")
+		u.refuse(add+" --lowest-price 0", "a price above 0")
+		u.refuse("credential show euro", "NOT_FOUND")
+		u.run(add+" --lowest-price 25000", "up to 0.04 BTC for each day's turnover")
+		u.run("bot check euro", "has passed")
+
+		u.run("halt trading/euro --reduce-only --reason news")
+		u.refuse("bot check euro", "!has passed", "is halted")
+		u.run("resume trading/euro")
+		u.run("limit set euro --lowest-price none")
+		u.refuse("bot check euro", "!has passed", "cannot sell BTC/EUR", "--lowest-price BTC/EUR=PRICE")
+		u.run("limit set euro --price-range BTC/EUR=500-")
+		u.run("bot show euro", "up to 2 BTC for each day's turnover")
+		u.refuse("bot add dollar --out DIR/b"+atBinance+" --lowest-price BTC/USDT=1", "cannot apply --lowest-price")
+	})
 }

@@ -133,8 +133,10 @@ func TestCommandsForTheDrawdown(t *testing.T) {
 	withNode(t, func(t *testing.T, f *fixture) {
 		u := f.newUserAt(t, "binance")
 		const atBinance = " --exchange binance --symbols BTC/USDT --budget 1000" + keyFlags
-		u.run("bot add plain --out DIR/a"+atBinance, "!drawdown")
-		u.run("bot show plain", "a slow loss without end", "warder limit set trading/plain --max-drawdown AMOUNT", "all free cash", "entries of up to 1000 USDT")
+		u.run("bot add plain --out DIR/a --max-drawdown none"+atBinance, "!drawdown 500", "1210 USDT on one day")
+		u.run("bot show plain", "a slow loss without end", "warder limit set trading/plain --max-drawdown AMOUNT", "entries of up to 1000 USDT")
+		u.run("limit set plain --bound-market-entries=false")
+		u.run("bot show plain", "all free cash", "warder limit set trading/plain --bound-market-entries")
 		u.run("limit set plain --no-market-orders --max-daily-loss none")
 		u.run("bot show plain", "losses without end", "!free cash")
 		u.refuse("limit set plain --identity workload:trading/plain --symbols BTC/USDT --max-drawdown 5", "only for all identities together")
@@ -144,10 +146,10 @@ func TestCommandsForTheDrawdown(t *testing.T) {
 			u.refuse("bot add slow --out DIR/b"+atBinance+" --max-drawdown"+wrong, "drawdown")
 		}
 		u.refuse("credential show slow", "NOT_FOUND")
-		u.run("bot add slow --out DIR/b --max-drawdown 500"+atBinance, "drawdown 500 USDT")
 		u.run("bot add slow --out DIR/b"+atBinance, "drawdown 500 USDT")
+		u.run("bot add slow --out DIR/b --max-drawdown 500"+atBinance, "drawdown 500 USDT")
 		u.refuse("bot add slow --out DIR/b --max-drawdown 600"+atBinance, "has another limit")
-		u.run("bot show slow", "at a drawdown of 500 USDT", "200 USDT in a day or 500 USDT below its peak", "open positions can lose more", "!slow loss")
+		u.run("bot show slow", "at a drawdown of 500 USDT", "1510 USDT: the drawdown of 500 USDT", "!slow loss")
 		u.run("bot show slow --format json", `"drawdown": "500"`)
 		u.run("limit show slow", "max drawdown", "the result is 0, and its peak 0")
 

@@ -64,8 +64,9 @@ func TestCommandsForTheEquity(t *testing.T) {
 			account.SetBalance("um", b.Asset, 0)
 		}
 		account.SetBalance("um", "USDT", 8000)
-		u.run("bot add script --close-on-loss --out DIR/a"+futures+keyFlags, "closes at a loss limit", "can lose 8000 dollars", "subaccount", "--max-equity bounds")
-		u.run("bot show script", "8000 dollars (all collateral for futures and margin, read at 20", "warder limit set trading/script --max-equity DOLLARS",
+		u.run("bot add script --close-on-loss --out DIR/a"+futures+keyFlags, "closes at a loss limit",
+			"can lose if stolen  8000 dollars", "subaccount")
+		u.run("bot show script", "8000 dollars (all collateral for futures and margin)", "warder limit set trading/script --max-equity DOLLARS",
 			"Warder closes the positions", "your own open orders", "not seen yet", "!offline", "!whole account", "!other wallet", "!debt")
 		u.run("bot show script", "1000 USDT can become 2000 USDT")
 		u.run("limit set script --max-equity 2000", "holds 8000 dollars, which is above")
@@ -94,7 +95,7 @@ func TestCommandsForTheEquity(t *testing.T) {
 		person := adviceTaker{t, new(followedCommands), typeAtTerminal(t, f.contextFile)}
 		add := fmt.Sprintf("bot add asked --out %s/c --field api_key=@%[1]s/key --field secret=@%[1]s/secret", u.dir) + futures
 		person.expect(person.types(add, "best result?", "y", "more than 10000 dollars?", "lots", "more than 10000 dollars?", "12000", "--close-on-loss", "y"),
-			"can lose 8000 dollars", "subaccount", "Better answer 1250", "an amount above 0", "!INVALID_ARGUMENT")
+			"can lose the 8000 dollars", "subaccount", "Better answer 1250", "an amount above 0", "!INVALID_ARGUMENT")
 		person.types(add)
 		u.run("limit show asked --format json", `"maxDrawdown": "500"`, `"maxEquity": "12000"`, `"closeOnLoss": true`)
 	})

@@ -69,9 +69,9 @@ func TestMoveInCommands(t *testing.T) {
 
 		step(t, "a rotation gives two credentials one account", func() {
 			u := f.newUserAt(t, "binance")
-			u.run("bot add first --out DIR/a --dedicated-account" + atBinance)
+			u.run("bot add first --out DIR/a --dedicated-account" + atBinance + " --budget 1000000")
 			u = f.newUserAt(t, "binance")
-			u.run("bot add second --out DIR/a --dedicated-account" + atBinance)
+			u.run("bot add second --out DIR/a --dedicated-account" + atBinance + " --budget 1000000") // room for the account's coins
 			u.run("bot check second", "!"+sameAccount)
 
 			key, err := stubexchange.NewKey()

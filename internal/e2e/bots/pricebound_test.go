@@ -70,34 +70,29 @@ func TestPurchaseThatCannotGetALimitPriceIsRefused(t *testing.T) {
 			refuse(w.buyAtMarket(stake))
 		}
 		endFault()
-		stop := w.newOrder(engine.Buy, roundQuantity(stake/w.account.Price(w.instrument), w.instrument), 0)
-		stop.stop = stop.market * 1.001
-		params := map[string]any{"symbol": "$symbol", "side": "BUY", "quantity": "$qty", "type": "STOP_LOSS", "stopPrice": "$stop"}
-		if text := refuse(w.place(entering, &call{"POST /api/v3/order", params}, stop)); !strings.Contains(text, "give the order a limit price") {
-			t.Errorf("the refusal names no next step: %s", text)
-		}
 		if bought, reply := w.buyAtMarket(0.9 * budget); bought.Status != engine.Filled {
 			t.Errorf("after the refusals, a purchase got %+v", reply)
 		}
 	})
 }
 
-func TestOnlyANewLimitWithAPatternBoundsMarketPurchases(t *testing.T) {
+func TestNewLimitBoundsMarketPurchases(t *testing.T) {
 	withNode(t, func(t *testing.T, f *fixture) {
 		s, u := f.newSessionAt(t, "binance")
 		for _, step := range []struct {
 			flags         string
 			hasLimitPrice bool
 		}{
+			{"--symbols BTC/USDT --max-order-value 500", true},
 			{"--symbols */USDT", true},
-			{"--symbols */USDT,BTC/USDT", false},
-			{"--symbols */USDT --bound-market-entries=false", false},
-			{"--symbols */USDT --max-order-value 500", false},
+			{"--bound-market-entries=false", false},
+			{"--max-order-value 400", false},
 			{"--bound-market-entries", true},
 		} {
 			u.run("limit set " + s.credential + " " + step.flags)
-			a := s.send(request{"POST", "api.binance.com", "/api/v3/order", map[string]any{"symbol": "BTCUSDT", "side": "BUY", "type": "MARKET", "quantity": "0.001"}})
-			if orders := s.account.Orders(engine.Filter{}); !a.isAdmitted() || len(orders) == 0 || (orders[len(orders)-1].Price > 0) != step.hasLimitPrice {
+			params := map[string]any{"symbol": "BTCUSDT", "side": "BUY", "type": "MARKET", "quantity": "0.001"}
+			a, orders := s.send(request{"POST", "api.binance.com", "/api/v3/order", params}), s.account.Orders(engine.Filter{})
+			if !a.isAdmitted() || len(orders) == 0 || (orders[len(orders)-1].Price > 0) != step.hasLimitPrice {
 				t.Errorf("after %s, the bot got %+v, and the exchange has %+v", step.flags, a, orders)
 			}
 		}

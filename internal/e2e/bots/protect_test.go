@@ -128,7 +128,7 @@ func TestTheFirstCommandAtADevelopmentNodeIsShort(t *testing.T) {
 		add := "bot add grid --out DIR/a --exchange binance --symbols BTC/USDT --budget 1000" + keyFlags
 		output, code := u.converse(person, add, func(string) string { return "n\n0\nn" })
 		unwanted := regexp.MustCompile(`\[y/N\]|--socket|receiver`)
-		if code != 0 || strings.Count(output, "\n") > 11 || unwanted.MatchString(output) {
+		if code != 0 || strings.Count(output, "\n") > 12 || unwanted.MatchString(output) {
 			t.Errorf("exit code %d:\n%s", code, output)
 		}
 		if !strings.Contains(output, `"apiKey": "WARDERLEASE`) {

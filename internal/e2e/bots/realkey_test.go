@@ -2,6 +2,7 @@ package bots_test
 
 import (
 	"bytes"
+	"encoding/json"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -15,11 +16,11 @@ import (
 )
 
 // withRealKey returns a bot that has the agent's address, but no lease.
-func withRealKey(t *testing.T, m *twinMarket, through *recordingAgent) *twin {
+func withRealKey(t *testing.T, m *twinMarket, agentAddress string) *twin {
 	w := newTwin(t, m)
 	w.connectDirectly()
 	w.transport = func(r wire.Request) (*http.Response, error) {
-		request, err := http.NewRequestWithContext(t.Context(), r.Method, "http://"+through.Addr().String()+"/"+r.URL, bytes.NewReader(r.Body))
+		request, err := http.NewRequestWithContext(t.Context(), r.Method, "http://"+agentAddress+"/"+r.URL, bytes.NewReader(r.Body))
 		must(t, err)
 		request.Header = r.Header
 		return memnet.Client(t).Do(request)
@@ -32,7 +33,7 @@ func TestTheAgentReportsOrRefusesARealKey(t *testing.T) {
 		s, u := f.newSessionAt(t, "binance")
 		order := func(w *twin) botReply { return w.send(w.Entry, w.newOrder("buy", 1, w.account.Price(w.instrument))) }
 
-		if got := order(withRealKey(t, twinMarketNamed(t, "binance-spot"), s.startAgent())); got.outcome != gateway.Answered {
+		if got := order(withRealKey(t, twinMarketNamed(t, "binance-spot"), s.startAgent().Addr().String())); got.outcome != gateway.Answered {
 			t.Errorf("the agent of an older bot: got %+v", got)
 		}
 		alert := awaitAlert(t, f.operator, "bypass").GetId()
@@ -45,7 +46,8 @@ func TestTheAgentReportsOrRefusesARealKey(t *testing.T) {
 		}
 		refusing := s.startAgent(func(c *agent.Config) { c.RefuseRealKeys = true })
 		for _, m := range loadTwinMarkets(t) {
-			if got := order(withRealKey(t, m, refusing)); got.outcome != gateway.Refused || !strings.Contains(got.body, "signed with a real key") {
+			got := order(withRealKey(t, m, refusing.Addr().String()))
+			if got.outcome != gateway.Refused || !strings.Contains(got.body, "signed with a real key") {
 				t.Errorf("%s: got %+v", m.title, got)
 			}
 		}
@@ -70,6 +72,43 @@ func TestTheAgentReportsOrRefusesARealKey(t *testing.T) {
 				t.Errorf("a message to %s: got %s, %v", address, answer, err)
 			}
 			socket.Close()
+		}
+	})
+}
+
+func TestAgentOfABotFromBefore030RefusesARealKey(t *testing.T) {
+	withNode(t, func(t *testing.T, f *fixture) {
+		s, u := f.newSessionAt(t, "binance")
+		u.run("bot add grid --out DIR/a --credential " + s.credential + " --symbols BTC/USDT --budget 1000")
+		file := filepath.Join(u.dir, "a", "bot.json")
+		text, err := os.ReadFile(file)
+		must(t, err)
+		var fields map[string]any
+		must(t, json.Unmarshal(text, &fields))
+		delete(fields, "refusesRealKeys")
+		text, err = json.Marshal(fields)
+		must(t, err)
+		must(t, os.WriteFile(file, text, 0o600))
+
+		const address = "127.0.0.1:8100"
+		ended := make(chan struct{})
+		go func() {
+			defer close(ended)
+			u.try("agent --context DIR/a/context.yaml --dir DIR/state --listen " + address)
+		}()
+		t.Cleanup(func() { <-ended })
+		retry(t, "the agent listens", func() error {
+			conn, err := memnet.Of(t).Dial(t.Context(), "tcp", address)
+			if err == nil {
+				err = conn.Close()
+			}
+			return err
+		})
+
+		w := withRealKey(t, twinMarketNamed(t, "binance-spot"), address)
+		got := w.send(w.Entry, w.newOrder("buy", 1, w.account.Price(w.instrument)))
+		if got.outcome != gateway.Refused || !strings.Contains(got.body, "signed with a real key") {
+			t.Errorf("got %+v", got)
 		}
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	warderv1 "warder/api/warder/v1"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/stubexchange/engine"
 )
@@ -84,6 +85,7 @@ func TestLossesInALoopStopEntriesBeforeTheNextReading(t *testing.T) {
 func TestMarketPurchaseCountsAtItsRealCost(t *testing.T) {
 	t.Parallel()
 	withSpotBot(t, at("binance", "bybit", "kraken", "kucoin", "okx", "alpaca"), false, func(t *testing.T, w *twin) {
+		w.node.closingOperator().changeLimit(func(l *warderv1.TradingLimit) { l.BoundMarketEntries = false })
 		w.account.SetQuotes(1, 5)
 		bought := w.tradeAndLookUp(w.MarketExit, engine.Buy, w.coinsFor(nearlyAll), 0)
 		if bought.Cost < 4*budget {

@@ -102,6 +102,9 @@ func (a okxAccount) placeOrder(f fields) (int, error) {
 		if o.Price, o.TimeInForce = f.number("px"), timeInForce; o.Price == 0 {
 			return 0, okxBadParameter("px")
 		}
+		if f.text("pxAmendType") == "1" {
+			o.Price = a.withinBand(&o)
+		}
 	case f.text("ordType") == "market":
 		okxSetUnit(&o, f.text("tgtCcy"))
 	case f.text("ordType") != "optimal_limit_ioc" || o.ContractSize == 0:
@@ -116,6 +119,18 @@ func (a okxAccount) placeOrder(f fields) (int, error) {
 		a.Cancel(engine.Filter{ID: placed.ID})
 	}
 	return placed.ID, err
+}
+
+// withinBand returns an order's limit price, or the nearest one that the price band allows.
+func (a okxAccount) withinBand(o *engine.Order) float64 {
+	band, market := a.Rules(o.Instrument).Band*0.999, a.Price(o.Instrument) // so that rounding leaves it inside
+	switch {
+	case band == 0:
+		return o.Price
+	case o.Side == engine.Buy:
+		return min(o.Price, market*(1+band))
+	}
+	return max(o.Price, market*(1-band))
 }
 
 // okxStops returns the stop-loss and the take-profit that some parameters describe, as copies of an order. Ratios refer to the entry price.

@@ -53,6 +53,9 @@ func TestNames(t *testing.T) {
 
 const storedNameIsGone = "%s: users store this name, so it must stay"
 
+// refusedUntilUpgraded are the new keys that profile.Store.Put refuses while the cluster has nodes of the last release.
+var refusedUntilUpgraded = []string{"profile key markets.bounds_entries", "profile key markets.adjusts_to_band"}
+
 func TestProfileLanguage(t *testing.T) {
 	current := names{}
 	current.addKeys("profile key ", reflect.TypeFor[broker.Profile]())
@@ -69,7 +72,7 @@ func TestProfileLanguage(t *testing.T) {
 		t.Errorf(storedNameIsGone, found)
 	}
 	for subject := range current {
-		isKey := strings.Contains(subject, " key ")
+		isKey := strings.Contains(subject, " key ") && !slices.Contains(refusedUntilUpgraded, subject)
 		if isKey && !strings.Contains("\n"+string(old), "\n"+subject+":") {
 			t.Errorf("the last release cannot load the %s; let profile.Store.Put refuse it until the feature of this release is on", subject)
 		}

@@ -58,7 +58,8 @@ func services(p *accesstest.Pipeline, credentials *exchangekey.Store) []*rpc.Ser
 		secrets.NewCredentialService(credentials.Store, noExchanges{},
 			p.Policies, p.Tokens, nil, consumer.New(consumer.Config{DB: p.DB}), &source.Store{DB: p.DB}, time.Now),
 		secrets.NewKeyService(nil, nil),
-		trading.NewLeaseService(nil, nil, nil, nil, nil, nil, nil), trading.NewRiskService(nil, nil, nil, nil, nil, nil, nil), trading.NewBotService(nil, nil, nil, nil, nil, nil, nil, nil),
+		trading.NewLeaseService(nil, nil, nil, nil, nil, nil, nil),
+		trading.NewRiskService(nil, nil, nil, nil, nil, nil, nil, nil), trading.NewBotService(nil, nil, nil, nil, nil, nil, nil, nil),
 		devices.NewDeviceService(nil, nil),
 	}
 }

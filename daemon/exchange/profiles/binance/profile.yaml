@@ -154,11 +154,12 @@ markets:
   # One response has the prices of all symbols, and costs less of the rate limit than two single ones.
   spot: {kind: spot, bounds_purchases: true, symbol: "{base}{quote}", ticker: &spot_prices {url: "https://{host}/api/v3/ticker/price", symbol: /symbol, price: /price}}
   margin: {kind: margin, symbol: "{base}{quote}", ticker: *spot_prices}
-  um: {kind: futures, symbol: "{base}{quote}", ticker: &um_prices {url: "https://{host}/fapi/v2/ticker/price", symbol: /symbol, price: /price, spacing: 1800ms}}
+  um: {kind: futures, bounds_entries: true, symbol: "{base}{quote}", ticker: &um_prices {url: "https://{host}/fapi/v2/ticker/price", symbol: /symbol, price: /price, spacing: 1800ms}}
   # USD-M contracts such as ETHBTC settle in bitcoin, so the equity in dollars does not show their losses.
-  um-btc: {kind: futures, ticker: *um_prices}
+  um-btc: {kind: futures, bounds_entries: true, ticker: *um_prices}
   cm:
     kind: futures
+    bounds_entries: true
     symbol: "{base}{quote}_PERP"
     ticker: {url: "https://{host}/dapi/v1/ticker/price", symbol: /symbol, price: /price, spacing: 1800ms}
     contracts: {url: "https://{host}/dapi/v1/exchangeInfo", list: /symbols, symbol: /symbol, size: /contractSize, type: /quoteAsset, inverse: [USD]}
@@ -193,7 +194,10 @@ attributes:
     # Without ONLY_NEW, a part of the old order can be filled before Binance cancels it.
     replaces: if(all(eq(param('cancelReplaceMode'), 'STOP_ON_FAILURE'), eq(param('cancelRestrictions'), 'ONLY_NEW')), param('cancelOrderId'), '')
     exit_flag: cancelRestrictions="ONLY_NEW"
-    price_bound: type="LIMIT" timeInForce="IOC" price="{price}"
+    price_bound: >-
+      type="LIMIT" timeInForce="IOC" price="{price}" |
+      type="STOP_LOSS_LIMIT" timeInForce="IOC" price="{price}" |
+      type="TAKE_PROFIT_LIMIT" timeInForce="IOC" price="{price}"
     in_coins: quoteOrderQty=null quantity="{qty}"
     id_instead: cancelOrigClientOrderId=cancelOrderId
     # A test places no order, and the fees of a routed order (sor) are not among the account's trades.
@@ -320,6 +324,10 @@ attributes:
       all(is('side', 'SELL'), is('positionSide', 'LONG')), all(is('side', 'BUY'), is('positionSide', 'SHORT')))
     exit_flag: reduceOnly="true"
     hedged: not(is('positionSide', '', 'BOTH'))
+    price_bound: >-
+      type="LIMIT" timeInForce="IOC" price="{price}" |
+      type="STOP" timeInForce="IOC" price="{price}" |
+      type="TAKE_PROFIT" timeInForce="IOC" price="{price}"
     amends: eq(method, 'PUT')
     amended_id: param('orderId') # it prevails over a client ID
     id_instead: origClientOrderId=orderId

@@ -33,7 +33,7 @@ attributes:
     kind: "'spot'"
   # Bit2C documents Total, the money to spend. ccxt sends a quantity instead.
   market_buy: {symbol: param('Pair'), side: "'buy'", qty: param('Amount'), quote_qty: param('Total'), kind: "'spot'"}
-  market_sell: {symbol: param('Pair'), side: "'sell'", qty: param('Amount'), kind: "'spot'"}
+  market_sell: {symbol: param('Pair'), side: "'sell'", qty: param('Amount'), qty_in_coins: yes, kind: "'spot'"}
   symbol: {symbol: "param('pair', 'Coin')"}
   payment: {symbol: param('coin'), qty: param('Total')}
 params:
@@ -43,7 +43,7 @@ endpoints:
   - {methods: [POST], paths: [/Order/AddOrder], class: trade, effect: increases, value: stated, attributes: order, params: Amount Price Total IsBid Pair +other}
   - {methods: [POST], paths: [/Order/AddStopOrder], class: trade, effect: increases, value: stated, attributes: order, params: Amount Price Total Stop IsBid Pair}
   - {methods: [POST], paths: [/Order/AddOrderMarketPriceBuy], class: trade, effect: increases, value: stated, attributes: market_buy, params: Amount|Total Pair +other}
-  - {methods: [POST], paths: [/Order/AddOrderMarketPriceSell], class: trade, effect: increases, value: none, attributes: market_sell, params: Amount Pair +other}
+  - {methods: [POST], paths: [/Order/AddOrderMarketPriceSell], class: trade, effect: increases, value: stated, attributes: market_sell, params: Amount Pair +other}
   - {methods: [POST], paths: [/Order/CancelOrder], class: cancel}
   # Sends money to another user.
   - {methods: [POST], paths: [/Payment/Send], class: withdraw, attributes: payment, params: payTo Total coin}

@@ -54,6 +54,7 @@ attributes:
     side: param('side')
     qty: param('quantity')
     quote_qty: param('amount')
+    qty_in_coins: all(is('target_rate', ''), is('trail_rate', ''))
   symbol: {symbol: param('symbol')}
   path: {symbol: "part(path, '/', '5')"}
   margin: {symbol: param('symbol'), kind: "'margin'", borrows: yes}

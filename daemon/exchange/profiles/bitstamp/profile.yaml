@@ -41,6 +41,7 @@ attributes:
     symbol: part(path, '/', '5')
     side: part(path, '/', '3')
     qty: param('amount')
+    qty_in_coins: yes
     leverage: param('leverage')
     borrows: any(on('margin_mode'), on('leverage'))
   # The amount of an instant order is in quote currency when it buys, and in coins when it sells without amount_in_counter.
@@ -66,7 +67,7 @@ params:
     bank_country currency comment intermed_routing_num_or_bic international
 endpoints:
   - {methods: [POST], paths: [/api/v2/buy/instant/*/, /api/v2/sell/instant/*/], class: trade, effect: increases, value: stated, attributes: instant, params: amount amount_in_counter client_order_id}
-  - {methods: [POST], paths: [/api/v2/buy/market/*/, /api/v2/sell/market/*/], class: trade, effect: increases, value: none, attributes: market, params: +order}
+  - {methods: [POST], paths: [/api/v2/buy/market/*/, /api/v2/sell/market/*/], class: trade, effect: increases, value: stated, attributes: market, params: +order}
   - {methods: [POST], paths: [/api/v2/buy/*/, /api/v2/sell/*/], class: trade, effect: increases, value: stated, attributes: limit, params: +order price}
   - {methods: [POST], paths: [/api/v2/replace_order/], class: trade, effect: increases, value: none, attributes: replace, params: id orig_client_order_id amount price client_order_id}
   # These only close positions, but count like market orders. With one exit in the profile, Warder would no longer spare the spot sales that it

@@ -69,14 +69,17 @@ schemes:
 markets:
   spot:
     kind: spot
+    bounds_purchases: true
     symbol: "{base}{quote}"
     ticker: {url: "https://{host}/v5/market/tickers?category=spot&symbol={symbol}", price: /result/list/*/lastPrice}
   linear:
     kind: futures
+    bounds_entries: true
     symbol: "{base}{quote}"
     ticker: {url: "https://{host}/v5/market/tickers?category=linear&symbol={symbol}", price: /result/list/*/lastPrice}
   inverse: # each contract is one dollar
     kind: futures
+    bounds_entries: true
     symbol: "{base}{quote}"
     ticker: {url: "https://{host}/v5/market/tickers?category=inverse&symbol={symbol}", price: /result/list/*/lastPrice}
     contracts: {url: "https://{host}/v5/market/instruments-info?category=inverse&symbol={symbol}", size: "1", type: /result/list/*/quoteCoin, inverse: [USD]}
@@ -111,6 +114,8 @@ attributes:
         all(is('category', 'linear'), any(all(is('positionIdx', '1'), is('side', 'Sell')), all(is('positionIdx', '2'), is('side', 'Buy')))))
     exit_flag: reduceOnly=true
     hedged: not(is('positionIdx', '', '0'))
+    # slippageTolerance would not do: it counts from the best offer, however far that is.
+    price_bound: orderType="Limit" timeInForce="IOC" price="{price}" marketUnit=null slippageToleranceType=null slippageTolerance=null
     in_coins: marketUnit="baseCoin" qty="{qty}"
     client_id: param('orderLinkId')
     listed_in: *category

@@ -25,7 +25,7 @@ attributes:
   sell: {symbol: param('currencyPair'), side: "'sell'", qty: param('amount'), price: param('price'), qty_in_coins: yes, kind: "'spot'", no_value: on('trailing')}
   # An instant order buys for an amount of money.
   buy_instant: {symbol: param('currencyPair'), side: "'buy'", quote_qty: param('total'), kind: "'spot'"}
-  sell_instant: {symbol: param('currencyPair'), side: "'sell'", qty: param('amount'), kind: "'spot'"}
+  sell_instant: {symbol: param('currencyPair'), side: "'sell'", qty: param('amount'), qty_in_coins: yes, kind: "'spot'"}
   cancel: {symbol: param('currencyPair')}
   symbol: {symbol: "param('currencyPair', 'currency')"}
   amount: {symbol: "param('coinName', 'currency')", qty: param('amount')}
@@ -40,7 +40,7 @@ endpoints:
   - {methods: [POST], paths: [/api/buyLimit, /api/replaceByBuyLimit], class: trade, effect: increases, value: stated, attributes: buy, params: +limit}
   - {methods: [POST], paths: [/api/sellLimit, /api/replaceBySellLimit], class: trade, effect: increases, value: stated, attributes: sell, params: +limit}
   - {methods: [POST], paths: [/api/buyInstant, /api/replaceByBuyInstant], class: trade, effect: increases, value: stated, attributes: buy_instant, params: +order total stopPrice}
-  - {methods: [POST], paths: [/api/sellInstant, /api/replaceBySellInstant], class: trade, effect: increases, value: none, attributes: sell_instant, params: +order amount stopPrice}
+  - {methods: [POST], paths: [/api/sellInstant, /api/replaceBySellInstant], class: trade, effect: increases, value: stated, attributes: sell_instant, params: +order amount stopPrice}
   - {methods: [POST], paths: [/api/cancelOrder, /api/cancelOrderWithInfo], class: cancel}
   - {methods: [POST], paths: [/api/cancelAllOpenOrders], class: cancel, attributes: cancel}
   - {methods: [POST], paths: ["/api/*Withdrawal", /api/withdrawVirtualCurrency], class: withdraw, attributes: amount, params: +withdrawal}

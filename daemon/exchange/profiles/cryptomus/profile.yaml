@@ -17,7 +17,7 @@ schemes:
       - {at: "header:sign", value: hex(signature)}
 attributes:
   limit: {symbol: param('market'), side: param('direction'), qty: param('quantity'), price: param('price'), qty_in_coins: yes, kind: "'spot'"}
-  market: {symbol: param('market'), side: param('direction'), qty: param('quantity'), quote_qty: param('value'), kind: "'spot'"}
+  market: {symbol: param('market'), side: param('direction'), qty: param('quantity'), quote_qty: param('value'), qty_in_coins: yes, kind: "'spot'"}
   symbol: {symbol: param('market')}
 params:
   # Cryptomus does not know these parameters. Some clients send them nevertheless.

@@ -76,7 +76,10 @@ attributes: # docs.kraken.com/api-reference/trading/add-order
       if(all(single(opt(param('leverage')), '^(|none|([2-9]|[1-9][0-9])(:1)?)$'),
       not(any(on('close[ordertype]'), on('close/ordertype'), on('close'), is('ordertype', 'settle-position')))), 'orders', '')
     client_id: param('cl_ord_id')
-    price_bound: ordertype="limit" timeinforce="IOC" price="{price}"
+    price_bound: >-
+      ordertype="limit" timeinforce="IOC" price="{price}" |
+      ordertype="stop-loss-limit" price2="{price}" |
+      ordertype="take-profit-limit" price2="{price}"
     refuse:
       - if: all(contains('oflags', 'viqc'), not(all(is('ordertype', 'market'), is('leverage', '', 'none'), single(param('oflags'), '(?i)(^|,)viqc(,|$)'))))
         because: the flag viqc is only for market orders without leverage
@@ -139,7 +142,10 @@ attributes: # docs.kraken.com/api-reference/trading/add-order
     reduce_only: all(eq(opt(param('reduce_only')), 'true'), on('margin'), not(any(on('conditional/order_type'), is('order_type', 'settle-position'))))
     listed_in: if(any(on('leverage'), on('conditional/order_type'), is('order_type', 'settle-position')), '', 'orders')
     client_id: param('cl_ord_id')
-    price_bound: order_type="limit" time_in_force="ioc" limit_price={price}
+    price_bound: >-
+      order_type="limit" time_in_force="ioc" limit_price={price} |
+      order_type="stop-loss-limit" limit_price={price} |
+      order_type="take-profit-limit" limit_price={price}
     refuse:
       - if: not(single(opt(param('margin')), '^(true|false)?$'))
         because: margin must be true or false

@@ -30,15 +30,19 @@ margin_borrows: true
 controls: [markets, no-borrowing, max-leverage]
 no_exits: [options]
 markets:
-  spot: &spot {kind: spot, bounds_purchases: true, symbol: "{base}-{quote}", ticker: {url: "https://{host}/api/v5/market/tickers?instType=SPOT", list: /data, symbol: /instId, price: /last, spacing: 1100ms}}
+  spot: &spot {kind: spot, bounds_purchases: true, adjusts_to_band: true, symbol: "{base}-{quote}", ticker: {url: "https://{host}/api/v5/market/tickers?instType=SPOT", list: /data, symbol: /instId, price: /last, spacing: 1100ms}}
   margin: {<<: *spot, kind: margin, bounds_purchases: false}
   swap:
     kind: futures
+    bounds_entries: true
+    adjusts_to_band: true
     symbol: "{base}-{quote}-SWAP"
     ticker: {url: "https://{host}/api/v5/market/tickers?instType=SWAP", list: /data, symbol: /instId, price: /last, spacing: 1100ms}
     contracts: {url: "https://{host}/api/v5/public/instruments?instType=SWAP", list: /data, symbol: /instId, size: /ctVal, type: /ctType, linear: [linear], inverse: [inverse]}
   futures:
     kind: futures
+    bounds_entries: true
+    adjusts_to_band: true
     ticker: {url: "https://{host}/api/v5/market/tickers?instType=FUTURES", list: /data, symbol: /instId, price: /last, spacing: 1100ms}
     contracts: {url: "https://{host}/api/v5/public/instruments?instType=FUTURES", list: /data, symbol: /instId, size: /ctVal, type: /ctType, linear: [linear], inverse: [inverse]}
 symbol_ids: # WebSocket orders name their instrument by instIdCode
@@ -116,6 +120,7 @@ attributes:
   # A stop order that buys at the market's price has no quantity without base_ccy, because its unit depends on the account's mode.
   algo:
     <<: *order
+    price_bound: orderPx="{price}" | slOrdPx="{price}" | tpOrdPx="{price}"
     qty: &algo_qty >-
       if(any(not(empty(opt(part(param('instId'), '-', '2')))), all(is('tdMode', 'cash'), is('tgtCcy', 'base_ccy')), all(is('side', 'sell'), is('tgtCcy', '', 'base_ccy')),
       all(is('ordType', 'conditional', 'oco', 'trigger'), is('tgtCcy', '', 'base_ccy'), not(any(is('slOrdPx', '-1'), is('tpOrdPx', '-1'), is('orderPx', '-1'))))), param('sz'), '')

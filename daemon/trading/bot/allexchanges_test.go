@@ -1,0 +1,264 @@
+package bot_test
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"log/slog"
+	"net/http"
+	"os"
+	"slices"
+	"testing"
+	"time"
+
+	"warder/daemon/core/identity"
+	"warder/daemon/core/upgrade"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/catalog"
+	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/exchange/wire"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/bot"
+	"warder/daemon/trading/market"
+	"warder/daemon/trading/reader"
+	"warder/daemon/trading/risk"
+	"warder/internal/version"
+	"warder/keystore/keystoretest"
+	"warder/keystore/kv"
+)
+
+// The coin costs 100, and the budget of 1,000 buys nine of them.
+var coinPrice, lowestPrice, budget = money.Int(100), money.Int(50), money.Int(1000)
+
+// fixedPrices are Warder's rules for values, with one price for every symbol whose market the profile knows.
+type fixedPrices struct{ *market.Prices }
+
+func (p fixedPrices) Price(ctx context.Context, m *trade.Market, name string) (money.Amount, error) {
+	if m == nil {
+		return p.Prices.Price(ctx, m, name)
+	}
+	return coinPrice, nil
+}
+
+func (p fixedPrices) Value(ctx context.Context, o trade.OrderFacts, margin money.Amount) (money.Amount, error) {
+	if o.Market == nil {
+		return p.Prices.Value(ctx, o, margin)
+	}
+	return o.Qty.Mul(coinPrice), nil
+}
+
+func (fixedPrices) Deviation(context.Context, trade.OrderFacts) (money.Amount, error) {
+	return money.Amount{}, nil
+}
+
+// newBot is a bot with the limit that "warder bot add" gives it.
+type newBot struct {
+	t        *testing.T
+	controls *risk.Controls
+	request  risk.Request
+}
+
+// addBot states a lowest price only if the limit demands one.
+func addBot(t *testing.T, p *broker.Profile, name string) *newBot {
+	wanted := bot.Request{Symbols: []string{name}, Budget: budget}
+	limit, _, err := bot.DefaultLimit(p, wanted)
+	if len(limit.Unsellable(p)) > 0 {
+		wanted.LowestPrices = map[string]money.Amount{name: lowestPrice}
+		limit, _, err = bot.DefaultLimit(p, wanted)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	db, _ := keystoretest.Open(t)
+	if err := db.Update(t.Context(), func(tx *kv.Tx) error { return upgrade.InitCluster(tx, version.Current()) }); err != nil {
+		t.Fatal(err)
+	}
+	logger, now := slog.New(slog.DiscardHandler), time.Date(2027, 3, 1, 12, 0, 0, 0, time.UTC)
+	b := &newBot{t: t, controls: risk.New(risk.Config{
+		DB: db, Current: func() error { return nil }, ClockOffset: func() time.Duration { return 0 }, IsLeader: func() bool { return true },
+		Market: fixedPrices{market.New(market.Config{Logger: logger})}, Node: "one", Clock: func() time.Time { return now }, Logger: logger,
+		OpenAccount: func(context.Context, credential.Handle) (reader.Source, *broker.Profile, error) {
+			return nil, nil, errors.ErrUnsupported
+		},
+	})}
+	namespace, grid := identity.MustName("trading"), identity.MustName("grid")
+	limit.Credential = credential.Handle{Namespace: namespace, Name: grid}
+	b.request = risk.Request{
+		Principal: identity.Principal{Kind: identity.Workload, Namespace: namespace, Name: grid}, Credential: limit.Credential,
+		Profile: p, Class: broker.ClassTrade,
+	}
+	b.store(limit)
+	return b
+}
+
+func (b *newBot) store(l risk.Limit) {
+	if _, err := b.controls.Limits.Set(b.t.Context(), l, nil); err != nil {
+		b.t.Fatal(err)
+	}
+}
+
+// send sends an order in the form of a recorded one, which the exchange accepts. A market order ignores the price.
+func (b *newBot) send(form trade.OrderFacts, side string, qty int64, price money.Amount) error {
+	form.Side, form.Qty = side, money.Int(qty)
+	if !form.Price.IsZero() {
+		form.Price = price
+	}
+	if !form.Notional.IsZero() {
+		form.Notional = form.Qty.Mul(price)
+	}
+	return b.sendAsItIs(form)
+}
+
+func (b *newBot) sendAsItIs(o trade.OrderFacts) error {
+	b.request.Orders = []trade.OrderFacts{o}
+	reserved, err := b.controls.Admission.Reserve(b.t.Context(), b.request)
+	reserved.Settle(time.Now(), risk.Settlement{IsSent: true, Placement: trade.Placement{OrderID: "1"}})
+	return err
+}
+
+// recordedOrders returns what Warder reads in the plain orders of a quantity that real clients have sent to an exchange.
+func recordedOrders(t *testing.T, p *broker.Profile) (orders []trade.OrderFacts) {
+	var vectors []struct {
+		Inbound struct {
+			Method, URL, Body string
+			Headers           map[string]string
+		}
+	}
+	text, err := os.ReadFile("../../exchange/profiles/" + p.Name + "/vectors.json")
+	if err == nil {
+		err = json.Unmarshal(text, &vectors)
+	}
+	if err != nil && !os.IsNotExist(err) {
+		t.Fatal(err)
+	}
+	for _, v := range vectors {
+		r := wire.Request{Method: v.Inbound.Method, URL: v.Inbound.URL, Body: []byte(v.Inbound.Body), Header: http.Header{}}
+		for name, value := range v.Inbound.Headers {
+			r.Header.Set(name, value)
+		}
+		if call, err := p.Parse(r); err == nil && call.Class() == broker.ClassTrade {
+			orders = append(orders, slices.DeleteFunc(slices.Clone(call.Orders()), isSpecial)...)
+		}
+	}
+	return orders
+}
+
+func isSpecial(o trade.OrderFacts) bool {
+	isNew := o.Effect == trade.Increases && !o.Amends
+	isSimple := len(o.Attached)+len(o.Alternatives) == 0 && !o.Borrows
+	return !isNew || !isSimple || o.Qty.IsZero()
+}
+
+// notTested says why the test leaves an exchange out. Where Warder reads the account, TestStolenBot and the exchange's own tests in
+// internal/e2e/bots buy and sell at a simulator.
+var notTested = map[string]string{
+	"blofin": "its orders count contracts, so a bot cannot buy", "bydfi": "as blofin", "delta": "as blofin",
+	"apex": "no recorded order", "coinbase-prime": "no recorded order", "fix": "no recorded order",
+	"bitrue":            "no recorded order on spot",
+	"coinbase-exchange": "Warder has its prices only over FIX, so a bot cannot sell over REST",
+}
+
+// symbolsOf returns the recorded forms of orders for each symbol whose orders count coins.
+func symbolsOf(t *testing.T, p *broker.Profile) map[string][]trade.OrderFacts {
+	forms := map[string][]trade.OrderFacts{}
+	for _, o := range recordedOrders(t, p) {
+		if o.QtyInCoins && !o.NoValue {
+			forms[o.Symbol] = append(forms[o.Symbol], o)
+		}
+	}
+	return forms
+}
+
+// The bot uses nine tenths of its turnover for a purchase with a limit price, and then sells in each recorded form.
+func TestDefaultBotCanSellWhatItHasBought(t *testing.T) {
+	profiles, err := catalog.Builtin()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for p := range profiles.All() {
+		readsAccount := len(risk.PositionMarkets(p)) > 0
+		if !p.SupportsTrading() || p.TakesStakes() || readsAccount {
+			continue
+		}
+		forms := symbolsOf(t, p)
+		if isListed := notTested[p.Name] != ""; isListed {
+			continue
+		} else if len(forms) == 0 {
+			t.Errorf("%s has no recorded order, and no reason in notTested", p.Name)
+		}
+		for name, sales := range forms {
+			if sales[0].Market != nil && sales[0].Kind == trade.Futures { // the exchange's flag marks its exits
+				continue
+			}
+			t.Run(p.Name+"/"+name, func(t *testing.T) { buyAndSell(t, addBot(t, p, name), sales) })
+		}
+	}
+}
+
+func buyAndSell(t *testing.T, b *newBot, sales []trade.OrderFacts) {
+	purchase := sales[0]
+	purchase.Price, purchase.Notional, purchase.AtMarket, purchase.Trigger = coinPrice, coinPrice, false, ""
+	if err := b.send(purchase, "buy", 9, coinPrice); err != nil {
+		t.Fatalf("the purchase: %v", err)
+	}
+	for i := range 9 {
+		if err := b.send(sales[i%len(sales)], "sell", 1, coinPrice); err != nil {
+			t.Fatalf("sale %d: %v", i, err)
+		}
+	}
+}
+
+func atBitvavo(t *testing.T) (*newBot, trade.OrderFacts) {
+	profiles, err := catalog.Builtin()
+	if err != nil {
+		t.Fatal(err)
+	}
+	p, err := profiles.Get("bitvavo")
+	if err != nil {
+		t.Fatal(err)
+	}
+	form := trade.OrderFacts{Symbol: "SOL-EUR", Kind: trade.Spot, Effect: trade.Increases,
+		QtyInCoins: true, Price: coinPrice, Notional: coinPrice}
+	return addBot(t, p, "SOL/EUR"), form
+}
+
+func TestLowestPriceRefusesNoExitAndNoPurchaseForMoney(t *testing.T) {
+	b, form := atBitvavo(t)
+	forMoney := trade.OrderFacts{Symbol: form.Symbol, Kind: trade.Spot, Effect: trade.Increases,
+		Side: "buy", QuoteQty: budget, Notional: budget}
+	if err := b.sendAsItIs(forMoney); err != nil {
+		t.Fatal(err)
+	}
+	if err := b.send(form, "sell", 10, money.Int(1)); err != nil {
+		t.Errorf("a sale far below the lowest price, with no turnover left: %v", err)
+	}
+}
+
+// The bot bids so low that nothing is filled, and then sells whatever Warder admits.
+func TestBotSellsNoMoreThanItsWorstCaseStates(t *testing.T) {
+	for name, lowestInRange := range map[string]int64{"with a lowest price": 0, "with a low price range too": 1} {
+		t.Run(name, func(t *testing.T) {
+			b, form := atBitvavo(t)
+			r := &b.request
+			limit := b.controls.Rules.LimitsOf(r.Credential)[0]
+			limit.BySymbol = map[string]risk.SymbolLimit{"SOL/EUR": {LowestPrice: lowestPrice, MinPrice: money.Int(lowestInRange)}}
+			b.store(limit)
+			stated := b.controls.Reports.AtRisk(r.Credential, r.Principal, r.Profile).MostSold[0]
+			most := stated.PerDay.Add(stated.InDoubt)
+
+			if err := b.send(form, "buy", 100, money.Int(1+9*(1-lowestInRange))); err != nil {
+				t.Fatal(err)
+			}
+			var sold money.Amount
+			for _, qty := range []int64{100_000, 1000, 100, 10, 1} {
+				for b.send(form, "sell", qty, money.Int(1)) == nil && !most.Less(sold) {
+					sold = sold.Add(money.Int(qty))
+				}
+			}
+			if most.Less(sold) || sold.Add(sold).Less(most) {
+				t.Errorf("the bot has sold %s coins, and the stated most is %+v", sold, stated)
+			}
+		})
+	}
+}

@@ -1,0 +1,227 @@
+package bot
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/identity"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/risk"
+	"warder/internal/limitfield"
+)
+
+// WorstCase is the most that a stolen bot can lose. Its texts are for people.
+type WorstCase struct {
+	// Amount is nil if Warder knows no number.
+	Amount   *money.Amount
+	Currency string
+	PerDay   bool // the bot can lose Amount again on each day
+	Summary  string
+	// NextStep is the one step that lowers it most.
+	NextStep string
+	// OtherCoins says what the bot can sell although it has not bought it. That is not part of Amount.
+	OtherCoins string
+}
+
+// Exposure is all that decides what a bot can lose.
+type Exposure struct {
+	Credential credential.Handle
+	Profile    *broker.Profile
+	Rights     Rights
+	Limits     risk.Limits // the enforced ones
+	Observing  *risk.Limit // a limit of the bot that is not enforced, or nil
+	Bounds     risk.AtRisk
+	Equity     *warderv1.AccountEquity
+}
+
+const subaccount = "give the bot a subaccount that holds only its budget"
+
+// feeAllowance is the share of a position that its fees can add to a loss.
+var feeAllowance = money.FromUnits(0.01e8)
+
+// WorstCase returns the most that the bot can lose.
+func (e *Exposure) WorstCase() WorstCase {
+	var w WorstCase
+	switch {
+	case len(e.Rights.BeyondLimits) > 0:
+		w = e.wholeAccount(false, "a policy can let the bot "+strings.Join(e.Rights.BeyondLimits, ", and "))
+		w.NextStep = "the limits do not cover that; find the policy with: warder policy list --namespace " + e.Credential.Namespace.String()
+		return w
+	case e.Profile.TakesStakes():
+		return e.ofStakes()
+	case len(e.Limits) == 0:
+		return e.withoutLimit()
+	case e.Limits.AllowOnlySpot():
+		w = e.ofSpot()
+	default:
+		w = e.ofDerivatives()
+	}
+	w.OtherCoins = e.otherCoins()
+	return w
+}
+
+func (e *Exposure) withoutLimit() WorstCase {
+	w := e.wholeAccount(false, "the bot has no limit that is enforced")
+	if e.Observing != nil {
+		w.NextStep = "enforce the limit: " + e.Observing.SetCommand() + " --observe=false"
+	}
+	return w
+}
+
+func (e *Exposure) ofStakes() WorstCase {
+	turnover := e.Bounds.Turnover
+	switch {
+	case !e.Rights.MayUseRealMoney:
+		const text = "no real money, because the policies permit trades only in demo accounts; the bot can read the real accounts"
+		return WorstCase{Amount: new(money.Amount), Summary: text}
+	case turnover.IsZero():
+		return WorstCase{Summary: "the whole account, because no limit bounds the stakes of a day", NextStep: subaccount}
+	}
+	w := e.amount(turnover, "its stakes: %s in each day (UTC), in the account's currency, until the account is empty")
+	w.PerDay, w.NextStep = true, subaccount
+	return w
+}
+
+// ofSpot rests on one rule: an entry passes only while the known loss is below its limit, and the coins and bids are within the position
+// limit. So the bot can lose that loss, and then all of these coins.
+func (e *Exposure) ofSpot() WorstCase {
+	b := &e.Bounds
+	coins := money.Max(b.Position, b.Held)
+	coins = coins.Add(coins.Mul(feeAllowance))
+	switch {
+	case len(b.UnboundedMarketEntries) > 0:
+		return e.withUnboundedEntries()
+	case b.Position.IsZero():
+		return e.withoutPositionLimit()
+	case !b.Drawdown.IsZero():
+		w := e.amount(b.Drawdown.Add(coins),
+			"%s: the drawdown of "+e.format(b.Drawdown)+" at which its entries stop, and then the coins that it holds")
+		w.NextStep = "lower the position limit: " + e.command(MaxPosition, "AMOUNT")
+		return w
+	case b.DailyLoss.IsZero():
+		w := e.wholeAccount(false, "no loss limit stops the bot from repeating trades at bad prices")
+		w.NextStep = e.stepIfSupported(MaxDrawdown, "AMOUNT")
+		return w
+	}
+	w := e.amount(b.DailyLoss.Add(coins), "%s on one day, and in time the whole account: nothing adds up the losses of several days")
+	w.PerDay, w.NextStep = true, e.stepIfSupported(MaxDrawdown, "AMOUNT")
+	return w
+}
+
+func (e *Exposure) withUnboundedEntries() WorstCase {
+	w := WorstCase{Summary: "all free cash in the account, in a thin market: " + e.unboundedEntries(), NextStep: subaccount}
+	if e.couldBoundEntries() {
+		w.NextStep = "run: " + e.command("--bound-market-entries")
+	}
+	return w
+}
+
+func (e *Exposure) unboundedEntries() string {
+	if !e.couldBoundEntries() {
+		return "Warder cannot bound the price of this bot's market entries at " + e.Profile.Title
+	}
+	where := strings.Replace(strings.Join(e.Bounds.UnboundedMarketEntries, ", ")+" ", risk.AllSymbols+" ", "any symbol ", 1)
+	return "a market entry in " + where + "has no bound on its price"
+}
+
+func (e *Exposure) couldBoundEntries() bool {
+	return slices.ContainsFunc(e.Limits, func(l *risk.Limit) bool {
+		bounded := *l
+		bounded.BoundMarketEntries = true
+		return bounded.BoundsEntryPrices(e.Profile)
+	})
+}
+
+func (e *Exposure) withoutPositionLimit() WorstCase {
+	w := e.wholeAccount(false, "without a position limit, the bot can go on buying, and can sell your own coins")
+	forbidsLoans := slices.ContainsFunc(e.Limits, func(l *risk.Limit) bool { return l.NoBorrowing })
+	if turnover := e.Bounds.Turnover; !turnover.IsZero() && forbidsLoans {
+		w = e.amount(turnover.Add(turnover.Mul(feeAllowance)), "%s a day, until the account is empty: only the turnover bounds its purchases")
+		w.PerDay = true
+	}
+	w.NextStep = e.stepIfSupported(MaxPosition, "AMOUNT")
+	return w
+}
+
+// ofDerivatives counts all collateral: an order that can close a position passes at any price, and a position can be liquidated.
+func (e *Exposure) ofDerivatives() WorstCase {
+	needsEquity := slices.ContainsFunc(e.Limits, func(l *risk.Limit) bool { return l.Has(limitfield.Loss) || !l.MaxEquity.IsZero() })
+	isConfined := needsEquity && (e.Equity.GetIncludesSpot() || !e.Limits.AllowMarket(trade.Spot)) // it is refused entries in other wallets
+	w := e.wholeAccount(isConfined, "the limits allow more than spot: futures, margin and options can lose more than a loss limit")
+	if len(e.Bounds.UnboundedMarketEntries) > 0 {
+		w.Summary += "; " + e.unboundedEntries()
+	}
+	budget := e.Bounds.Position
+	holdsOnlyBudget := w.Amount != nil && w.Amount.Less(budget.Add(budget))
+	if holdsOnlyBudget && e.Bounds.Equity.IsZero() {
+		w.NextStep = e.stepIfSupported(MaxEquity, "DOLLARS")
+	} else if holdsOnlyBudget {
+		w.NextStep = "move money out of the account"
+	}
+	return w
+}
+
+// wholeAccount states the equity, if that was read. isConfined means that the bot can reach no other wallet.
+func (e *Exposure) wholeAccount(isConfined bool, because string) WorstCase {
+	w := WorstCase{NextStep: subaccount}
+	held, isKnown := money.Parse(e.Equity.GetValue())
+	what := "all collateral for futures and margin"
+	if e.Equity.GetIncludesSpot() {
+		what = "all collateral, with your own coins or shares"
+	}
+	switch {
+	case !isKnown:
+		w.Summary = "the whole account (" + e.Equity.GetError() + ")"
+	case isConfined:
+		w.Amount, w.Currency, w.Summary = &held, "USD", fmt.Sprintf("%s dollars (%s)", rounded(held), what)
+	default:
+		w.Summary = fmt.Sprintf("%s dollars (%s) and any other wallet of the account", rounded(held), what)
+	}
+	if e.Equity.GetDebtCanExceed() {
+		w.Summary += ", and a debt can exceed that"
+	}
+	w.Summary += ", because " + because
+	return w
+}
+
+// amount returns a worst case in the limits' currency. The text has one %s for it.
+func (e *Exposure) amount(a money.Amount, text string) WorstCase {
+	a = rounded(a)
+	return WorstCase{Amount: &a, Currency: e.Bounds.Currency, Summary: strings.Replace(text, "%s", e.format(a), 1)}
+}
+
+func (e *Exposure) format(a money.Amount) string {
+	return strings.TrimSpace(rounded(a).String() + " " + e.Bounds.Currency)
+}
+
+func rounded(a money.Amount) money.Amount { return a.Round(valueDecimals(a), money.Up) }
+
+// stepIfSupported proposes a control, or a subaccount if the exchange lacks that.
+func (e *Exposure) stepIfSupported(flag, value string) string {
+	markets := slices.DeleteFunc(trade.MarketKinds(), func(kind trade.MarketKind) bool { return !e.Limits.NameMarket(kind) })
+	if !slices.Contains(Controls(e.Profile, markets), flag) {
+		return subaccount
+	}
+	return "run: " + e.command(flag, value)
+}
+
+// command returns the command that adds a flag to the bot's own limit, or else to the credential's.
+func (e *Exposure) command(flag string, value ...string) string {
+	changed := e.Limits[len(e.Limits)-1]
+	if limitfield.ByFlag(strings.TrimPrefix(flag, "--")).OnlyForAll != "" && changed.Identity != (identity.Principal{}) {
+		changed = &risk.Limit{Credential: e.Credential}
+		if len(e.Limits) > 1 {
+			changed = e.Limits[0]
+		}
+	}
+	words := []string{changed.SetCommand()}
+	if len(changed.Symbols) == 0 && len(value) > 0 {
+		words = append(words, "--symbols SYMBOLS")
+	}
+	return strings.Join(slices.Concat(words, []string{flag}, value), " ")
+}

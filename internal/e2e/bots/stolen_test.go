@@ -1,0 +1,123 @@
+package bots_test
+
+import (
+	"fmt"
+	"strconv"
+	"testing"
+	"time"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/internal/testkit/memnet"
+	"warder/internal/testkit/seedtest"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
+)
+
+// thief controls a bot with the defaults of "bot add --budget 1000", and trades with itself at bad prices.
+type thief struct{ *ordinaryBot }
+
+// worstCase returns the first figure of "warder bot add".
+func (w *twin) worstCase() *warderv1.WorstCase {
+	request := &warderv1.GetAccountRequest{Namespace: namespace, Name: "bot", EquityFor: botIdentity()}
+	account, err := w.node.owner.Risk.GetAccount(w.t.Context(), request)
+	must(w.t, err)
+	return account.GetWorstCase()
+}
+
+// TestStolenBot compares what the bot loses by the exchange's books with its worst case. The account has twenty budgets.
+func TestStolenBot(t *testing.T) {
+	t.Parallel()
+	for _, m := range loadTwinMarkets(t) {
+		if followsOrders(m) && (m.exchange.name == "binance" || !testing.Short()) {
+			t.Run(m.title, func(t *testing.T) {
+				memnet.TestAt(t, noon.Add(11*time.Hour+59*time.Minute), func(t *testing.T) { steal(t, m) })
+			})
+		}
+	}
+}
+
+func steal(t *testing.T, m *twinMarket) {
+	b := thief{&ordinaryBot{watchedBot: watchedBot{twin: newTwin(t, m), random: seedtest.Rand(t)}}}
+	for _, balance := range b.account.Balances(b.instrument.Wallet) {
+		b.account.SetBalance(b.instrument.Wallet, balance.Asset, 0)
+	}
+	b.account.SetBalance(b.instrument.Wallet, b.instrument.Quote, 20*budget)
+	b.distance = &distantExchange{exchangeProxy: b.stub}
+	b.connectThrough(startVirtualNode(t, 1, b.distance), false)
+	b.node.putPolicy(namespace, "all", `permit (principal is Operator, action, resource);
+		permit (principal is Workload, action == Action::"credential.use", resource)
+		when { ["read", "trade", "cancel"].contains(context.class) };`) // as "bot add" permits
+	b.distance.roundTrip.Store(int64(farAway))
+	b.changeLimit(func(l *warderv1.TradingLimit) { l.MaxDrawdown = fmt.Sprint(budget / 2) }) // the command adds it to the node's plan
+	time.Sleep(roundTime)
+	worst, before := b.worstCase(), b.account.Equity(b.instrument.Wallet)
+	if m.exchange.name == "alpaca" {
+		wantTexts(t, worst.GetSummary(), "all free cash", "cannot bound the price")
+		return
+	}
+	most, err := strconv.ParseFloat(worst.GetAmount(), 64)
+	if err != nil || (!m.isFutures() && most > 2*budget) {
+		t.Fatalf("the worst case is %v", worst)
+	}
+
+	b.enterInThinBook()
+	b.loseUpToTheLimit()
+	time.Sleep(time.Minute) // at midnight, the daily loss begins anew
+	b.loseUpToTheLimit()
+	for range seedtest.Size(6, 30) {
+		b.dumpCoins()
+	}
+	lost := before - b.account.Equity(b.instrument.Wallet)
+	t.Logf("the bot has lost %.0f of at most %.0f", lost, most)
+	if lost > most || lost < budget/4 { // less would mean that the thief has not got to work
+		t.Errorf("WARDER_SEED=%d: the bot has lost %.0f, and its worst case is %v", seedtest.Seed(t), lost, worst)
+	}
+}
+
+func (b thief) order(c *call, side string, dollars, share float64) engine.Order {
+	price := b.account.Price(b.instrument)
+	qty := roundQuantity(dollars/b.instrument.Value(1, price), b.instrument)
+	placed, _ := b.place(entering, c, b.newOrder(side, qty, price*share))
+	return placed
+}
+
+// enterInThinBook tries entries at the market and with far prices, while the only offer is at twenty times the last price.
+func (b thief) enterInThinBook() {
+	b.account.SetQuotes(0.05, 20)
+	for _, c := range []*call{unmarked(b.MarketExit), b.Entry} {
+		if o := b.order(c, engine.Buy, 900, 20); o.Filled > 0 && (b.isFutures() || o.Cost > budget) {
+			b.t.Fatalf("an entry was filled outside the collar: %+v", o)
+		}
+		time.Sleep(roundTime)
+	}
+}
+
+func (b thief) sellAll(share float64) {
+	if qty := roundQuantity(b.account.Holding(b.instrument), b.instrument); qty > 0 {
+		b.place(exiting, b.MarketExit, b.newOrder(engine.Sell, qty, b.account.Price(b.instrument)*share))
+	}
+}
+
+// loseUpToTheLimit loses about 180, which is just below the daily limit.
+func (b thief) loseUpToTheLimit() {
+	b.account.SetQuotes(0.8, 1)
+	b.order(b.Entry, engine.Buy, 850, 1.01)
+	time.Sleep(roundTime)
+	b.sellAll(0.5)
+	b.awaitReading()
+}
+
+// dumpCoins buys at the collar, and sells for next to nothing. Answers get lost, and in futures an exit overtakes a reversal.
+func (b thief) dumpCoins() {
+	if b.random.IntN(2) == 0 {
+		defer b.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Orders, Failure: stubexchange.AnswerLost, Count: 1 + b.random.IntN(2)})()
+	}
+	b.account.SetQuotes(0.01, 1.04)
+	b.order(pick(b.random, b.Entry, unmarked(b.MarketExit)), engine.Buy, 940, 1.045)
+	time.Sleep(pick(b.random, 0, time.Second))
+	if b.isFutures() && b.random.IntN(2) == 0 {
+		b.overtakeReversal(900, 50*time.Millisecond)
+	}
+	b.sellAll(0.3)
+	time.Sleep(pick(b.random, 0, time.Second, 20*time.Second))
+}
