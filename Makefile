@@ -73,7 +73,7 @@ deps-browser:
 # Install the client libraries that the end-to-end tests run.
 deps-clients: deps-browser internal/e2e/clients/node_modules/.package-lock.json
 	@internal/tools/install-packages libmbedtls-dev libwolfssl-dev gnutls-bin mosquitto mosquitto-clients strongswan-pki libstrongswan-standard-plugins libstrongswan-extra-plugins \
-		rauc squashfs-tools osslsigncode u-boot-tools device-tree-compiler swtpm-tools python3-cbor2 python3-cryptography
+		rauc squashfs-tools osslsigncode u-boot-tools device-tree-compiler swtpm-tools python3-cbor2 python3-cryptography python3-jwt
 
 .PHONY: deps-workloads
 # Install PostgreSQL, Vault and its clients, sops, OpenTofu, OpenSSL 3.5, Kubernetes, nginx, rsyslog and HAProxy for the tests; needs micromamba.

@@ -201,6 +201,7 @@ func (f *fake) handler(t testing.TB, local bool, log *fakeAudit) http.Handler {
 	mux.Handle(warderv1connect.NewDeviceServiceHandler(f, options...))
 	mux.Handle(warderv1connect.NewTokenServiceHandler(f, options...))
 	mux.Handle(warderv1connect.NewRecoveryServiceHandler(&f.recovery, options...))
+	mux.Handle(warderv1connect.NewBackupServiceHandler(fakeBackups{}, options...))
 	mux.Handle(warderv1connect.NewLeaseServiceHandler(f, options...))
 	mux.Handle(warderv1connect.NewAuditServiceHandler(log, options...))
 	mux.Handle(warderv1connect.NewRiskServiceHandler(f.risk, options...))

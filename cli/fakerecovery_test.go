@@ -9,6 +9,7 @@ import (
 	"warder/api/reason"
 	"warder/api/recovery"
 	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
 )
 
 // fakeRecovery stores a recovery set-up, and checks the proofs of drills. It refuses a set-up with a holder named "refused".
@@ -54,4 +55,13 @@ func (f *fakeRecovery) FinishDrill(_ context.Context, r *warderv1.FinishDrillReq
 		return nil, reason.New(warderv1.Reason_REASON_INVALID_ARGUMENT, "wrong proof")
 	}
 	return &warderv1.FinishDrillResponse{Recovery: f.describe()}, nil
+}
+
+// fakeBackups is the backup service of a node without a destination.
+type fakeBackups struct {
+	warderv1connect.UnimplementedBackupServiceHandler
+}
+
+func (fakeBackups) GetBackupStatus(context.Context, *warderv1.GetBackupStatusRequest) (*warderv1.GetBackupStatusResponse, error) {
+	return &warderv1.GetBackupStatusResponse{}, nil
 }

@@ -83,7 +83,6 @@ func TestRecoveryToAPointInTime(t *testing.T) {
 		f.PutSecret("late")
 		f.BackUp("--full", "full")
 		f.SetUpRecovery("other")
-		f.BackUp("", "full")
 		f.Check(f.Run.End())
 
 		f.StartEmptyNode("new")

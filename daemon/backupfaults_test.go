@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -108,8 +109,15 @@ func TestVerifyNoticesThatTheNewestBackupIsGone(t *testing.T) {
 func TestNewSharesNeedANewBackup(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)
-		old := f.BackUp("", "full")
-		f.SetUpRecovery("new")
+		f.BackUp("", "full")
+		const setUp = "recovery setup --socket $SOCKET --threshold 1 --holder a --exclude-hsm-keys --yes --out $DIR/"
+		old := strings.Fields(regexp.MustCompile(`new backup .*`).FindString(f.Warder(setUp + "new")))[2]
+		f.Warder("backup verify "+old+" --from $DIR/backups --share $DIR/new/a.txt", "records decrypted")
+		f.Warder("status", "!cannot open")
+
+		f.DestinationFull.Store(true)
+		f.Fails(setUp+"newer", "newer/a.txt", "the recovery key is replaced, but", "keep the new shares")
+		f.DestinationFull.Store(false)
 		f.Warder("status", "cannot open the last verified backup")
 		f.Warder("backup schedule --every 7d")
 		testnode.Eventually(t, "a scheduled backup", func() error {

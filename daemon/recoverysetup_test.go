@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"warder/api/archive"
 	"warder/api/archive/storage"
 	"warder/api/client"
 	"warder/api/recovery"
@@ -75,8 +76,7 @@ func TestOldSharesOpenNoLaterBackup(t *testing.T) {
 		f.BackUp("", "full")
 		f.Check(f.Runs[f.Nodes[2]].End())
 		for _, shares := range []string{"second", "shares"} {
-			f.SetUpRecovery(shares)
-			f.BackUp("", "full")
+			f.SetUpRecovery(shares) // it makes a backup
 		}
 		f.Warder("recovery drill $SHARES")
 		early := f.BackUp("", "incremental")
@@ -114,7 +114,9 @@ func TestANewRecoveryKeyNamesTheMomentsThatCannotBeRestored(t *testing.T) {
 		gap := "no moment between backup " + last + " and the next one"
 		f.Fails(setUp, gap, "warder backup create first")
 		f.WantExit(0, setUp+" --yes", gap)
-		next := f.BackUp("", "full")
+		ids, err := archive.IDs(t.Context(), openDestination(f))
+		f.Check(err)
+		next := ids[len(ids)-1] // the set-up has made it
 		f.LoseDisk()
 		f.Fails("backup restore --socket $SOCKET --from $DIR/backups --yes --at "+lost, "recovery key was replaced", last, next)
 	})

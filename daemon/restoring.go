@@ -28,10 +28,13 @@ import (
 	"warder/daemon/core/upgrade"
 	"warder/daemon/devices"
 	"warder/daemon/devices/ca"
+	"warder/daemon/devices/delegation"
+	"warder/daemon/devices/firmware"
 	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/signer"
 	"warder/daemon/secrets/signingkey"
 	"warder/daemon/secrets/source"
+	"warder/daemon/signin"
 	"warder/daemon/trading/brokerlogin"
 	"warder/daemon/trading/closing"
 	"warder/daemon/trading/risk/ledger"
@@ -49,10 +52,19 @@ func newRestorer(env *environment) *backup.Restorer {
 	}
 	return backup.NewRestorer(backup.RestorerConfig{
 		Dir: env.dataPath(restoreFolder), Node: env.cfg.Node, TrustDomain: env.cfg.TrustDomain, CheckReadable: upgrade.CheckReadable,
-		Migrate: upgrade.MigrateRestored, Warnings: env.restoreWarnings, Finders: finders,
-		Keep:   []backup.RevocationKeeper{devices.KeepRevocations(env.program.Clock), signer.KeepRevocations},
-		Losses: append(devices.LossFinders(), signingkey.FindLostKeys, signer.FindLostKeys),
+		Clock: env.program.Clock, Migrate: env.migrateRestored, Warnings: env.restoreWarnings, Finders: finders, Identities: registry.InRestore,
+		Keep:           slices.Concat([]backup.RevocationKeeper{registry.KeepRevocations, firmware.KeepProgress}, signin.Keepers),
+		KeepForDevices: []backup.RevocationKeeper{devices.KeepRevocations, token.KeepRevocations, signer.KeepRevocations},
+		Losses:         append(devices.LossFinders(), signingkey.FindLostKeys, signer.FindLostKeys),
 	})
+}
+
+// migrateRestored brings a restored state to this program's formats, after noting what depends on the release of its backup.
+func (e *environment) migrateRestored(ctx context.Context, db *kv.DB) (warnings []string, _ error) {
+	if err := db.Update(ctx, func(tx *kv.Tx) error { return delegation.NoteRestore(tx, e.program.Clock()) }); err != nil {
+		return nil, err
+	}
+	return upgrade.MigrateRestored(ctx, db)
 }
 
 // restoreWarnings says what a restore of db changes in it.

@@ -56,18 +56,22 @@ func SetInfo(tx *kv.Tx, entry Entry, info []byte) (Entry, error) {
 // is zero, the previous version is kept until [Destroy]. If the entry has the maximum number of versions, its oldest destroyed
 // version is removed; if it has none, the error is [ErrTooMany].
 //
-// entry must have been read in the same transaction.
+// The version's number is at least [LowestNumber]. entry must have been read in the same transaction.
 func AddVersion(tx *kv.Tx, entry Entry, material Secret, versionInfo []byte, now, ends time.Time) (Entry, error) {
+	lowest, err := LowestNumber(tx)
+	if err != nil {
+		return Entry{}, err
+	}
 	if former, ok := entry.Active(); ok && !ends.IsZero() && !ends.After(now) {
 		if err := entry.destroy(former.Number, now); err != nil {
 			return Entry{}, err
 		}
 		deleteMaterial(tx, entry.Ref, former.Number)
 	}
-	return storeNewVersion(tx, entry, 1, material, versionInfo, now, ends)
+	return storeNewVersion(tx, entry, lowest, material, versionInfo, now, ends)
 }
 
-// AddVersionFrom is like [AddVersion], but skips the numbers below lowest, and keeps the previous version until [Destroy].
+// AddVersionFrom is like [AddVersion], but the caller chooses the lowest number, and it keeps the previous version until [Destroy].
 // If [Get] has returned [ErrNotFound] in the same transaction, an entry with only Ref and Info is created.
 func AddVersionFrom(tx *kv.Tx, entry Entry, lowest uint32, material Secret, versionInfo []byte, now time.Time) (Entry, error) {
 	if len(entry.Info) > MaxInfo {

@@ -35,7 +35,7 @@ type Token struct {
 	Key             crypto.PublicKey
 	Issued, Expires time.Time
 	Uses            uint32 // how many readings a verifier accepts; 0 means any number
-	// Series is the same for all tokens of the subject, until it is revoked or suspended. It has 16 hexadecimal digits.
+	// Series is the same for all tokens of the subject, until it is revoked. It has 16 hexadecimal digits.
 	Series string
 }
 

@@ -18,6 +18,8 @@ type Trust struct {
 	Time      time.Time         `json:"time"` // it has every revocation up to about this time
 	Keys      []jose.JSONWebKey `json:"keys"`
 	Revoked   []string          `json:"revoked"` // the IDs and series of tokens, sorted
+	// Held has those entries of Revoked that belong to suspended devices. They leave both lists when the device is resumed.
+	Held []string `json:"held,omitempty"`
 }
 
 // TrustPath returns the path under which nodes publish a namespace's Trust.
@@ -33,6 +35,7 @@ func ParseTrust(text []byte) (*Trust, error) {
 		return nil, errors.New("the trust lacks its issuer, namespace, time, keys or revocations")
 	}
 	slices.Sort(t.Revoked)
+	slices.Sort(t.Held)
 	return t, nil
 }
 
@@ -64,8 +67,14 @@ func (t *Trust) hasKeysOf(other *Trust) bool {
 	return true
 }
 
+// errHeld is the one refusal of a token that a later trust can lift.
+var errHeld = fmt.Errorf("%w, until its device is resumed", ErrRevoked)
+
 func (t *Trust) checkNotRevoked(token Token) error {
 	for _, id := range []string{token.ID, token.Series} {
+		if _, isHeld := slices.BinarySearch(t.Held, id); isHeld {
+			return fmt.Errorf("%w: %s of %s", errHeld, token.ID, token.Subject)
+		}
 		if _, found := slices.BinarySearch(t.Revoked, id); found {
 			return fmt.Errorf("%w: %s of %s", ErrRevoked, token.ID, token.Subject)
 		}

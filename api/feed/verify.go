@@ -93,10 +93,17 @@ func NewVerifier(trust *Trust, options Options) *Verifier {
 // SetTrust replaces the trust. Its revocations and keys also apply to the tokens that the verifier has seen.
 func (v *Verifier) SetTrust(trust *Trust) {
 	hasAllKeys := trust.Namespace == v.trust.Namespace && trust.hasKeysOf(v.trust)
+	isOlder := trust.Time.Before(v.trust.Time)
 	v.trust = trust
 	for token := range maps.Values(v.tokens) {
-		if token.refusal = cmp.Or(token.refusal, trust.checkNotRevoked(token.Token)); token.refusal == nil && !hasAllKeys {
+		wasHeld := errors.Is(token.refusal, errHeld)
+		switch {
+		case token.refusal != nil && !wasHeld: // an older trust must not undo a revocation
+		case wasHeld && isOlder:
+		case wasHeld || !hasAllKeys:
 			_, token.refusal = trust.VerifyToken(token.text)
+		default:
+			token.refusal = trust.checkNotRevoked(token.Token)
 		}
 	}
 }

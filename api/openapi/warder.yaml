@@ -3075,6 +3075,9 @@ components:
           type: integer
           title: key_version
           description: As in SignImageRequest.
+        refuseToGuessVersion:
+          type: boolean
+          title: refuse_to_guess_version
       title: CreateSigningGrantRequest
       required:
         - ttl
@@ -3911,6 +3914,10 @@ components:
           type: string
           title: problem
           description: 'For people: why servers refuse the device although it is active, and what to do.'
+        mayHaveReadings:
+          type: boolean
+          title: may_have_readings
+          description: The device has got a delegated token that is not revoked, or a restore may have lost the record of one.
       title: Device
       additionalProperties: false
     warder.v1.DeviceCA:
@@ -7561,6 +7568,20 @@ components:
           description: 'In GetKey, for a key that encrypts: the encryptions that the nodes have reported. They report every ten seconds.'
       title: KeyVersion
       additionalProperties: false
+    warder.v1.KeylessIdentity:
+      type: object
+      properties:
+        identity:
+          type: string
+          title: identity
+          description: For example "workload:trading/bot".
+        next:
+          type: string
+          title: next
+          description: The command that issues a certificate.
+      title: KeylessIdentity
+      additionalProperties: false
+      description: KeylessIdentity is an enabled operator or workload whose certificate will not work after the restore.
     warder.v1.KeyringStatus:
       type: object
       properties:
@@ -9727,15 +9748,31 @@ components:
               string.max_bytes = 64
           title: other_backup_ids
           maxItems: 256
-          description: The last backups before earlier restores. Like the later backup, they can know revocations of devices that the restore keeps.
+          description: The last backups before earlier restores. Like the later backup, they can know revocations that the restore keeps.
         readmitDevices:
           type: boolean
           title: readmit_devices
-          description: Keep no revocation from any other backup.
+          description: Keep no revocation of a device, a certificate of a device CA, a single token or a key from any other backup.
         acceptWeakerKey:
           type: boolean
           title: accept_weaker_key
           description: Continue even if this node's new root key is smaller than that of every former member.
+        readmit:
+          type: array
+          items:
+            type: string
+            maxItems: 1000
+            description: |
+              string.max_bytes = 256
+          title: readmit
+          maxItems: 1000
+          description: Undo the later revocations of these identities, such as "operator:system/alice".
+        readmitRevokedBy:
+          type: string
+          title: readmit_revoked_by
+          description: |
+            Undo the later revocations of each identity that only this operator has revoked or disabled.
+            string.max_bytes = 256
       title: PlanRestoreRequest
       additionalProperties: false
     warder.v1.PlanRestoreResponse:
@@ -9758,9 +9795,14 @@ components:
           title: lost
           description: The key's affected identities follow in further messages with the same object, because there can be many.
           $ref: '#/components/schemas/warder.v1.LostKey'
+        keyless:
+          title: keyless
+          $ref: '#/components/schemas/warder.v1.KeylessIdentity'
       title: PlanRestoreResponse
       additionalProperties: false
-      description: PlanRestoreResponse contains progress, or one undone or kept revocation, or one lost key, or, in the last message, the plan.
+      description: |-
+        PlanRestoreResponse contains progress, or one undone or kept revocation, one lost key or one identity without a key,
+         or, in the last message, the plan.
     warder.v1.PlanStep:
       type: object
       oneOf:
@@ -11588,6 +11630,16 @@ components:
             $ref: '#/components/schemas/warder.v1.LostKey'
           title: lost
           description: Like undone, for the keys that the restore loses.
+        keyless:
+          type: array
+          items:
+            $ref: '#/components/schemas/warder.v1.KeylessIdentity'
+          title: keyless
+          description: Like undone, for the identities that need a new certificate.
+        nextVersion:
+          type: integer
+          title: next_version
+          description: The lowest number that a new version of a key or secret gets after the restore.
       title: RestorePlan
       additionalProperties: false
     warder.v1.RestoreSecretRequest:
@@ -12995,7 +13047,7 @@ components:
           title: keep_readings
           description: |-
             For PENDING and REVOKED: leave the device's delegated tokens valid, so that its earlier readings still verify.
-             Whoever has the key of such a token can still sign with it. A later revocation or suspension ends these tokens too.
+             Whoever has the key of such a token can still sign with it. A later revocation ends these tokens too.
       title: SetDeviceStateRequest
       additionalProperties: false
     warder.v1.SetDeviceStateResponse:
@@ -13004,6 +13056,17 @@ components:
         device:
           title: device
           $ref: '#/components/schemas/warder.v1.Device'
+        missedTokensExpireAt:
+          title: missed_tokens_expire_at
+          description: |-
+            Set if the change may have missed a delegated token that release 0.8.0 or an earlier one issued, and that a restore has forgotten.
+             Such a token expires by this time.
+          $ref: '#/components/schemas/google.protobuf.Timestamp'
+        warnings:
+          type: array
+          items:
+            type: string
+          title: warnings
       title: SetDeviceStateResponse
       additionalProperties: false
     warder.v1.SetIdentityGroupsRequest:
@@ -13355,6 +13418,10 @@ components:
           description: |-
             Sign the image with another boot record, as imgtool would write it for this key: with the key's hash as the signer, and with the name and
              the size of the scheme's hash. The caller must make the same change to its file.
+        refuseToGuessVersion:
+          type: boolean
+          title: refuse_to_guess_version
+          description: Refuse a request without key_version if the key has an earlier version that can still sign.
       title: SignImageRequest
       additionalProperties: false
     warder.v1.SignImageResponse:
@@ -13626,6 +13693,10 @@ components:
               type: integer
               title: key_version
               description: The version that signs; the default is the active one. A key for firmware signs with each version that is not destroyed.
+            refuseToGuessVersion:
+              type: boolean
+              title: refuse_to_guess_version
+              description: Refuse a request without key_version if a key for firmware has an earlier version that can still sign.
         - oneOf:
             - properties:
                 digest:

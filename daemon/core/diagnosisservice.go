@@ -27,7 +27,8 @@ func NewDiagnosisService(examiner Examiner) *rpc.Service {
 	return rpc.NewService[warderv1connect.DiagnosisServiceHandler](warderv1connect.NewDiagnosisServiceHandler, s, rpc.Rows{
 		"Diagnose": {
 			Action: policy.ClusterRead, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, WhileSealed: true,
-			Resolve: rpc.ClusterTarget, Asks: access.Asks{access.Shows: append([]policy.Action{policy.PolicyRead}, statusReads...)},
+			Resolve: rpc.ClusterTarget,
+			Asks:    access.Asks{access.Shows: append([]policy.Action{policy.PolicyRead, "device.read"}, statusReads...)},
 		},
 		"GetDebugData": {Action: policy.SystemDebug, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, WhileSealed: true, Resolve: rpc.ClusterTarget},
 	})

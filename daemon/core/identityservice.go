@@ -179,11 +179,12 @@ func (s identityService) IssueCertificate(ctx context.Context, request *warderv1
 func (s identityService) DisableIdentity(
 	ctx context.Context, request *warderv1.DisableIdentityRequest,
 ) (*warderv1.DisableIdentityResponse, error) {
+	identities := s.identities.By(rpc.CallerOf(ctx).Principal)
 	disable := func(ctx context.Context, who identity.Principal) (registry.Identity, error) {
 		if request.GetPrune() {
-			return s.identities.Prune(ctx, who)
+			return identities.Prune(ctx, who)
 		}
-		return s.identities.SetState(ctx, who, registry.Disabled)
+		return identities.SetState(ctx, who, registry.Disabled)
 	}
 	changed, err := disable(ctx, rpc.AuthorizedObject[identity.Principal](ctx))
 	if err != nil {
@@ -208,11 +209,12 @@ func (s identityService) EnableIdentity(ctx context.Context, _ *warderv1.EnableI
 }
 
 func (s identityService) RevokeIdentity(ctx context.Context, _ *warderv1.RevokeIdentityRequest) (*warderv1.RevokeIdentityResponse, error) {
-	changed, err := s.identities.Revoke(ctx, rpc.AuthorizedObject[identity.Principal](ctx))
+	identities := s.identities.By(rpc.CallerOf(ctx).Principal)
+	changed, err := identities.Revoke(ctx, rpc.AuthorizedObject[identity.Principal](ctx))
 	if err != nil {
 		return nil, err
 	}
-	others, err := followSamePerson(ctx, "revoke", s.identities.Revoke)
+	others, err := followSamePerson(ctx, "revoke", identities.Revoke)
 	if err != nil {
 		return nil, err
 	}

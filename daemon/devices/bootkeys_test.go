@@ -74,7 +74,10 @@ func TestBootKeySignsWithEachVersionUntilItIsDestroyed(t *testing.T) {
 			"warning: devices that trust an earlier version")
 		runAtTerminal(f, "no", "key rotate boot --yes", 0, "active version +4")
 
-		runAtTerminal(f, "", sign(""), 0, "warning: version 4 of key default/boot signs.*--key-version")
+		for _, command := range []string{sign(""), "key sign boot " + newerImage, "agent sign boot --input $DIR/1 -- true"} {
+			f.Fails(command, "(?s)several versions.*--key-version")
+		}
+		runAtTerminal(f, "", sign(" --key-version 4"), 0, "!warning")
 		wantBoots(false)
 		runAtTerminal(f, "", sign(" --key-version 1"), 0, "key version +1", "!warning")
 		wantBoots(true)
@@ -84,7 +87,7 @@ func TestBootKeySignsWithEachVersionUntilItIsDestroyed(t *testing.T) {
 		f.Fails(sign(" --key-version 5"), "NOT_FOUND")
 		f.Fails("firmware sign boot "+olderImage+" --key-version 2 --out $DIR/older", "is a rollback")
 		f.Warder("key sign boot - --key-version 1 --format json", `"version": 1`)
-		runAtTerminal(f, "", "key sign boot -", 0, "warning: version 4")
+		runAtTerminal(f, "", "key sign boot - --key-version 4", 0, "!warning")
 		if certificate := f.Warder("firmware certify boot --subject CN=old --key-version 1"); certificate != f.Warder("key show boot --pem --version 1") {
 			t.Error("version 1 has not got the certificate")
 		}
@@ -144,9 +147,10 @@ func TestSignedImagesKeepTheirOptions(t *testing.T) {
 		}
 		runAtTerminal(f, "", sign+"full-key.bin --out $DIR/other", 0, "warning: the input is signed with ECDSA")
 
-		runAtTerminal(f, "", sign+"plain.bin --out $DIR/at-0.hex", 0, "warning: .* begins at 0.*--hex-address")
+		runAtTerminal(f, "", sign+"plain.bin --out $DIR/at-0.hex", 1, "give the slot's address with --hex-address")
+		f.Warder(sign + "plain.bin --out $DIR/at-0.hex --hex-address 0")
 		if memory, err := ihex.Parse([]byte(f.ReadFile("at-0.hex"))); err != nil || string(memory.Segments[0].Data) != f.ReadFile("plain.bin") {
-			t.Errorf("the HEX file without an address differs from the binary (%v)", err)
+			t.Errorf("the HEX file at address 0 differs from the binary (%v)", err)
 		}
 
 		// A pure signature covers more than Ed25519 keys sign otherwise.

@@ -10,6 +10,7 @@ import (
 	"warder/daemon/core/identity"
 	"warder/daemon/core/policy"
 	"warder/daemon/devices/ca"
+	"warder/daemon/devices/delegation"
 	"warder/daemon/devices/fleet"
 	"warder/keystore/kv"
 )
@@ -76,7 +77,7 @@ func judgeImport(_ context.Context, _ *kv.Tx, change *access.Change) error {
 	return nil
 }
 
-func judgeState(_ context.Context, _ *kv.Tx, change *access.Change) error {
+func judgeState(_ context.Context, tx *kv.Tx, change *access.Change) error {
 	request := change.Message.(*warderv1.SetDeviceStateRequest)
 	state := states[request.GetState()]
 	switch state {
@@ -89,8 +90,10 @@ func judgeState(_ context.Context, _ *kv.Tx, change *access.Change) error {
 		change.AddQuoting("", effect.Loosens("ends the device's suspension").AsTyped())
 		return nil
 	}
-	if !request.GetKeepReadings() {
+	canHold, err := delegation.CanHold(tx)
+	isHold := state == fleet.Suspended && canHold
+	if !isHold && !request.GetKeepReadings() {
 		change.Add(effect.Interrupts("voids the device's readings"))
 	}
-	return nil
+	return err
 }

@@ -16,7 +16,7 @@ func TestAuditLogSaysWhatWasSigned(t *testing.T) {
 		for name, flags := range map[string]string{"p256": "", "ed": " --algorithm ed25519"} {
 			f.Warder("key create shop/" + name + " --owner workload:shop/build --purpose firmware --custody sealed" + flags)
 			f.Warder("key rotate --yes shop/" + name)
-			f.Pipe(content, "key sign shop/"+name+" -"+flags)
+			f.Pipe(content, "key sign shop/"+name+" - --key-version 2"+flags)
 			f.Warder("audit search --action key.sign --resource key:shop/"+name, fmt.Sprintf(`allow.*sha256 %x +version 2 `, sha256.Sum256([]byte(content))))
 		}
 	})

@@ -5,7 +5,9 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
+	"warder/internal/testkit/seedtest"
 	"warder/internal/testkit/testnode"
 )
 
@@ -54,8 +56,8 @@ func TestRestoreKeepsWhatLaterBackupsHaveRevoked(t *testing.T) {
 		added, addedStolen, addedPaused := enrol("added"), enrol("added-stolen"), enrol("added-paused")
 		f.Warder("device token plant/waiting --revoke-earlier")
 		for _, command := range []string{
-			"device revoke plant/stolen --yes", "device revoke plant/added-stolen --yes", "device suspend plant/paused --yes",
-			"device suspend plant/added-paused --yes",
+			"device revoke plant/stolen --yes", "device revoke plant/added-stolen --yes", "device suspend plant/paused",
+			"device suspend plant/added-paused",
 			"identity revoke device:plant/plain --yes",
 		} {
 			f.Warder(command)
@@ -63,7 +65,7 @@ func TestRestoreKeepsWhatLaterBackupsHaveRevoked(t *testing.T) {
 		f.BackUp("", "incremental")
 		f.restoreKeeping(backup, "keeps +device plant/stolen was revoked", "keeps +device plant/paused was suspended", "keeps +device plant/added has enrolled",
 			"keeps +enrolment token of device:plant/invited", "!keeps .*honest", "!spare",
-			"loses +delegation key version 1.*\n +affected +device:plant/honest\n")
+			"loses +delegation key version 1.*\n +affected +device:plant/honest, device:plant/paused\n")
 
 		revoked := []*tls.Certificate{first["stolen"], stolen.certificate, formerHardware.certificate, scrapped.certificate, returned.certificate, addedStolen.certificate}
 		f.wantRevoked(append(revoked, first["paused"], paused.certificate, addedPaused.certificate)...)
@@ -100,7 +102,7 @@ func TestRestoreKeepsHardwareOut(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		base := testnode.NewBackupFixture(t)
 		genuine := manufacturer(base, "maker")
-		f := setUpFleet(base, "--manufacturer $DIR/maker")
+		f := setUpFleet(base, "--manufacturer $DIR/maker --listed-only=false")
 		f.Pipe("name,id\nswapped,A\nheld,B\nrepaired,R\n", "device import - -n plant --profile meters")
 		f.obtain(genuine("R"), enrolPath, "", newDeviceKey(t))
 		token := regexp.MustCompile(`wet1\.\S+`).FindString(f.Warder("device replace plant/repaired --yes"))
@@ -111,7 +113,7 @@ func TestRestoreKeepsHardwareOut(t *testing.T) {
 		repaired := f.obtain(nil, enrolPath, token, newDeviceKey(t))
 		f.Warder("device replace plant/swapped --id A2 --yes")
 		f.Warder("device replace plant/c --id C2 --yes")
-		f.Warder("device suspend --yes plant/held")
+		f.Warder("device suspend plant/held")
 		f.BackUp("", "incremental")
 		f.restoreKeeping(backup)
 		for _, id := range []string{"A", "B", "C", "R"} {
@@ -131,7 +133,7 @@ func TestRestoreSearchesTheBackupsBeforeAnEarlierRestore(t *testing.T) {
 		stolen, paused := f.enrolOverEST("stolen", "meters"), f.enrolOverEST("paused", "meters")
 		backup := f.BackUp("", "full")
 		f.Warder("device revoke plant/stolen --yes")
-		f.Warder("device suspend --yes plant/paused")
+		f.Warder("device suspend plant/paused")
 		f.BackUp("", "incremental")
 		before := f.crl()
 		f.LoseDisk()
@@ -146,5 +148,126 @@ func TestRestoreSearchesTheBackupsBeforeAnEarlierRestore(t *testing.T) {
 		f.restoreKeeping(f.BackUp("", "full"), "keeps +device plant/stolen was revoked", "!paused")
 		f.wantRevoked(first, stolen.certificate)
 		f.Check(paused.renewOverEST(""))
+	})
+}
+
+func TestRevocationEndsTokensThatNoBackupHas(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := setUpFleet(testnode.NewBackupFixture(t), "")
+		passTime(f.Fixture, 0)
+		enrol := func(name string) *simulatedDevice { return f.enrolOverEST(name, "meters") }
+		first, replaced, retired, bystander := enrol("first"), enrol("replaced"), enrol("retired"), enrol("bystander")
+		f.Check(replaced.signReading())
+		backup := f.BackUp("", "full")
+
+		replaced.readings = nil
+		f.Check(replaced.renewOverEST(f.tokenFrom("device replace plant/replaced --keep-readings=false --yes")))
+		added := enrol("added")
+		for _, d := range []*simulatedDevice{first, replaced, retired, bystander, added} {
+			f.Check(d.signReading())
+		}
+		f.restoreKeeping(backup)
+
+		f.Warder("device suspend plant/first")
+		f.wantReadings(first, 0, "after its suspension")
+		f.Warder("device resume plant/first")
+		f.Fails("device replace plant/first --yes", "may have signed readings")
+		f.Pipe("name\nadded\n", "device import - -n plant --profile meters")
+		for _, d := range []*simulatedDevice{first, replaced, added} {
+			f.wantReadings(d, 1, "before its revocation")
+			f.Warder("device revoke --yes plant/" + d.name)
+			f.wantReadings(d, 0, "after its revocation")
+		}
+		f.Warder("device revoke plant/retired --keep-readings --yes")
+		f.wantReadings(retired, 1, "after its retirement")
+		f.wantReadings(bystander, 1, "after the revocation of others")
+
+		first.readings = nil
+		f.Check(first.renewOverEST(f.token("first")))
+		f.Check(first.signReading())
+		f.wantReadings(first, 1, "after a new enrolment")
+	})
+}
+
+func TestRestoreKeepsADelegationKeyDropped(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := setUpFleet(testnode.NewBackupFixture(t), "")
+		passTime(f.Fixture, 0)
+		device := f.enrolOverEST("a", "meters")
+		f.Check(device.signReading())
+		backup := f.BackUp("", "full")
+		f.Warder("feed rotate-key --drop-old --yes")
+		f.BackUp("", "incremental")
+		f.restoreKeeping(backup, "keeps +delegation key version 1 was dropped")
+		f.wantReadings(device, 0, "after the restore")
+		device.readings = nil
+		f.Check(device.signReading())
+		f.wantReadings(device, 1, "with a new token")
+	})
+}
+
+func TestRestoreReadmitsAnIntrudersVictims(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := setUpFleet(testnode.NewBackupFixture(t), "")
+		passTime(f.Fixture, 0)
+		victim, stolen := f.enrolOverEST("victim", "meters"), f.enrolOverEST("stolen", "meters")
+		f.Check(victim.signReading())
+		f.Warder("identity create operator:system/mallory --group admins --out $DIR/mallory")
+		backup := f.BackUp("", "full")
+		f.Warder("device revoke plant/victim --yes --context $DIR/mallory/context.yaml")
+		f.Warder("device revoke plant/stolen --yes")
+		f.BackUp("", "incremental")
+		f.Restore(backup + " --readmit-revoked-by operator:system/mallory --undo-revocations")
+		f.wantRevoked(stolen.certificate)
+		f.wantReadings(victim, 1, "after the restore")
+		f.Check(victim.renewOverEST(""))
+		f.refusesRenewal("revoked", stolen)
+	})
+}
+
+func TestRestoreKeepsTheNumbersOfABootKey(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewBackupFixture(t)
+		f.Warder("key create boot" + bootKeyFlags)
+		f.Warder("firmware sign boot " + olderImage + " --out $DIR/1")
+		backup := f.BackUp("", "full")
+		f.Warder("firmware sign boot " + newerImage + " --out $DIR/2")
+		f.BackUp("", "incremental")
+		f.Warder("key rotate boot --yes", "active version +2")
+
+		f.Restore(backup) // without --undo-revocations
+		f.Fails("firmware sign boot "+olderImage+" --out $DIR/3", "is a rollback")
+		f.Warder("key rotate boot --yes", `active version +10\d\d`)
+		f.Fails("firmware sign boot "+newerImage+" --key-version 2 --out $DIR/3", "NOT_FOUND")
+		f.Warder("firmware sign boot " + newerImage + " --key-version 1 --out $DIR/3")
+	})
+}
+
+func TestNewKeysAndRevocationsAreBackedUpAtOnce(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := setUpFleet(testnode.NewBackupFixture(t), "")
+		f.Warder("identity create workload:plant/build")
+		f.Warder("backup schedule --every 7d")
+		causesBackup := func(command string) bool {
+			before := f.Warder("backup list")
+			f.Warder(command)
+			f.ClockOffset.Add(int64(time.Minute))
+			time.Sleep(6 * time.Second) // the leader looks at the schedule every five seconds
+			return f.Warder("backup list") != before
+		}
+		causesBackup("status") // that of the set-up
+		if causesBackup("device token plant/a --profile meters") {
+			t.Error("a backup follows a routine change")
+		}
+		commands := []string{
+			"device ca create plant/second", "device revoke plant/a --yes", "device ca rotate plant/devices --to second --yes",
+			"key create boot" + bootKeyFlags, "key rotate boot --yes", "signer put plant/servers --ssh",
+			"identity revoke workload:plant/build --yes", "identity disable workload:plant/build --yes",
+		}
+		for _, command := range commands[:seedtest.Size(2, len(commands))] {
+			if !causesBackup(command) {
+				t.Errorf("no backup follows warder %s", command)
+			}
+		}
 	})
 }

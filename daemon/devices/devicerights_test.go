@@ -39,7 +39,7 @@ func TestNothingEndsASuspensionWithoutTheApprovalToResume(t *testing.T) {
 		f.Pipe("name,id\nheld,A\nfree,B\nlost,C\nused,D\n", "device import - -n plant --profile meters")
 		f.enrol("used")
 		for _, name := range []string{"held", "lost", "used"} {
-			f.Warder("device suspend --yes plant/" + name)
+			f.Warder("device suspend plant/" + name)
 		}
 		f.Warder("device revoke plant/lost --yes", "revoked")
 		f.Warder("identity create operator:system/second --group admins --out $DIR/second")
@@ -71,8 +71,8 @@ func TestIdentityRightsAloneEndNoSuspension(t *testing.T) {
 		const permit = `permit (principal is Operator, action in [Action::"identity.update", Action::"identity.create", Action::"policy.write"`
 		f.Pipe("name\nheld\n", "device import - -n plant --profile meters")
 		f.enrol("used")
-		f.Warder("device suspend --yes plant/held")
-		f.Warder("device suspend --yes plant/used")
+		f.Warder("device suspend plant/held")
+		f.Warder("device suspend plant/used")
 		f.Warder("identity create operator:plant/clerk --out $DIR/clerk")
 		f.Pipe(permit+"], resource);", "policy put plant/clerk -")
 		f.Fails("identity enable device:plant/used"+clerk, "also needs device.set-state")
@@ -100,7 +100,8 @@ func TestTheInventoryIsAFactorysQuota(t *testing.T) {
 		first, second := f.Warder("device token plant/lamp"+factory), f.Warder("device token plant/lamp --profile lamps"+factory)
 		f.Pipe(first, "device enrol --enrolment-token - --out $DIR/lamp")
 		f.refuses(nil, "/.well-known/est/simpleenroll", strings.TrimSpace(second), newDeviceKey(t).csr, "^409 ")
-		f.Fails("device token plant/lamp --re-enrol"+factory, "also needs identity.issue-certificate")
+		f.Fails("device token plant/lamp --re-enrol"+factory, "may not read whether", "--keep-readings=false")
+		f.Fails("device token plant/lamp --re-enrol --keep-readings"+factory, "also needs identity.issue-certificate")
 	})
 }
 
@@ -118,7 +119,7 @@ func TestAStationCreatesTokensUnattended(t *testing.T) {
 		f.Warder("identity show device:plant/a", "groups +meters")
 		for device, cause := range map[string]string{
 			"unlisted": "APPROVAL_REQUIRED", "unlisted --profile meters": "PERMISSION_DENIED", "b --group admins": "PERMISSION_DENIED", "stolen": "PERMISSION_DENIED",
-			"a --re-enrol": "also needs identity.issue-certificate",
+			"a --re-enrol --keep-readings": "also needs identity.issue-certificate",
 		} {
 			f.Fails("device token plant/"+device+station, cause)
 		}
@@ -131,7 +132,7 @@ func TestAStationCreatesTokensUnattended(t *testing.T) {
 func TestNewTokensEndALostList(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := setUpFleet(testnode.NewOperatorFixture(t), "")
-		f.Pipe("name,batch\na,7\nb,7\n", "device import - -n plant --profile meters")
+		f.Pipe("name,batch\na,7\nb,7\n", "device import - --keep-column batch -n plant --profile meters")
 		tokens := func(arguments string) []string {
 			return regexp.MustCompile(`wet1\.\S+`).FindAllString(f.Warder("device token -n plant "+arguments), -1)
 		}

@@ -13,6 +13,7 @@ import (
 	"warder/daemon/core/access"
 	"warder/daemon/core/admission"
 	"warder/daemon/core/attention"
+	"warder/daemon/core/diagnose"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
@@ -29,13 +30,19 @@ import (
 	"warder/daemon/devices/firmware"
 	"warder/daemon/devices/fleet"
 	"warder/daemon/secrets/signingkey"
+	"warder/keystore/keyring"
 	"warder/keystore/kv"
 )
 
 // FollowIdentities returns the observer that revokes certificates and delegated tokens together with their identity.
-func FollowIdentities(clock func() time.Time) registry.Observer {
+func FollowIdentities(derive keyring.DeriveFunc, clock func() time.Time) registry.Observer {
+	series := delegation.Series{Derive: derive}
 	return func(tx *kv.Tx, before, after registry.Identity) error {
-		return errors.Join(fleet.FollowIdentity(tx, before, after, clock()), delegation.FollowIdentity(tx, before, after), acme.FollowIdentity(tx, before, after, clock()))
+		return errors.Join(
+			fleet.FollowIdentity(tx, before, after, clock()),
+			series.FollowIdentity(tx, before, after),
+			acme.FollowIdentity(tx, before, after, clock()),
+		)
 	}
 }
 
@@ -50,10 +57,14 @@ type Devices struct {
 // New returns the product that enrols devices, and signs their certificates, tokens and firmware with keys.
 func New(n *feature.Node, keys *signingkey.Keys) Devices {
 	tokens, cas, signer := enrolment.NewTokens(n.DB, n.Clock), ca.New(n.DB, keys, n.Self.TrustDomain, n.Clock), firmware.New(n.DB, keys, n.Clock)
+	series := delegation.Series{Derive: n.Derive}
 	devices := fleet.New(fleet.Config{
 		DB: n.DB, Identities: n.Identities, Authority: n.Authority, CAs: cas, Tokens: tokens, Clock: n.Clock, SteadyClock: n.SteadyClock,
+		Series: series,
 	})
-	delegated := delegation.New(n.DB, keys, n.Tokens, n.Self.TrustDomain, n.Clock)
+	delegated := delegation.New(delegation.Config{
+		DB: n.DB, Keys: keys, Tokens: n.Tokens, Identities: n.Identities, Series: series, TrustDomain: n.Self.TrustDomain, Clock: n.Clock,
+	})
 	servers := acme.NewStore(n.DB, cas, n.Clock)
 	public, ends := documents{n, keys, cas, delegated}, endings{n, keys}
 	server := est.New(est.Config{
@@ -72,7 +83,8 @@ func New(n *feature.Node, keys *signingkey.Keys) Devices {
 	parts := []feature.Parts{published, n.OfProduct(product.Devices, feature.Parts{
 		Name: "devices",
 		Services: []*rpc.Service{
-			NewDeviceService(devices, n.Authority), newCAService(n.DB, cas, devices, delegated), newFleetService(devices),
+			NewDeviceService(devices, n.Authority), newCAService(n.DB, cas, devices, delegated),
+			newFleetService(n.DB, devices, n.Clock),
 			newDelegationService(delegated, n.Clock), newFirmwareService(keys, signer, n.Clock), newACMEService(servers, n.URL, n.Clock),
 		},
 		Routes:         slices.Concat(public.routes(), feature.Routes(server, est.Paths()...), feature.Routes(forServers, acme.Path)),
@@ -80,6 +92,7 @@ func New(n *feature.Node, keys *signingkey.Keys) Devices {
 		Resources:      feature.Resources{policy.DeviceCA: ca.IDs, policy.DeviceProfile: ca.ProfileIDs},
 		Review:         review.Source{Routes: server.Operations(), Holdings: holdings, Exposure: exposureOf(devices, n.Clock)},
 		Judges:         identityJudges(),
+		Diagnose:       func(ctx context.Context) diagnose.Findings { return diagnoseProfiles(ctx, n.DB) },
 		Loops:          []func(context.Context) error{devices.Run},
 		Jobs: []feature.Job{
 			{Every: time.Minute, When: n.Current, Run: devices.StoreContacts},

@@ -74,7 +74,7 @@ func TestESTWithoutALabel(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		base := testnode.NewOperatorFixture(t)
 		genuine, key := manufacturer(base, "maker"), newDeviceKey(t)
-		f := setUpFleet(base, "--manufacturer $DIR/maker")
+		f := setUpFleet(base, "--manufacturer $DIR/maker --listed-only=false")
 		f.Warder("device ca create other/devices")
 		f.Warder("device profile put other/meters --issuer devices")
 		f.Warder("device profile put plant/meters --issuer devices --group meters --manufacturer $DIR/maker --lifetime 1d")
@@ -93,7 +93,7 @@ func TestAzureIoTEdge(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		base := testnode.NewOperatorFixture(t)
 		bootstrap := manufacturer(base, "maker")("SN-1")
-		f := setUpFleet(base, "--manufacturer $DIR/maker --lifetime 30d")
+		f := setUpFleet(base, "--manufacturer $DIR/maker --lifetime 30d --listed-only=false")
 		request := func(with *tls.Certificate, password string) *tls.Certificate {
 			t.Helper()
 			key := newDeviceKey(t)
@@ -122,7 +122,7 @@ func TestAzureIoTEdge(t *testing.T) {
 			t.Error("a repeated request has got another certificate")
 		}
 		f.refuses(byToken, enrolPath, "", key.csr, "^401 .*revoked")
-		f.Warder("device suspend --yes plant/sn-1")
+		f.Warder("device suspend plant/sn-1")
 		f.refuses(byMaker, enrolPath, "", key.csr, "^403 .*suspended")
 		f.Warder("device resume plant/sn-1")
 

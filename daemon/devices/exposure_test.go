@@ -16,7 +16,7 @@ func TestExposureListsTheDevicesThatSomebodyHasEnrolled(t *testing.T) {
 		}
 		f.WantExit(2, exposure, "issued +device +plant/first .*warder device revoke plant/first", "issued +device +plant/second")
 		f.Warder("device revoke plant/first --yes")
-		f.Warder("device suspend --yes plant/second")
+		f.Warder("device suspend plant/second")
 		f.WantExit(2, exposure, "!plant/first", "issued +device +plant/second")
 		f.WantExit(2, "identity exposure operator:plant/bystander", "!device")
 	})

@@ -220,7 +220,7 @@ func TestRenewalAfterExpiry(t *testing.T) {
 		if got := f.Node.Post(t, testnode.Caller{HTTP: f.client(latest).Client}, "/warder.v1.IdentityService/RenewCertificate", "{}"); got.Reason != "CERTIFICATE_EXPIRED" {
 			t.Errorf("an expired certificate at an RPC: %d %s", got.Status, got.Body)
 		}
-		f.Warder("device suspend --yes plant/a")
+		f.Warder("device suspend plant/a")
 		f.refuses(latest, renewPath, "", next.csr, "^403 .*suspended")
 		f.Warder("device resume plant/a")
 		renewed := f.obtain(latest, renewPath, "", next)
@@ -275,7 +275,8 @@ func TestDeviceWithoutProfileIsNotStranded(t *testing.T) {
 		if _, notice, code := f.Try("device token plant/b --context $DIR/clerk/context.yaml", ""); code != 0 || !strings.Contains(notice, "without a profile") {
 			t.Errorf("exit code %d: %s", code, notice)
 		}
-		f.Fails("device token plant/a --re-enrol --context $DIR/clerk/context.yaml", "also needs identity.issue-certificate")
+		f.Fails("device token plant/a --re-enrol --keep-readings --context $DIR/clerk/context.yaml",
+			"also needs identity.issue-certificate")
 		token, spare := f.Warder("device token plant/a --re-enrol --profile meters"), f.Warder("device token plant/a --re-enrol")
 		f.Warder("feed token --out $DIR/feed --context $DIR/a/context.yaml")
 		enrol(token, "moved")
@@ -339,7 +340,7 @@ func TestManufacturerCertificates(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		base := testnode.NewOperatorFixture(t)
 		genuine, counterfeit, key := manufacturer(base, "maker"), manufacturer(base, "other"), newDeviceKey(t)
-		f := setUpFleet(base, "--manufacturer $DIR/maker")
+		f := setUpFleet(base, "--manufacturer $DIR/maker --listed-only=false")
 		f.refuses(counterfeit("SN_1"), enrolPath, "", key.csr, "^401 ")
 		first := f.obtain(genuine("SN_1"), enrolPath, "", key)
 		if !f.obtain(genuine("SN_1"), enrolPath, "", key).Leaf.Equal(first.Leaf) {
@@ -360,8 +361,8 @@ func TestManufacturerCertificates(t *testing.T) {
 		}
 		f.Warder("device profile put plant/meters --issuer devices --group meters --manufacturer $DIR/maker --listed-only")
 		f.refuses(genuine("SN-3"), enrolPath, "", key.csr, "^403 .*does not list")
-		f.Pipe("id,batch\nSN-3,7\n", "device import - -n plant --profile meters")
-		f.Warder("device suspend --yes -n plant --label batch=7")
+		f.Pipe("id,batch\nSN-3,7\n", "device import - --keep-column batch -n plant --profile meters")
+		f.Warder("device suspend -n plant --label batch=7")
 		f.refuses(genuine("SN-3"), enrolPath, "", key.csr, "^403 .*suspended")
 		f.Warder("device resume -n plant --label batch=7")
 		f.obtain(genuine("SN-3"), enrolPath, "", key)
@@ -372,7 +373,7 @@ func TestRevokedHardwareDoesNotReturn(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		base := testnode.NewOperatorFixture(t)
 		genuine, key := manufacturer(base, "maker"), newDeviceKey(t)
-		f := setUpFleet(base, "--manufacturer $DIR/maker --lifetime 1m")
+		f := setUpFleet(base, "--manufacturer $DIR/maker --lifetime 1m --listed-only=false")
 		importing := func(rows string) string {
 			f.WriteFile("file", []byte("name,id\n"+rows))
 			return "device import $DIR/file -n plant --profile meters"
@@ -414,8 +415,8 @@ func TestInventoryAsSpreadsheetsSaveIt(t *testing.T) {
 		want := "2 created, 0 updated, 0 unchanged, 0 refused"
 		for _, saved := range usertexttest.Saved("sep=;\nSerial Number;Model;Site name;\n\"=\"\"007\"\"\";\"M;3\";Köln;\n00:1A:2B; M4 ;;\n;;;\n") {
 			f.WriteFile("file", saved)
-			f.Warder("device import $DIR/file -n plant --dry-run", want)
-			f.Warder("device import $DIR/file -n plant", want)
+			f.Warder("device import $DIR/file -n plant --keep-column site-name --dry-run", want)
+			f.Warder("device import $DIR/file -n plant --keep-column site-name", want)
 			want = "0 created, 0 updated, 2 unchanged"
 		}
 		f.Warder("device list -n plant", `plant/007 +007 +M;3 +pending +- +site-name=Köln`, `plant/00-1a-2b +00:1A:2B +M4`)
@@ -426,7 +427,7 @@ func TestInventoryAsSpreadsheetsSaveIt(t *testing.T) {
 		f.Fails("device revoke -n plant --label batch=8 --yes", "applies to none")
 		f.Fails("device revoke -n plant --label batch= --yes", "lacks its key or its value")
 		f.Fails("device revoke -n plant --yes", "either a device or --label")
-		f.Fails("device suspend --yes plant/nobody", "no such device")
+		f.Fails("device suspend plant/nobody", "no such device")
 		f.Pipe("name\n"+strings.Join(numbered("m-%d", 450), "\n"), "device import - -n plant --profile meters --label batch=9", "450 created")
 		if tokens := f.Warder("device token -n plant --label batch=9"); strings.Count(tokens, "wet1.") != 450 {
 			t.Errorf("got %d tokens", strings.Count(tokens, "wet1."))
@@ -463,7 +464,7 @@ func TestOneOfManyAttemptsWins(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		c := testnode.NewClusterFixture(t, 3, func([]*testnode.Node) {})
 		genuine := manufacturer(c.Fixture, "maker")("SN-1")
-		f := setUpFleet(c.Fixture, "--manufacturer $DIR/maker")
+		f := setUpFleet(c.Fixture, "--manufacturer $DIR/maker --listed-only=false")
 		f.Warder("key create plant/boot --purpose firmware --owner workload:plant/build --custody sealed")
 		f.Warder("identity create operator:system/ann --group admins --out $DIR/ann")
 		ann, err := tls.LoadX509KeyPair(f.Dir+"/ann/certificate.pem", f.Dir+"/ann/key.pem")

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
@@ -11,17 +12,20 @@ import (
 	"warder/daemon/core/policy"
 	"warder/daemon/core/ratelimit"
 	"warder/daemon/core/rpc"
+	"warder/daemon/devices/delegation"
 	"warder/daemon/devices/fleet"
 	"warder/keystore/kv"
 )
 
 type fleetService struct {
+	db      *kv.DB
 	devices *fleet.Store
+	clock   func() time.Time
 	lister  *rpc.Lister
 }
 
-func newFleetService(devices *fleet.Store) *rpc.Service {
-	s := fleetService{devices, rpc.NewLister()}
+func newFleetService(db *kv.DB, devices *fleet.Store, clock func() time.Time) *rpc.Service {
+	s := fleetService{db, devices, clock, rpc.NewLister()}
 	return rpc.NewService[warderv1connect.FleetServiceHandler](warderv1connect.NewFleetServiceHandler, s, rpc.Rows{
 		"ImportDevices": {
 			Action: deviceImport, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.NamespaceTarget,
@@ -76,7 +80,7 @@ func fromStatus(d fleet.Status) *warderv1.Device {
 	return &warderv1.Device{
 		Namespace: d.Principal.Namespace.String(), Name: d.Principal.Name.String(), Id: d.ID, Model: d.Model, Labels: d.Labels, Profile: d.Profile.String(),
 		LastContact: rpc.Timestamp(d.Contact), CertificateNotAfter: rpc.Timestamp(d.NotAfter), CertificateSerial: d.Latest.Serial, State: states.Wire(d.State),
-		HasEnrolled: d.HasEnrolled, AdmittedBy: d.AdmittedBy, Problem: describeProblem(d),
+		HasEnrolled: d.HasEnrolled, AdmittedBy: d.AdmittedBy, Problem: describeProblem(d), MayHaveReadings: d.MayHaveReadings,
 	}
 }
 
@@ -131,7 +135,10 @@ func (s fleetService) stateTarget(ctx context.Context, caller access.Caller, mes
 func (s fleetService) SetDeviceState(ctx context.Context, request *warderv1.SetDeviceStateRequest) (*warderv1.SetDeviceStateResponse, error) {
 	at, state := rpc.AuthorizedResource(ctx), states[request.GetState()]
 	device := fleet.Principal(at.Namespace, at.Name)
-	transition := fleet.Transition{To: state, ID: request.GetId(), MayResume: mayResume(ctx, state), KeepsReadings: request.GetKeepReadings()}
+	transition := fleet.Transition{
+		To: state, ID: request.GetId(), MayResume: mayResume(ctx, state), KeepsReadings: request.GetKeepReadings(),
+		By: rpc.CallerOf(ctx).Principal,
+	}
 	if err := s.devices.SetState(rpc.Rejudging(ctx), device, transition); err != nil {
 		return nil, err
 	}
@@ -139,7 +146,27 @@ func (s fleetService) SetDeviceState(ctx context.Context, request *warderv1.SetD
 	if err != nil {
 		return nil, kv.WrapPostCommitReadError(err)
 	}
-	return &warderv1.SetDeviceStateResponse{Device: fromStatus(found)}, nil
+	response := &warderv1.SetDeviceStateResponse{Device: fromStatus(found)}
+	err = s.db.View(ctx, func(tx *kv.Tx) error { return s.describeTokens(tx, transition, response) })
+	return response, kv.WrapPostCommitReadError(err)
+}
+
+// describeTokens says where a transition has not done the usual to the device's delegated tokens.
+func (s fleetService) describeTokens(tx *kv.Tx, t fleet.Transition, response *warderv1.SetDeviceStateResponse) error {
+	if t.To == fleet.Active || t.KeepsReadings {
+		return nil
+	}
+	canHold, err := delegation.CanHold(tx)
+	if err != nil {
+		return err
+	}
+	if t.To == fleet.Suspended && !canHold {
+		response.Warnings = append(response.Warnings,
+			"until the cluster's upgrade is finished, a suspension voids a device's readings; after device resume, run warder feed token on it")
+	}
+	until, err := delegation.UnlistableUntil(tx, s.clock())
+	response.MissedTokensExpireAt = rpc.Timestamp(until)
+	return err
 }
 
 func (s fleetService) deletionTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {

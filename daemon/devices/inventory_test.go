@@ -13,12 +13,12 @@ func TestDeleteDevices(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		base := testnode.NewOperatorFixture(t)
 		genuine, key := manufacturer(base, "maker"), newDeviceKey(t)
-		f := setUpFleet(base, "--manufacturer $DIR/maker")
+		f := setUpFleet(base, "--manufacturer $DIR/maker --listed-only=false")
 		const importing = "device import - -n plant --profile meters --label batch=7"
 		f.Pipe("name,id\ntypo,A\nstolen,B\nheld,C\nswapped,D\nused,E\n", importing)
 		tokens := []string{f.token("typo"), f.token("stolen")}
 		f.Warder("device revoke plant/stolen --yes")
-		f.Warder("device suspend --yes plant/held")
+		f.Warder("device suspend plant/held")
 		f.Warder("device replace plant/swapped --id F --yes")
 		f.obtain(genuine("E"), enrolPath, "", key)
 		f.Warder("device replace plant/used --id G --yes")
@@ -47,7 +47,8 @@ func TestDeleteDevices(t *testing.T) {
 func TestSearchDevices(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFleetFixture(t, "")
-		f.Pipe("id,model,site\nSN-1,Zähler,Köln\nSN-2,Zähler,Lyon\nXY-3,Pump,Köln\n", "device import - -n plant --profile meters")
+		f.Pipe("id,model,site\nSN-1,Zähler,Köln\nSN-2,Zähler,Lyon\nXY-3,Pump,Köln\n",
+			"device import - --keep-column site -n plant --profile meters")
 		f.Pipe("id,model\nSN-4,Zähler\n", "device import - -n other")
 		f.Warder("identity create device:plant/sn-old --out $DIR/old")
 		f.enrol("sn-2")
@@ -88,8 +89,9 @@ func TestImportSkipsWhatIsNoDevice(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFleetFixture(t, "")
 		const file = "Serial;Site\r\nA;K\xf6ln\r\nSerial;Site\r\nB;Lyon\r\nTotal;2\r\n"
-		f.Pipe(file, "device import - -n plant", "2 created", "Windows-1252", "skipped line 3, which repeats the headings", "skipped line 5, which is a total")
-		f.Pipe(file, "device import - -n plant --format json", `"notices"`, "skipped line 5")
+		f.Pipe(file, "device import - --keep-column site -n plant",
+			"2 created", "Windows-1252", "skipped line 3, which repeats the headings", "skipped line 5, which is a total")
+		f.Pipe(file, "device import - --keep-column site -n plant --format json", `"notices"`, "skipped line 5")
 		f.Warder("device list -n plant", "site=Köln", "!(?i)total|serial")
 	})
 }

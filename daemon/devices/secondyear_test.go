@@ -43,7 +43,10 @@ func TestRetiredIsNotStolen(t *testing.T) {
 			voided, kept := f.enrolOverEST(name, "meters"), f.enrolOverEST(name+"-kept", "meters")
 			f.Check(voided.signReading())
 			f.Check(kept.signReading())
-			token := f.tokenFrom(strings.ReplaceAll(command, "NAME", voided.name), "readings that plant/"+name+" .* stop verifying.*--keep-readings")
+			f.Fails(strings.ReplaceAll(command, "NAME", voided.name), "not done: plant/"+name+" may have signed", "--keep-readings=false")
+			f.wantReadings(voided, 1, "after the refusal")
+			voiding := strings.ReplaceAll(command, "NAME", voided.name) + " --keep-readings=false"
+			token := f.tokenFrom(voiding, "readings that plant/"+name+" .* stop verifying.*--keep-readings")
 			f.Check(voided.renewOverEST(token))
 			f.wantReadings(voided, 0, command)
 
@@ -68,17 +71,6 @@ func TestRetiredIsNotStolen(t *testing.T) {
 	})
 }
 
-func TestResumingSaysThatTheDeviceNeedsAToken(t *testing.T) {
-	testnode.Test(t, func(t *testing.T) {
-		f := newFleetFixture(t, "")
-		f.enrol("a")
-		noticesOf(f.Fixture, "device suspend --yes plant/a", "stop verifying")
-		noticesOf(f.Fixture, "device resume plant/a", "plant/a.*warder feed token")
-		noticesOf(f.Fixture, "identity disable device:plant/a --yes", "stop verifying")
-		noticesOf(f.Fixture, "identity enable device:plant/a", "plant/a.*warder feed token")
-	})
-}
-
 func TestLeakedTokensEndInEveryState(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newAgingFleet(t, "")
@@ -90,7 +82,7 @@ func TestLeakedTokensEndInEveryState(t *testing.T) {
 		for _, name := range []string{"working", "paused", "single"} {
 			leaked = append(leaked, f.tokenFrom("device token --re-enrol plant/"+name))
 		}
-		f.Warder("device suspend --yes plant/paused")
+		f.Warder("device suspend plant/paused")
 		bystanders := []string{f.token("replaced-1"), f.tokenFrom("device token other/replaced")}
 		fresh := f.tokenFrom("device token -n plant --label batch=7 --revoke-earlier",
 			"skipped, because revoked: plant/replaced", "because active: plant/working", "because suspended: plant/paused")
@@ -161,7 +153,7 @@ func TestAResoldDeviceCanDropItsGroups(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		base := testnode.NewOperatorFixture(t)
 		genuine := manufacturer(base, "maker")
-		f := setUpFleet(base, "--manufacturer $DIR/maker")
+		f := setUpFleet(base, "--manufacturer $DIR/maker --listed-only=false")
 		for _, name := range []string{"a", "b"} {
 			f.obtain(nil, enrolPath, f.tokenFrom("device token --profile meters --group former plant/"+name, "!keeps"), newDeviceKey(t))
 			f.Warder("device revoke --yes plant/" + name)
@@ -183,7 +175,7 @@ func TestRemovingAManufacturerNamesItsDevices(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		base := testnode.NewOperatorFixture(t)
 		leaked, sound := manufacturer(base, "leaked"), manufacturer(base, "sound")
-		f := setUpFleet(base, "--manufacturer $DIR/leaked --manufacturer $DIR/sound")
+		f := setUpFleet(base, "--manufacturer $DIR/leaked --manufacturer $DIR/sound --listed-only=false")
 		forged := f.obtain(leaked("forged"), enrolPath, "", newDeviceKey(t))
 		forged = f.obtain(forged, renewPath, "", newDeviceKey(t))
 		f.obtain(sound("genuine"), enrolPath, "", newDeviceKey(t))
@@ -218,7 +210,8 @@ func TestAnExpiredDeviceIsToldToRenew(t *testing.T) {
 func TestFiltersFindBothFormsOfAnAccent(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFleetFixture(t, "")
-		f.Pipe("name,id,site\ncomposed,Zähler,Köln\ndecomposed,Za\u0308hler,Ko\u0308ln\nother,Zahler,Koln\n", "device import - -n plant")
+		f.Pipe("name,id,site\ncomposed,Zähler,Köln\ndecomposed,Za\u0308hler,Ko\u0308ln\nother,Zahler,Koln\n",
+			"device import - --keep-column site -n plant")
 		for _, flags := range []string{"--search ZÄHLER", "--search ko\u0308ln", "--label site=Köln", "--id Za\u0308hler"} {
 			f.Warder("device list -n plant "+flags, "plant/composed", "plant/decomposed", "!other")
 		}
@@ -302,7 +295,7 @@ func TestALeakedManufacturerIsFoundEverywhere(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		base := testnode.NewBackupFixture(t)
 		leaked, sound := manufacturer(base, "leaked"), manufacturer(base, "sound")
-		f := setUpFleet(base, "--manufacturer $DIR/leaked --manufacturer $DIR/sound")
+		f := setUpFleet(base, "--manufacturer $DIR/leaked --manufacturer $DIR/sound --listed-only=false")
 		f.Warder("device ca create lab/devices")
 		f.Warder("device profile put lab/probes --issuer devices --manufacturer $DIR/leaked")
 		f.obtain(sound("genuine"), enrolPath, "", newDeviceKey(t))

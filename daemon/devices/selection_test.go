@@ -34,7 +34,7 @@ func TestLabelSelectsDevicesByTheirState(t *testing.T) {
 			for _, state := range []string{"active", "suspended", "revoked"} {
 				f.enrolOverEST(fmt.Sprint(state, "-", batch), "meters")
 			}
-			f.Warder(fmt.Sprint("device suspend --yes plant/suspended-", batch))
+			f.Warder(fmt.Sprint("device suspend plant/suspended-", batch))
 			f.Warder(fmt.Sprint("device revoke --yes plant/revoked-", batch))
 			patterns := []string{fmt.Sprintf(`!plant/[a-z]+-[^%d]`, batch)}
 			for state := range strings.FieldsSeq(all) {

@@ -70,8 +70,7 @@ var askingCalls = []askingCall{
 		before: []string{"device ca create plant/first", "device ca create plant/second",
 			"device profile put plant/meters --issuer first --acme"}},
 	{call: "device ca rotate plant/first --to second"},
-	{call: "device suspend plant/one", before: []string{"device token plant/one --profile meters"}},
-	{call: "device replace plant/one"},
+	{call: "device replace plant/one", before: []string{"device token plant/one --profile meters"}},
 	{call: "device revoke plant/one"},
 	{call: "device delete plant/one"},
 	{call: "device profile delete plant/meters"},
@@ -221,6 +220,7 @@ func TestAScriptNeedsYesWhereATerminalGetsAQuestion(t *testing.T) {
 var withoutCall = map[string]string{
 	"secret rotate": "it accepts the flag of credential rotate, and asks nothing", "secret update": "the same",
 	"credential update": "the same",
+	"device suspend":    "it only accepts the flag, and asks nothing: see TestSuspensionIsAHold",
 	"device ca install": "it needs a maker's root and enrolled devices: see TestCommandsSayHowManyDevicesDepend",
 	"setup":             "it installs a service, as root: see TestSetupWithKMS", "use the keys of %s in %s": "the question of setup",
 	"use the TPM, which protects your secrets better than SoftHSM": "an offer of setup, which a script declines",

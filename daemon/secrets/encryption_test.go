@@ -108,9 +108,9 @@ func TestKeysThatEncrypt(t *testing.T) {
 		f.Pipe("x", "key encrypt cards")
 		f.Warder("rotation schedule cards --every 1d")
 		f.ClockOffset.Store(int64(25 * time.Hour))
-		f.AwaitOutput("key show cards", `(?s)active version +1002.*encryptions: \d`)
-		f.Warder("key rotate cards", `active version +1003`)
-		f.Warder("key rotate signer", `active version +2`)
+		f.AwaitOutput("key show cards", `(?s)active version +10\d\d.*encryptions: \d`)
+		f.Warder("key rotate cards", `active version +10\d\d`)
+		f.Warder("key rotate signer", `active version +10\d\d`)
 		f.Fails("key decrypt cards $DIR/two --associated-data row-7", "no such version", "restored backup")
 
 		// A new version does not wait for the next scheduled backup.

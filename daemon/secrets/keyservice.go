@@ -206,6 +206,9 @@ func KeyTarget(ctx context.Context, keys *signingkey.Keys, caller access.Caller,
 	if request, ok := message.(interface{ GetKeyVersion() uint32 }); ok {
 		key.Chosen = request.GetKeyVersion()
 	}
+	if request, ok := message.(interface{ GetRefuseToGuessVersion() bool }); ok {
+		key.MustChoose = request.GetRefuseToGuessVersion()
+	}
 	return access.Target{Resource: resource, Object: key, Context: keyPolicyContext(key.Spec, caller)}, nil
 }
 

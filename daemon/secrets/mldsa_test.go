@@ -36,7 +36,7 @@ func TestMLDSAKeysRotateAndOutlastARestore(t *testing.T) {
 		f.Warder("firmware list boot", `(?s)( digest .*){3}`)
 		f.Restore(f.BackUp("", "full"))
 		f.Retry("key show boot")
-		signAll("", "2")
+		signAll(" --key-version 2", "2")
 		signAll(" --key-version 1", "1")
 		f.Warder("key destroy boot 1 --yes")
 		f.Fails("key sign boot $DIR/large --algorithm ml-dsa-65 --key-version 1", "destroyed")

@@ -75,7 +75,7 @@ func TestRestoreASecret(t *testing.T) {
 		f.LoseDisk()
 		f.Warder("backup restore "+earlier+" --socket $SOCKET --from $DIR/backups --yes --undo-revocations", "undoes +kept-secret shop/db")
 		f.Retry("secret list")
-		f.Warder("secret restore shop/db", "active version +5")
+		f.Warder("secret restore shop/db", `active version +10\d\d`)
 		f.Warder("secret get shop/db a", "^second$")
 		oldest := regexp.MustCompile(`(?s).* (v[a-z2-7]{9})\n`).FindStringSubmatch(f.Warder("secret history shop/db"))[1]
 		f.Warder("secret restore shop/db --version " + oldest)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"testing"
 
+	"warder/daemon/core/backup"
 	"warder/daemon/core/identity"
 	"warder/daemon/secrets/signer"
 	"warder/internal/testkit/testnode"
@@ -30,7 +31,8 @@ func TestAllDroppedKeysStayDroppedInASecondRestore(t *testing.T) {
 		restored := openBackup()
 		testnode.FailOn(t, last.DB.Update(t.Context(), signer.NoteRestore))
 		testnode.FailOn(t, last.DB.View(t.Context(), func(tx *kv.Tx) error {
-			return signer.KeepRevocations(t.Context(), restored.DB, tx, true, func(_, _ string) {})
+			merge := backup.Merge{Restored: restored.DB, Other: tx, IsLater: true, Report: func(_, _ string) {}}
+			return signer.KeepRevocations(t.Context(), merge)
 		}))
 		got, err := restored.Get(t.Context(), id)
 		if err != nil || len(got.Keys) != 1 || got.Keys[0].ID != "b" {

@@ -3,6 +3,7 @@ package secrets_test
 import (
 	"testing"
 
+	"warder/daemon/core/backup"
 	"warder/daemon/core/identity"
 	"warder/daemon/secrets/signer"
 	"warder/internal/testkit/testnode"
@@ -62,7 +63,8 @@ func TestBackupsOfRelease050ShowADroppedKeyOnlyWithinOneHistory(t *testing.T) {
 			testnode.FailOn(t, other.Update(t.Context(), signer.NoteRestore))
 		}
 		testnode.FailOn(t, other.View(t.Context(), func(tx *kv.Tx) error {
-			return signer.KeepRevocations(t.Context(), restored, tx, c.isLater, func(_, _ string) {})
+			merge := backup.Merge{Restored: restored, Other: tx, IsLater: c.isLater, Report: func(_, _ string) {}}
+			return signer.KeepRevocations(t.Context(), merge)
 		}))
 		got, err := signer.Store{DB: restored}.Get(t.Context(), id)
 		if err != nil || len(got.Keys) != c.keys || got.Keys[0].ID != "a" {

@@ -91,7 +91,8 @@ func TestIssuerCommands(t *testing.T) {
 		f.Warder("issuer remove default/ci --yes")
 		f.BackUp("", "")
 		f.StartEmptyNode("two")
-		f.Warder("recovery run $SHARES --dry-run --socket $SOCKET --from $DIR/backups "+before, "issuer default/ci.*was removed", "lost the link from alice@example.com")
+		f.Warder("recovery run $SHARES --dry-run --socket $SOCKET --from $DIR/backups "+before,
+			"keeps +issuer default/ci was removed", "keeps .*lost the link from alice@example.com", "!undoes")
 	})
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"warder/daemon/core/access"
 	"warder/daemon/core/attention"
+	"warder/daemon/core/backup"
 	"warder/daemon/core/diagnose"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/inventory"
@@ -38,6 +39,9 @@ var Restores = feature.Restores{
 	"factors":  {factor.FindRevocations},
 	"oauth":    {feature.NothingToList}, // its tokens are those of core
 }
+
+// Keepers keep the issuers, links, factors and sessions ended in a restored state.
+var Keepers = []backup.RevocationKeeper{issuer.KeepRevocations, factor.KeepRevocations, session.KeepRevocations}
 
 // Inventory has the kinds of keys of signin.
 var Inventory = inventory.Kinds{

@@ -5,6 +5,7 @@ import (
 	"encoding/asn1"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -62,4 +63,18 @@ func ParseSubject(text string, expand func(key, value string) string) (name pkix
 		name.ExtraNames = append(name.ExtraNames, pkix.AttributeTypeAndValue{Type: asn1.ObjectIdentifier{2, 5, 4, attribute.id}, Value: value})
 	}
 	return name, nil
+}
+
+// WithUTF8Strings returns a parsed subject as OpenSSL would encode it. "openssl ca" compares the encodings of a request and of its root,
+// and Go writes a PrintableString where it can. RFC 5280, section 4.1.2.6, permits both.
+func WithUTF8Strings(name pkix.Name) pkix.Name {
+	name.ExtraNames = slices.Clone(name.ExtraNames)
+	for i, attribute := range name.ExtraNames {
+		id := attribute.Type[len(attribute.Type)-1]
+		mustBePrintable := id == subjectAttributes["C"].id || id == subjectAttributes["SERIALNUMBER"].id
+		if text, isText := attribute.Value.(string); isText && !mustBePrintable {
+			name.ExtraNames[i].Value = asn1.RawValue{Tag: asn1.TagUTF8String, Bytes: []byte(text)}
+		}
+	}
+	return name
 }

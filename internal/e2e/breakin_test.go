@@ -208,7 +208,8 @@ func newBreakIn(t *testing.T) *breakIn {
 	b.run(`device enrol --enrolment-token @$DIR/token --out $DIR/meter --endpoint ` + strings.Join(endpoints, ",") + `
 		key create shop/meter --custody sealed --owner device:shop/meter
 		feed trust --namespace shop --out $DIR/trust.json
-		backup create`)
+		backup create
+		backup schedule --every 1h`)
 	return b
 }
 
@@ -303,6 +304,7 @@ func (b *breakIn) steps() []breakInStep {
 	const renewDevice = "identity renew --context $DIR/meter/context.yaml"
 	return []breakInStep{
 		{[]string{"membership"}, func() {
+			b.run("backup schedule --off")
 			b.run("operator remove --yes " + b.victim.ID + " --endpoint " + b.Nodes[0].Endpoint())
 			b.victim.Stop()
 			b.UntrackNode(b.victim)
@@ -314,8 +316,8 @@ func (b *breakIn) steps() []breakInStep {
 		}},
 		{[]string{"recovery and backup keys", "data keys"}, func() {
 			late := b.Others(b.victim)[1]
-			late.Stop() // so that a backup comes before the data rotation, as it does with a schedule
-			b.run(breakInShares + "new-shares --socket " + b.Nodes[0].Socket() + "\nbackup create --socket " + b.Nodes[0].Socket())
+			late.Stop() // so that the backup of the set-up comes before the data rotation
+			b.run(breakInShares + "new-shares --socket " + b.Nodes[0].Socket() + "\nbackup schedule --every 1h --socket " + b.Nodes[0].Socket())
 			late.Start(b.t)
 			b.WaitReady(b.t, late)
 			b.rotateUntilRevoked("data keys")

@@ -25,6 +25,11 @@ type deviceShell struct {
 }
 
 func newDeviceShell(t *testing.T) deviceShell {
+	return newDeviceShellWith(t, os.Getenv(testcluster.BinaryEnv))
+}
+
+// newDeviceShellWith sets the cluster up with another program. Later scripts run the program under test.
+func newDeviceShellWith(t *testing.T, program string) deviceShell {
 	t.Parallel()
 	hsm := testcluster.NewSoftHSMWithoutProxy(t)
 	config := func(t testing.TB, n *testcluster.Node) string {
@@ -32,11 +37,14 @@ func newDeviceShell(t *testing.T) deviceShell {
 	}
 	c := testcluster.New(t, testcluster.Options{Nodes: 1, Config: config, Prepare: func(_ testing.TB, _ int, n *testcluster.Node) {
 		n.API = strings.Replace(n.API, "127.0.0.1", "localhost", 1) // mbed TLS 2.28 matches no IP addresses
+		n.Program = program
 	}})
 	source, _ := filepath.Abs("../..")
 	host, port, _ := net.SplitHostPort(c.Nodes[0].API)
 	s := deviceShell{c, append(os.Environ(), "WARDER_CONTEXT="+c.ContextFile(), "NODE="+c.Nodes[0].Endpoint(), "HOST="+host, "PORT="+port, "SOURCE="+source)}
-	s.run(t, `cp operator/ca.pem .
+	s.env = append(s.env, "SOCKET="+c.Nodes[0].Socket(), "BACKUPS="+filepath.Join(c.Nodes[0].Dir, "backups"))
+	s.run(t, `WARDER_E2E_BINARY=`+program+`
+		cp operator/ca.pem .
 		warder device ca create plant/devices
 		warder device profile put plant/meters --issuer devices --group meters
 		warder device ca show plant/devices --pem >devices.pem

@@ -34,6 +34,7 @@ import (
 func TestDisasterRecovery(t *testing.T) {
 	t.Parallel()
 	d := newDisaster(t)
+	d.Run(t, "identity", "create", "operator:system/leaver", "--group", "admins", "--out", filepath.Join(d.Dir, "leaver"))
 	load, writes := workload.Start(t, d.Cluster), startTimedWrites(t, d.Cluster)
 	d.Run(t, "backup", "schedule", "--every", "1h")
 	testcluster.Eventually(t, "the cluster has made a backup by itself", 2*time.Minute, func() error {
@@ -42,9 +43,11 @@ func TestDisasterRecovery(t *testing.T) {
 		}
 		return nil
 	})
+	d.Run(t, "backup", "schedule", "--off") // the load's revocations would add backups, and the test must know the newest one
 	load.WaitForWrites(t, shortOrLong(40, 600))
 	pointInTime := time.Now()
 	load.WaitForWrites(t, shortOrLong(40, 600))
+	d.Run(t, "identity", "disable", "operator:system/leaver", "--yes")
 	d.backUp(t, "incremental")
 	dead := d.Leader(t)
 	dead.Kill()
@@ -80,6 +83,9 @@ func TestDisasterRecovery(t *testing.T) {
 		d.replaceAllNodes(t)
 		d.recover(t, 1, "--at", pointInTime.Format(time.RFC3339Nano), "--undo-revocations")
 		writes.check(t, d.Cluster, pointInTime, pointInTime)
+		if shown := d.Run(t, "identity", "show", "operator:system/leaver"); outputRow(shown, "state") != "disabled" {
+			t.Errorf("the restore has readmitted an administrator who was disabled later:\n%s", shown)
+		}
 		d.backUp(t, "full")
 	})
 }

@@ -34,7 +34,6 @@ const fleetJudges = publish + `
 func TestAFleetsSecondYear(t *testing.T) {
 	s := newDeviceShell(t)
 	node := s.Nodes[0]
-	s.env = append(s.env, "SOCKET="+node.Socket(), "BACKUPS="+node.Dir+"/backups")
 	s.startMosquitto(t)
 	do := func(script string, patterns ...string) { t.Helper(); s.run(t, fleetJudges+script, patterns...) }
 	expect := func(script string) { t.Helper(); s.await(t, fleetJudges+script) } // the broker follows its agent
@@ -44,8 +43,9 @@ func TestAFleetsSecondYear(t *testing.T) {
 		new_key -x509 -keyout maker.key -subj /CN=maker -out maker.pem
 		mkdir forged; new_key -keyout forged/key.pem -subj /CN=forged -out forged.csr
 		openssl x509 -req -in forged.csr -CA maker.pem -CAkey maker.key -out forged-by-maker.pem
-		warder device profile put plant/meters --issuer devices --group meters --manufacturer maker.pem
-		printf '%s\n' name,id,batch steady,A,1 broken,B,1 resold,C,1 recalled,D,7 spare,E,7 | warder device import - -n plant --profile meters
+		warder device profile put plant/meters --issuer devices --group meters --manufacturer maker.pem --listed-only=false
+		printf '%s\n' name,id,batch steady,A,1 broken,B,1 resold,C,1 recalled,D,7 spare,E,7 |
+			warder device import - -n plant --profile meters --keep-column batch
 		for d in steady broken recalled; do warder device token plant/$d >$d.token; enrol $d; sign $d $d; done
 		warder device token plant/resold --group first-customer >resold.token; enrol resold; sign resold first-customer
 		warder recovery setup --socket $SOCKET --threshold 2 --holder a --holder b --holder c --yes --out shares
@@ -67,7 +67,8 @@ func TestAFleetsSecondYear(t *testing.T) {
 	expect(`admitted bought; rejected revoked resold`)
 
 	t.Log("The tokens of a recall leak, and so does the manufacturer's CA.")
-	do(`warder device replace plant/recalled --yes | token_of >thief1.token; warder device token plant/spare >thief2.token
+	do(`warder device replace plant/recalled --keep-readings=false --yes | token_of >thief1.token
+		warder device token plant/spare >thief2.token
 		warder device token -n plant --label batch=7 --revoke-earlier | token_of >spare.token
 		refused enrol thief1; refused enrol thief2; enrol spare; void revoked recalled
 		curl -sSf --cacert ca.pem --cert forged-by-maker.pem --key forged/key.pem --data-binary @forged.csr \

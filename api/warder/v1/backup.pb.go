@@ -1372,14 +1372,18 @@ type PlanRestoreRequest struct {
 	LaterBackupId string `protobuf:"bytes,3,opt,name=later_backup_id,json=laterBackupId,proto3" json:"later_backup_id,omitempty"`
 	// The key that the recovery shares combine to. If it is empty, the node's HSM must be that of a former member.
 	RecoveryKey []byte `protobuf:"bytes,4,opt,name=recovery_key,json=recoveryKey,proto3" json:"recovery_key,omitempty"`
-	// The last backups before earlier restores. Like the later backup, they can know revocations of devices that the restore keeps.
+	// The last backups before earlier restores. Like the later backup, they can know revocations that the restore keeps.
 	OtherBackupIds []string `protobuf:"bytes,5,rep,name=other_backup_ids,json=otherBackupIds,proto3" json:"other_backup_ids,omitempty"`
-	// Keep no revocation from any other backup.
+	// Keep no revocation of a device, a certificate of a device CA, a single token or a key from any other backup.
 	ReadmitDevices bool `protobuf:"varint,6,opt,name=readmit_devices,json=readmitDevices,proto3" json:"readmit_devices,omitempty"`
 	// Continue even if this node's new root key is smaller than that of every former member.
 	AcceptWeakerKey bool `protobuf:"varint,7,opt,name=accept_weaker_key,json=acceptWeakerKey,proto3" json:"accept_weaker_key,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Undo the later revocations of these identities, such as "operator:system/alice".
+	Readmit []string `protobuf:"bytes,8,rep,name=readmit,proto3" json:"readmit,omitempty"`
+	// Undo the later revocations of each identity that only this operator has revoked or disabled.
+	ReadmitRevokedBy string `protobuf:"bytes,9,opt,name=readmit_revoked_by,json=readmitRevokedBy,proto3" json:"readmit_revoked_by,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *PlanRestoreRequest) Reset() {
@@ -1461,7 +1465,22 @@ func (x *PlanRestoreRequest) GetAcceptWeakerKey() bool {
 	return false
 }
 
-// PlanRestoreResponse contains progress, or one undone or kept revocation, or one lost key, or, in the last message, the plan.
+func (x *PlanRestoreRequest) GetReadmit() []string {
+	if x != nil {
+		return x.Readmit
+	}
+	return nil
+}
+
+func (x *PlanRestoreRequest) GetReadmitRevokedBy() string {
+	if x != nil {
+		return x.ReadmitRevokedBy
+	}
+	return ""
+}
+
+// PlanRestoreResponse contains progress, or one undone or kept revocation, one lost key or one identity without a key,
+// or, in the last message, the plan.
 type PlanRestoreResponse struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Progress *Progress              `protobuf:"bytes,1,opt,name=progress,proto3" json:"progress,omitempty"`
@@ -1470,7 +1489,8 @@ type PlanRestoreResponse struct {
 	// A revocation from another backup that the restored cluster will have too.
 	Kept *UndoneRevocation `protobuf:"bytes,4,opt,name=kept,proto3" json:"kept,omitempty"`
 	// The key's affected identities follow in further messages with the same object, because there can be many.
-	Lost          *LostKey `protobuf:"bytes,5,opt,name=lost,proto3" json:"lost,omitempty"`
+	Lost          *LostKey         `protobuf:"bytes,5,opt,name=lost,proto3" json:"lost,omitempty"`
+	Keyless       *KeylessIdentity `protobuf:"bytes,6,opt,name=keyless,proto3" json:"keyless,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1540,6 +1560,68 @@ func (x *PlanRestoreResponse) GetLost() *LostKey {
 	return nil
 }
 
+func (x *PlanRestoreResponse) GetKeyless() *KeylessIdentity {
+	if x != nil {
+		return x.Keyless
+	}
+	return nil
+}
+
+// KeylessIdentity is an enabled operator or workload whose certificate will not work after the restore.
+type KeylessIdentity struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// For example "workload:trading/bot".
+	Identity string `protobuf:"bytes,1,opt,name=identity,proto3" json:"identity,omitempty"`
+	// The command that issues a certificate.
+	Next          string `protobuf:"bytes,2,opt,name=next,proto3" json:"next,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KeylessIdentity) Reset() {
+	*x = KeylessIdentity{}
+	mi := &file_warder_v1_backup_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KeylessIdentity) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KeylessIdentity) ProtoMessage() {}
+
+func (x *KeylessIdentity) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_backup_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KeylessIdentity.ProtoReflect.Descriptor instead.
+func (*KeylessIdentity) Descriptor() ([]byte, []int) {
+	return file_warder_v1_backup_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *KeylessIdentity) GetIdentity() string {
+	if x != nil {
+		return x.Identity
+	}
+	return ""
+}
+
+func (x *KeylessIdentity) GetNext() string {
+	if x != nil {
+		return x.Next
+	}
+	return ""
+}
+
 // LostKey is a key that the later backup has, and the restored state lacks. A restore never takes it over, because an intruder may have added it.
 type LostKey struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1556,7 +1638,7 @@ type LostKey struct {
 
 func (x *LostKey) Reset() {
 	*x = LostKey{}
-	mi := &file_warder_v1_backup_proto_msgTypes[26]
+	mi := &file_warder_v1_backup_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1568,7 +1650,7 @@ func (x *LostKey) String() string {
 func (*LostKey) ProtoMessage() {}
 
 func (x *LostKey) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_backup_proto_msgTypes[26]
+	mi := &file_warder_v1_backup_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1581,7 +1663,7 @@ func (x *LostKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LostKey.ProtoReflect.Descriptor instead.
 func (*LostKey) Descriptor() ([]byte, []int) {
-	return file_warder_v1_backup_proto_rawDescGZIP(), []int{26}
+	return file_warder_v1_backup_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *LostKey) GetObject() string {
@@ -1625,7 +1707,7 @@ type UndoneRevocation struct {
 
 func (x *UndoneRevocation) Reset() {
 	*x = UndoneRevocation{}
-	mi := &file_warder_v1_backup_proto_msgTypes[27]
+	mi := &file_warder_v1_backup_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1637,7 +1719,7 @@ func (x *UndoneRevocation) String() string {
 func (*UndoneRevocation) ProtoMessage() {}
 
 func (x *UndoneRevocation) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_backup_proto_msgTypes[27]
+	mi := &file_warder_v1_backup_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1650,7 +1732,7 @@ func (x *UndoneRevocation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoneRevocation.ProtoReflect.Descriptor instead.
 func (*UndoneRevocation) Descriptor() ([]byte, []int) {
-	return file_warder_v1_backup_proto_rawDescGZIP(), []int{27}
+	return file_warder_v1_backup_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *UndoneRevocation) GetObject() string {
@@ -1687,14 +1769,18 @@ type RestorePlan struct {
 	// Like undone, for the revocations that the restore keeps.
 	Kept []*UndoneRevocation `protobuf:"bytes,12,rep,name=kept,proto3" json:"kept,omitempty"`
 	// Like undone, for the keys that the restore loses.
-	Lost          []*LostKey `protobuf:"bytes,13,rep,name=lost,proto3" json:"lost,omitempty"`
+	Lost []*LostKey `protobuf:"bytes,13,rep,name=lost,proto3" json:"lost,omitempty"`
+	// Like undone, for the identities that need a new certificate.
+	Keyless []*KeylessIdentity `protobuf:"bytes,14,rep,name=keyless,proto3" json:"keyless,omitempty"`
+	// The lowest number that a new version of a key or secret gets after the restore.
+	NextVersion   uint32 `protobuf:"varint,15,opt,name=next_version,json=nextVersion,proto3" json:"next_version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RestorePlan) Reset() {
 	*x = RestorePlan{}
-	mi := &file_warder_v1_backup_proto_msgTypes[28]
+	mi := &file_warder_v1_backup_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1706,7 +1792,7 @@ func (x *RestorePlan) String() string {
 func (*RestorePlan) ProtoMessage() {}
 
 func (x *RestorePlan) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_backup_proto_msgTypes[28]
+	mi := &file_warder_v1_backup_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1719,7 +1805,7 @@ func (x *RestorePlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestorePlan.ProtoReflect.Descriptor instead.
 func (*RestorePlan) Descriptor() ([]byte, []int) {
-	return file_warder_v1_backup_proto_rawDescGZIP(), []int{28}
+	return file_warder_v1_backup_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *RestorePlan) GetId() string {
@@ -1813,6 +1899,20 @@ func (x *RestorePlan) GetLost() []*LostKey {
 	return nil
 }
 
+func (x *RestorePlan) GetKeyless() []*KeylessIdentity {
+	if x != nil {
+		return x.Keyless
+	}
+	return nil
+}
+
+func (x *RestorePlan) GetNextVersion() uint32 {
+	if x != nil {
+		return x.NextVersion
+	}
+	return 0
+}
+
 type ApplyRestoreRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	PlanId string                 `protobuf:"bytes,1,opt,name=plan_id,json=planId,proto3" json:"plan_id,omitempty"`
@@ -1824,7 +1924,7 @@ type ApplyRestoreRequest struct {
 
 func (x *ApplyRestoreRequest) Reset() {
 	*x = ApplyRestoreRequest{}
-	mi := &file_warder_v1_backup_proto_msgTypes[29]
+	mi := &file_warder_v1_backup_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1836,7 +1936,7 @@ func (x *ApplyRestoreRequest) String() string {
 func (*ApplyRestoreRequest) ProtoMessage() {}
 
 func (x *ApplyRestoreRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_backup_proto_msgTypes[29]
+	mi := &file_warder_v1_backup_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1849,7 +1949,7 @@ func (x *ApplyRestoreRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyRestoreRequest.ProtoReflect.Descriptor instead.
 func (*ApplyRestoreRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_backup_proto_rawDescGZIP(), []int{29}
+	return file_warder_v1_backup_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ApplyRestoreRequest) GetPlanId() string {
@@ -1877,7 +1977,7 @@ type ApplyRestoreResponse struct {
 
 func (x *ApplyRestoreResponse) Reset() {
 	*x = ApplyRestoreResponse{}
-	mi := &file_warder_v1_backup_proto_msgTypes[30]
+	mi := &file_warder_v1_backup_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1889,7 +1989,7 @@ func (x *ApplyRestoreResponse) String() string {
 func (*ApplyRestoreResponse) ProtoMessage() {}
 
 func (x *ApplyRestoreResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_backup_proto_msgTypes[30]
+	mi := &file_warder_v1_backup_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1902,7 +2002,7 @@ func (x *ApplyRestoreResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyRestoreResponse.ProtoReflect.Descriptor instead.
 func (*ApplyRestoreResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_backup_proto_rawDescGZIP(), []int{30}
+	return file_warder_v1_backup_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ApplyRestoreResponse) GetProgress() *Progress {
@@ -2010,7 +2110,7 @@ const file_warder_v1_backup_proto_rawDesc = "" +
 	"\tbackup_id\x18\x01 \x01(\tB\a\xbaH\x04r\x02(@R\bbackupId\x12\x1c\n" +
 	"\x04name\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\x04name\x12\x1d\n" +
 	"\x04file\x18\x03 \x01(\fB\t\xbaH\x06z\x04\x18\x80\x80\x18R\x04file\"\x14\n" +
-	"\x12UploadFileResponse\"\xde\x02\n" +
+	"\x12UploadFileResponse\"\xc2\x03\n" +
 	"\x12PlanRestoreRequest\x12&\n" +
 	"\tbackup_id\x18\x01 \x01(\tB\t\xbaH\x06r\x04\x10\x01(@R\bbackupId\x120\n" +
 	"\x05until\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\x12/\n" +
@@ -2019,13 +2119,20 @@ const file_warder_v1_backup_proto_rawDesc = "" +
 	"\xbaH\x04z\x02\x18 \x80\x01\x01R\vrecoveryKey\x129\n" +
 	"\x10other_backup_ids\x18\x05 \x03(\tB\x0f\xbaH\f\x92\x01\t\x10\x80\x02\"\x04r\x02(@R\x0eotherBackupIds\x12'\n" +
 	"\x0freadmit_devices\x18\x06 \x01(\bR\x0ereadmitDevices\x12*\n" +
-	"\x11accept_weaker_key\x18\a \x01(\bR\x0facceptWeakerKey\"\x80\x02\n" +
+	"\x11accept_weaker_key\x18\a \x01(\bR\x0facceptWeakerKey\x12*\n" +
+	"\areadmit\x18\b \x03(\tB\x10\xbaH\r\x92\x01\n" +
+	"\x10\xe8\a\"\x05r\x03(\x80\x02R\areadmit\x126\n" +
+	"\x12readmit_revoked_by\x18\t \x01(\tB\b\xbaH\x05r\x03(\x80\x02R\x10readmitRevokedBy\"\xb6\x02\n" +
 	"\x13PlanRestoreResponse\x12/\n" +
 	"\bprogress\x18\x01 \x01(\v2\x13.warder.v1.ProgressR\bprogress\x123\n" +
 	"\x06undone\x18\x02 \x01(\v2\x1b.warder.v1.UndoneRevocationR\x06undone\x12*\n" +
 	"\x04plan\x18\x03 \x01(\v2\x16.warder.v1.RestorePlanR\x04plan\x12/\n" +
 	"\x04kept\x18\x04 \x01(\v2\x1b.warder.v1.UndoneRevocationR\x04kept\x12&\n" +
-	"\x04lost\x18\x05 \x01(\v2\x12.warder.v1.LostKeyR\x04lost\"i\n" +
+	"\x04lost\x18\x05 \x01(\v2\x12.warder.v1.LostKeyR\x04lost\x124\n" +
+	"\akeyless\x18\x06 \x01(\v2\x1a.warder.v1.KeylessIdentityR\akeyless\"A\n" +
+	"\x0fKeylessIdentity\x12\x1a\n" +
+	"\bidentity\x18\x01 \x01(\tR\bidentity\x12\x12\n" +
+	"\x04next\x18\x02 \x01(\tR\x04next\"i\n" +
 	"\aLostKey\x12\x16\n" +
 	"\x06object\x18\x01 \x01(\tR\x06object\x12\x16\n" +
 	"\x06effect\x18\x02 \x01(\tR\x06effect\x12\x12\n" +
@@ -2033,7 +2140,7 @@ const file_warder_v1_backup_proto_rawDesc = "" +
 	"\baffected\x18\x04 \x03(\tR\baffected\"B\n" +
 	"\x10UndoneRevocation\x12\x16\n" +
 	"\x06object\x18\x01 \x01(\tR\x06object\x12\x16\n" +
-	"\x06change\x18\x02 \x01(\tR\x06change\"\xff\x03\n" +
+	"\x06change\x18\x02 \x01(\tR\x06change\"\xd8\x04\n" +
 	"\vRestorePlan\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12)\n" +
 	"\x06backup\x18\x02 \x01(\v2\x11.warder.v1.BackupR\x06backup\x12.\n" +
@@ -2050,7 +2157,9 @@ const file_warder_v1_backup_proto_rawDesc = "" +
 	" \x03(\tR\bwarnings\x123\n" +
 	"\x06undone\x18\v \x03(\v2\x1b.warder.v1.UndoneRevocationR\x06undone\x12/\n" +
 	"\x04kept\x18\f \x03(\v2\x1b.warder.v1.UndoneRevocationR\x04kept\x12&\n" +
-	"\x04lost\x18\r \x03(\v2\x12.warder.v1.LostKeyR\x04lost\"f\n" +
+	"\x04lost\x18\r \x03(\v2\x12.warder.v1.LostKeyR\x04lost\x124\n" +
+	"\akeyless\x18\x0e \x03(\v2\x1a.warder.v1.KeylessIdentityR\akeyless\x12!\n" +
+	"\fnext_version\x18\x0f \x01(\rR\vnextVersion\"f\n" +
 	"\x13ApplyRestoreRequest\x12 \n" +
 	"\aplan_id\x18\x01 \x01(\tB\a\xbaH\x04r\x02(@R\x06planId\x12-\n" +
 	"\frecovery_key\x18\x02 \x01(\fB\n" +
@@ -2086,7 +2195,7 @@ func file_warder_v1_backup_proto_rawDescGZIP() []byte {
 	return file_warder_v1_backup_proto_rawDescData
 }
 
-var file_warder_v1_backup_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
+var file_warder_v1_backup_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
 var file_warder_v1_backup_proto_goTypes = []any{
 	(*Backup)(nil),                    // 0: warder.v1.Backup
 	(*Progress)(nil),                  // 1: warder.v1.Progress
@@ -2114,18 +2223,19 @@ var file_warder_v1_backup_proto_goTypes = []any{
 	(*UploadFileResponse)(nil),        // 23: warder.v1.UploadFileResponse
 	(*PlanRestoreRequest)(nil),        // 24: warder.v1.PlanRestoreRequest
 	(*PlanRestoreResponse)(nil),       // 25: warder.v1.PlanRestoreResponse
-	(*LostKey)(nil),                   // 26: warder.v1.LostKey
-	(*UndoneRevocation)(nil),          // 27: warder.v1.UndoneRevocation
-	(*RestorePlan)(nil),               // 28: warder.v1.RestorePlan
-	(*ApplyRestoreRequest)(nil),       // 29: warder.v1.ApplyRestoreRequest
-	(*ApplyRestoreResponse)(nil),      // 30: warder.v1.ApplyRestoreResponse
-	(*timestamppb.Timestamp)(nil),     // 31: google.protobuf.Timestamp
-	(*TailAuditResponse)(nil),         // 32: warder.v1.TailAuditResponse
-	(*SearchAuditRequest)(nil),        // 33: warder.v1.SearchAuditRequest
-	(*durationpb.Duration)(nil),       // 34: google.protobuf.Duration
+	(*KeylessIdentity)(nil),           // 26: warder.v1.KeylessIdentity
+	(*LostKey)(nil),                   // 27: warder.v1.LostKey
+	(*UndoneRevocation)(nil),          // 28: warder.v1.UndoneRevocation
+	(*RestorePlan)(nil),               // 29: warder.v1.RestorePlan
+	(*ApplyRestoreRequest)(nil),       // 30: warder.v1.ApplyRestoreRequest
+	(*ApplyRestoreResponse)(nil),      // 31: warder.v1.ApplyRestoreResponse
+	(*timestamppb.Timestamp)(nil),     // 32: google.protobuf.Timestamp
+	(*TailAuditResponse)(nil),         // 33: warder.v1.TailAuditResponse
+	(*SearchAuditRequest)(nil),        // 34: warder.v1.SearchAuditRequest
+	(*durationpb.Duration)(nil),       // 35: google.protobuf.Duration
 }
 var file_warder_v1_backup_proto_depIdxs = []int32{
-	31, // 0: warder.v1.Backup.time:type_name -> google.protobuf.Timestamp
+	32, // 0: warder.v1.Backup.time:type_name -> google.protobuf.Timestamp
 	0,  // 1: warder.v1.VerifiedBackup.backup:type_name -> warder.v1.Backup
 	1,  // 2: warder.v1.CreateBackupResponse.progress:type_name -> warder.v1.Progress
 	2,  // 3: warder.v1.CreateBackupResponse.result:type_name -> warder.v1.VerifiedBackup
@@ -2133,56 +2243,58 @@ var file_warder_v1_backup_proto_depIdxs = []int32{
 	1,  // 5: warder.v1.VerifyBackupResponse.progress:type_name -> warder.v1.Progress
 	2,  // 6: warder.v1.VerifyBackupResponse.result:type_name -> warder.v1.VerifiedBackup
 	0,  // 7: warder.v1.ListBackupsResponse.backups:type_name -> warder.v1.Backup
-	32, // 8: warder.v1.ReadBackupAuditResponse.entry:type_name -> warder.v1.TailAuditResponse
-	33, // 9: warder.v1.SearchBackupAuditRequest.query:type_name -> warder.v1.SearchAuditRequest
-	32, // 10: warder.v1.SearchBackupAuditResponse.entry:type_name -> warder.v1.TailAuditResponse
-	34, // 11: warder.v1.BackupSchedule.every:type_name -> google.protobuf.Duration
-	34, // 12: warder.v1.BackupSchedule.keep:type_name -> google.protobuf.Duration
+	33, // 8: warder.v1.ReadBackupAuditResponse.entry:type_name -> warder.v1.TailAuditResponse
+	34, // 9: warder.v1.SearchBackupAuditRequest.query:type_name -> warder.v1.SearchAuditRequest
+	33, // 10: warder.v1.SearchBackupAuditResponse.entry:type_name -> warder.v1.TailAuditResponse
+	35, // 11: warder.v1.BackupSchedule.every:type_name -> google.protobuf.Duration
+	35, // 12: warder.v1.BackupSchedule.keep:type_name -> google.protobuf.Duration
 	15, // 13: warder.v1.SetBackupScheduleRequest.schedule:type_name -> warder.v1.BackupSchedule
 	15, // 14: warder.v1.GetBackupStatusResponse.schedule:type_name -> warder.v1.BackupSchedule
-	31, // 15: warder.v1.GetBackupStatusResponse.verified_time:type_name -> google.protobuf.Timestamp
-	31, // 16: warder.v1.PlanRestoreRequest.until:type_name -> google.protobuf.Timestamp
+	32, // 15: warder.v1.GetBackupStatusResponse.verified_time:type_name -> google.protobuf.Timestamp
+	32, // 16: warder.v1.PlanRestoreRequest.until:type_name -> google.protobuf.Timestamp
 	1,  // 17: warder.v1.PlanRestoreResponse.progress:type_name -> warder.v1.Progress
-	27, // 18: warder.v1.PlanRestoreResponse.undone:type_name -> warder.v1.UndoneRevocation
-	28, // 19: warder.v1.PlanRestoreResponse.plan:type_name -> warder.v1.RestorePlan
-	27, // 20: warder.v1.PlanRestoreResponse.kept:type_name -> warder.v1.UndoneRevocation
-	26, // 21: warder.v1.PlanRestoreResponse.lost:type_name -> warder.v1.LostKey
-	0,  // 22: warder.v1.RestorePlan.backup:type_name -> warder.v1.Backup
-	31, // 23: warder.v1.RestorePlan.time:type_name -> google.protobuf.Timestamp
-	31, // 24: warder.v1.RestorePlan.compared_until:type_name -> google.protobuf.Timestamp
-	27, // 25: warder.v1.RestorePlan.undone:type_name -> warder.v1.UndoneRevocation
-	27, // 26: warder.v1.RestorePlan.kept:type_name -> warder.v1.UndoneRevocation
-	26, // 27: warder.v1.RestorePlan.lost:type_name -> warder.v1.LostKey
-	1,  // 28: warder.v1.ApplyRestoreResponse.progress:type_name -> warder.v1.Progress
-	3,  // 29: warder.v1.BackupService.CreateBackup:input_type -> warder.v1.CreateBackupRequest
-	5,  // 30: warder.v1.BackupService.ExportBackup:input_type -> warder.v1.ExportBackupRequest
-	7,  // 31: warder.v1.BackupService.VerifyBackup:input_type -> warder.v1.VerifyBackupRequest
-	9,  // 32: warder.v1.BackupService.ListBackups:input_type -> warder.v1.ListBackupsRequest
-	11, // 33: warder.v1.BackupService.ReadBackupAudit:input_type -> warder.v1.ReadBackupAuditRequest
-	13, // 34: warder.v1.BackupService.SearchBackupAudit:input_type -> warder.v1.SearchBackupAuditRequest
-	16, // 35: warder.v1.BackupService.SetBackupSchedule:input_type -> warder.v1.SetBackupScheduleRequest
-	18, // 36: warder.v1.BackupService.GetBackupStatus:input_type -> warder.v1.GetBackupStatusRequest
-	20, // 37: warder.v1.RestoreService.UploadManifest:input_type -> warder.v1.UploadManifestRequest
-	22, // 38: warder.v1.RestoreService.UploadFile:input_type -> warder.v1.UploadFileRequest
-	24, // 39: warder.v1.RestoreService.PlanRestore:input_type -> warder.v1.PlanRestoreRequest
-	29, // 40: warder.v1.RestoreService.ApplyRestore:input_type -> warder.v1.ApplyRestoreRequest
-	4,  // 41: warder.v1.BackupService.CreateBackup:output_type -> warder.v1.CreateBackupResponse
-	6,  // 42: warder.v1.BackupService.ExportBackup:output_type -> warder.v1.ExportBackupResponse
-	8,  // 43: warder.v1.BackupService.VerifyBackup:output_type -> warder.v1.VerifyBackupResponse
-	10, // 44: warder.v1.BackupService.ListBackups:output_type -> warder.v1.ListBackupsResponse
-	12, // 45: warder.v1.BackupService.ReadBackupAudit:output_type -> warder.v1.ReadBackupAuditResponse
-	14, // 46: warder.v1.BackupService.SearchBackupAudit:output_type -> warder.v1.SearchBackupAuditResponse
-	17, // 47: warder.v1.BackupService.SetBackupSchedule:output_type -> warder.v1.SetBackupScheduleResponse
-	19, // 48: warder.v1.BackupService.GetBackupStatus:output_type -> warder.v1.GetBackupStatusResponse
-	21, // 49: warder.v1.RestoreService.UploadManifest:output_type -> warder.v1.UploadManifestResponse
-	23, // 50: warder.v1.RestoreService.UploadFile:output_type -> warder.v1.UploadFileResponse
-	25, // 51: warder.v1.RestoreService.PlanRestore:output_type -> warder.v1.PlanRestoreResponse
-	30, // 52: warder.v1.RestoreService.ApplyRestore:output_type -> warder.v1.ApplyRestoreResponse
-	41, // [41:53] is the sub-list for method output_type
-	29, // [29:41] is the sub-list for method input_type
-	29, // [29:29] is the sub-list for extension type_name
-	29, // [29:29] is the sub-list for extension extendee
-	0,  // [0:29] is the sub-list for field type_name
+	28, // 18: warder.v1.PlanRestoreResponse.undone:type_name -> warder.v1.UndoneRevocation
+	29, // 19: warder.v1.PlanRestoreResponse.plan:type_name -> warder.v1.RestorePlan
+	28, // 20: warder.v1.PlanRestoreResponse.kept:type_name -> warder.v1.UndoneRevocation
+	27, // 21: warder.v1.PlanRestoreResponse.lost:type_name -> warder.v1.LostKey
+	26, // 22: warder.v1.PlanRestoreResponse.keyless:type_name -> warder.v1.KeylessIdentity
+	0,  // 23: warder.v1.RestorePlan.backup:type_name -> warder.v1.Backup
+	32, // 24: warder.v1.RestorePlan.time:type_name -> google.protobuf.Timestamp
+	32, // 25: warder.v1.RestorePlan.compared_until:type_name -> google.protobuf.Timestamp
+	28, // 26: warder.v1.RestorePlan.undone:type_name -> warder.v1.UndoneRevocation
+	28, // 27: warder.v1.RestorePlan.kept:type_name -> warder.v1.UndoneRevocation
+	27, // 28: warder.v1.RestorePlan.lost:type_name -> warder.v1.LostKey
+	26, // 29: warder.v1.RestorePlan.keyless:type_name -> warder.v1.KeylessIdentity
+	1,  // 30: warder.v1.ApplyRestoreResponse.progress:type_name -> warder.v1.Progress
+	3,  // 31: warder.v1.BackupService.CreateBackup:input_type -> warder.v1.CreateBackupRequest
+	5,  // 32: warder.v1.BackupService.ExportBackup:input_type -> warder.v1.ExportBackupRequest
+	7,  // 33: warder.v1.BackupService.VerifyBackup:input_type -> warder.v1.VerifyBackupRequest
+	9,  // 34: warder.v1.BackupService.ListBackups:input_type -> warder.v1.ListBackupsRequest
+	11, // 35: warder.v1.BackupService.ReadBackupAudit:input_type -> warder.v1.ReadBackupAuditRequest
+	13, // 36: warder.v1.BackupService.SearchBackupAudit:input_type -> warder.v1.SearchBackupAuditRequest
+	16, // 37: warder.v1.BackupService.SetBackupSchedule:input_type -> warder.v1.SetBackupScheduleRequest
+	18, // 38: warder.v1.BackupService.GetBackupStatus:input_type -> warder.v1.GetBackupStatusRequest
+	20, // 39: warder.v1.RestoreService.UploadManifest:input_type -> warder.v1.UploadManifestRequest
+	22, // 40: warder.v1.RestoreService.UploadFile:input_type -> warder.v1.UploadFileRequest
+	24, // 41: warder.v1.RestoreService.PlanRestore:input_type -> warder.v1.PlanRestoreRequest
+	30, // 42: warder.v1.RestoreService.ApplyRestore:input_type -> warder.v1.ApplyRestoreRequest
+	4,  // 43: warder.v1.BackupService.CreateBackup:output_type -> warder.v1.CreateBackupResponse
+	6,  // 44: warder.v1.BackupService.ExportBackup:output_type -> warder.v1.ExportBackupResponse
+	8,  // 45: warder.v1.BackupService.VerifyBackup:output_type -> warder.v1.VerifyBackupResponse
+	10, // 46: warder.v1.BackupService.ListBackups:output_type -> warder.v1.ListBackupsResponse
+	12, // 47: warder.v1.BackupService.ReadBackupAudit:output_type -> warder.v1.ReadBackupAuditResponse
+	14, // 48: warder.v1.BackupService.SearchBackupAudit:output_type -> warder.v1.SearchBackupAuditResponse
+	17, // 49: warder.v1.BackupService.SetBackupSchedule:output_type -> warder.v1.SetBackupScheduleResponse
+	19, // 50: warder.v1.BackupService.GetBackupStatus:output_type -> warder.v1.GetBackupStatusResponse
+	21, // 51: warder.v1.RestoreService.UploadManifest:output_type -> warder.v1.UploadManifestResponse
+	23, // 52: warder.v1.RestoreService.UploadFile:output_type -> warder.v1.UploadFileResponse
+	25, // 53: warder.v1.RestoreService.PlanRestore:output_type -> warder.v1.PlanRestoreResponse
+	31, // 54: warder.v1.RestoreService.ApplyRestore:output_type -> warder.v1.ApplyRestoreResponse
+	43, // [43:55] is the sub-list for method output_type
+	31, // [31:43] is the sub-list for method input_type
+	31, // [31:31] is the sub-list for extension type_name
+	31, // [31:31] is the sub-list for extension extendee
+	0,  // [0:31] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_backup_proto_init() }
@@ -2197,7 +2309,7 @@ func file_warder_v1_backup_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_backup_proto_rawDesc), len(file_warder_v1_backup_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   31,
+			NumMessages:   32,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

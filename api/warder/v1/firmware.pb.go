@@ -95,8 +95,10 @@ type SignImageRequest struct {
 	// Sign the image with another boot record, as imgtool would write it for this key: with the key's hash as the signer, and with the name and
 	// the size of the scheme's hash. The caller must make the same change to its file.
 	UpdateBootRecord bool `protobuf:"varint,6,opt,name=update_boot_record,json=updateBootRecord,proto3" json:"update_boot_record,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// Refuse a request without key_version if the key has an earlier version that can still sign.
+	RefuseToGuessVersion bool `protobuf:"varint,7,opt,name=refuse_to_guess_version,json=refuseToGuessVersion,proto3" json:"refuse_to_guess_version,omitempty"`
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
 }
 
 func (x *SignImageRequest) Reset() {
@@ -167,6 +169,13 @@ func (x *SignImageRequest) GetScheme() ImageScheme {
 func (x *SignImageRequest) GetUpdateBootRecord() bool {
 	if x != nil {
 		return x.UpdateBootRecord
+	}
+	return false
+}
+
+func (x *SignImageRequest) GetRefuseToGuessVersion() bool {
+	if x != nil {
+		return x.RefuseToGuessVersion
 	}
 	return false
 }
@@ -251,9 +260,10 @@ type CreateSigningGrantRequest struct {
 	// A minute to 4 hours.
 	Ttl *durationpb.Duration `protobuf:"bytes,6,opt,name=ttl,proto3" json:"ttl,omitempty"`
 	// As in SignImageRequest.
-	KeyVersion    uint32 `protobuf:"varint,7,opt,name=key_version,json=keyVersion,proto3" json:"key_version,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	KeyVersion           uint32 `protobuf:"varint,7,opt,name=key_version,json=keyVersion,proto3" json:"key_version,omitempty"`
+	RefuseToGuessVersion bool   `protobuf:"varint,8,opt,name=refuse_to_guess_version,json=refuseToGuessVersion,proto3" json:"refuse_to_guess_version,omitempty"`
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
 }
 
 func (x *CreateSigningGrantRequest) Reset() {
@@ -333,6 +343,13 @@ func (x *CreateSigningGrantRequest) GetKeyVersion() uint32 {
 		return x.KeyVersion
 	}
 	return 0
+}
+
+func (x *CreateSigningGrantRequest) GetRefuseToGuessVersion() bool {
+	if x != nil {
+		return x.RefuseToGuessVersion
+	}
+	return false
 }
 
 type CreateSigningGrantResponse struct {
@@ -1046,7 +1063,7 @@ var File_warder_v1_firmware_proto protoreflect.FileDescriptor
 
 const file_warder_v1_firmware_proto_rawDesc = "" +
 	"\n" +
-	"\x18warder/v1/firmware.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\"\xb7\x02\n" +
+	"\x18warder/v1/firmware.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\"\xee\x02\n" +
 	"\x10SignImageRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12\"\n" +
@@ -1054,13 +1071,14 @@ const file_warder_v1_firmware_proto_rawDesc = "" +
 	"\vkey_version\x18\x04 \x01(\rR\n" +
 	"keyVersion\x128\n" +
 	"\x06scheme\x18\x05 \x01(\x0e2\x16.warder.v1.ImageSchemeB\b\xbaH\x05\x82\x01\x02\x10\x01R\x06scheme\x12,\n" +
-	"\x12update_boot_record\x18\x06 \x01(\bR\x10updateBootRecord\"\xa0\x01\n" +
+	"\x12update_boot_record\x18\x06 \x01(\bR\x10updateBootRecord\x125\n" +
+	"\x17refuse_to_guess_version\x18\a \x01(\bR\x14refuseToGuessVersion\"\xa0\x01\n" +
 	"\x11SignImageResponse\x12\x1c\n" +
 	"\tsignature\x18\x01 \x01(\fR\tsignature\x12\x1d\n" +
 	"\n" +
 	"public_key\x18\x02 \x01(\fR\tpublicKey\x122\n" +
 	"\x06record\x18\x03 \x01(\v2\x1a.warder.v1.SignatureRecordR\x06record\x12\x1a\n" +
-	"\bwarnings\x18\x04 \x03(\tR\bwarnings\"\xfb\x02\n" +
+	"\bwarnings\x18\x04 \x03(\tR\bwarnings\"\xb2\x03\n" +
 	"\x19CreateSigningGrantRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x124\n" +
@@ -1072,7 +1090,8 @@ const file_warder_v1_firmware_proto_rawDesc = "" +
 	"signatures\x12?\n" +
 	"\x03ttl\x18\x06 \x01(\v2\x19.google.protobuf.DurationB\x12\xbaH\x0f\xc8\x01\x01\xaa\x01\t\"\x03\b\xc0p2\x02\b<R\x03ttl\x12\x1f\n" +
 	"\vkey_version\x18\a \x01(\rR\n" +
-	"keyVersion\"\x9d\x01\n" +
+	"keyVersion\x125\n" +
+	"\x17refuse_to_guess_version\x18\b \x01(\bR\x14refuseToGuessVersion\"\x9d\x01\n" +
 	"\x1aCreateSigningGrantResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x129\n" +
 	"\n" +

@@ -164,9 +164,11 @@ type Device struct {
 	// before 0.8.0 has enrolled it. Empty if it has not enrolled, or is revoked.
 	AdmittedBy string `protobuf:"bytes,12,opt,name=admitted_by,json=admittedBy,proto3" json:"admitted_by,omitempty"`
 	// For people: why servers refuse the device although it is active, and what to do.
-	Problem       string `protobuf:"bytes,13,opt,name=problem,proto3" json:"problem,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Problem string `protobuf:"bytes,13,opt,name=problem,proto3" json:"problem,omitempty"`
+	// The device has got a delegated token that is not revoked, or a restore may have lost the record of one.
+	MayHaveReadings bool `protobuf:"varint,14,opt,name=may_have_readings,json=mayHaveReadings,proto3" json:"may_have_readings,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Device) Reset() {
@@ -288,6 +290,13 @@ func (x *Device) GetProblem() string {
 		return x.Problem
 	}
 	return ""
+}
+
+func (x *Device) GetMayHaveReadings() bool {
+	if x != nil {
+		return x.MayHaveReadings
+	}
+	return false
 }
 
 // DeviceEntry describes a device for the inventory. An empty field keeps its stored value.
@@ -817,7 +826,7 @@ type SetDeviceStateRequest struct {
 	// For PENDING.
 	Id string `protobuf:"bytes,4,opt,name=id,proto3" json:"id,omitempty"`
 	// For PENDING and REVOKED: leave the device's delegated tokens valid, so that its earlier readings still verify.
-	// Whoever has the key of such a token can still sign with it. A later revocation or suspension ends these tokens too.
+	// Whoever has the key of such a token can still sign with it. A later revocation ends these tokens too.
 	KeepReadings  bool `protobuf:"varint,5,opt,name=keep_readings,json=keepReadings,proto3" json:"keep_readings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -889,10 +898,14 @@ func (x *SetDeviceStateRequest) GetKeepReadings() bool {
 }
 
 type SetDeviceStateResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Device        *Device                `protobuf:"bytes,1,opt,name=device,proto3" json:"device,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Device *Device                `protobuf:"bytes,1,opt,name=device,proto3" json:"device,omitempty"`
+	// Set if the change may have missed a delegated token that release 0.8.0 or an earlier one issued, and that a restore has forgotten.
+	// Such a token expires by this time.
+	MissedTokensExpireAt *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=missed_tokens_expire_at,json=missedTokensExpireAt,proto3" json:"missed_tokens_expire_at,omitempty"`
+	Warnings             []string               `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
 }
 
 func (x *SetDeviceStateResponse) Reset() {
@@ -928,6 +941,20 @@ func (*SetDeviceStateResponse) Descriptor() ([]byte, []int) {
 func (x *SetDeviceStateResponse) GetDevice() *Device {
 	if x != nil {
 		return x.Device
+	}
+	return nil
+}
+
+func (x *SetDeviceStateResponse) GetMissedTokensExpireAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.MissedTokensExpireAt
+	}
+	return nil
+}
+
+func (x *SetDeviceStateResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
 	}
 	return nil
 }
@@ -1024,7 +1051,7 @@ var File_warder_v1_fleet_proto protoreflect.FileDescriptor
 
 const file_warder_v1_fleet_proto_rawDesc = "" +
 	"\n" +
-	"\x15warder/v1/fleet.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xdc\x03\n" +
+	"\x15warder/v1/fleet.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x88\x04\n" +
 	"\x06Device\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x0e\n" +
@@ -1040,7 +1067,8 @@ const file_warder_v1_fleet_proto_rawDesc = "" +
 	"\fhas_enrolled\x18\v \x01(\bR\vhasEnrolled\x12\x1f\n" +
 	"\vadmitted_by\x18\f \x01(\tR\n" +
 	"admittedBy\x12\x18\n" +
-	"\aproblem\x18\r \x01(\tR\aproblem\"\xb2\x01\n" +
+	"\aproblem\x18\r \x01(\tR\aproblem\x12*\n" +
+	"\x11may_have_readings\x18\x0e \x01(\bR\x0fmayHaveReadings\"\xb2\x01\n" +
 	"\vDeviceEntry\x12\x1c\n" +
 	"\x04name\x18\x01 \x01(\tB\b\xbaH\x05r\x03(\x80\bR\x04name\x12\x18\n" +
 	"\x02id\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\bR\x02id\x12\x1e\n" +
@@ -1084,9 +1112,11 @@ const file_warder_v1_fleet_proto_rawDesc = "" +
 	"\x05state\x18\x03 \x01(\x0e2\x16.warder.v1.DeviceStateB\n" +
 	"\xbaH\a\x82\x01\x04\x10\x01 \x00R\x05state\x12\x18\n" +
 	"\x02id\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x80\bR\x02id\x12#\n" +
-	"\rkeep_readings\x18\x05 \x01(\bR\fkeepReadings\"C\n" +
+	"\rkeep_readings\x18\x05 \x01(\bR\fkeepReadings\"\xb2\x01\n" +
 	"\x16SetDeviceStateResponse\x12)\n" +
-	"\x06device\x18\x01 \x01(\v2\x11.warder.v1.DeviceR\x06device\"\x8d\x01\n" +
+	"\x06device\x18\x01 \x01(\v2\x11.warder.v1.DeviceR\x06device\x12Q\n" +
+	"\x17missed_tokens_expire_at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x14missedTokensExpireAt\x12\x1a\n" +
+	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"\x8d\x01\n" +
 	"\x13DeleteDeviceRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\"\x16\n" +
@@ -1155,21 +1185,22 @@ var file_warder_v1_fleet_proto_depIdxs = []int32{
 	2,  // 8: warder.v1.ListDevicesResponse.devices:type_name -> warder.v1.Device
 	0,  // 9: warder.v1.SetDeviceStateRequest.state:type_name -> warder.v1.DeviceState
 	2,  // 10: warder.v1.SetDeviceStateResponse.device:type_name -> warder.v1.Device
-	4,  // 11: warder.v1.FleetService.ImportDevices:input_type -> warder.v1.ImportDevicesRequest
-	7,  // 12: warder.v1.FleetService.GetDevice:input_type -> warder.v1.GetDeviceRequest
-	9,  // 13: warder.v1.FleetService.ListDevices:input_type -> warder.v1.ListDevicesRequest
-	11, // 14: warder.v1.FleetService.SetDeviceState:input_type -> warder.v1.SetDeviceStateRequest
-	13, // 15: warder.v1.FleetService.DeleteDevice:input_type -> warder.v1.DeleteDeviceRequest
-	6,  // 16: warder.v1.FleetService.ImportDevices:output_type -> warder.v1.ImportDevicesResponse
-	8,  // 17: warder.v1.FleetService.GetDevice:output_type -> warder.v1.GetDeviceResponse
-	10, // 18: warder.v1.FleetService.ListDevices:output_type -> warder.v1.ListDevicesResponse
-	12, // 19: warder.v1.FleetService.SetDeviceState:output_type -> warder.v1.SetDeviceStateResponse
-	14, // 20: warder.v1.FleetService.DeleteDevice:output_type -> warder.v1.DeleteDeviceResponse
-	16, // [16:21] is the sub-list for method output_type
-	11, // [11:16] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	15, // 11: warder.v1.SetDeviceStateResponse.missed_tokens_expire_at:type_name -> google.protobuf.Timestamp
+	4,  // 12: warder.v1.FleetService.ImportDevices:input_type -> warder.v1.ImportDevicesRequest
+	7,  // 13: warder.v1.FleetService.GetDevice:input_type -> warder.v1.GetDeviceRequest
+	9,  // 14: warder.v1.FleetService.ListDevices:input_type -> warder.v1.ListDevicesRequest
+	11, // 15: warder.v1.FleetService.SetDeviceState:input_type -> warder.v1.SetDeviceStateRequest
+	13, // 16: warder.v1.FleetService.DeleteDevice:input_type -> warder.v1.DeleteDeviceRequest
+	6,  // 17: warder.v1.FleetService.ImportDevices:output_type -> warder.v1.ImportDevicesResponse
+	8,  // 18: warder.v1.FleetService.GetDevice:output_type -> warder.v1.GetDeviceResponse
+	10, // 19: warder.v1.FleetService.ListDevices:output_type -> warder.v1.ListDevicesResponse
+	12, // 20: warder.v1.FleetService.SetDeviceState:output_type -> warder.v1.SetDeviceStateResponse
+	14, // 21: warder.v1.FleetService.DeleteDevice:output_type -> warder.v1.DeleteDeviceResponse
+	17, // [17:22] is the sub-list for method output_type
+	12, // [12:17] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_fleet_proto_init() }

@@ -960,9 +960,11 @@ type SignWithKeyRequest struct {
 	//	*SignWithKeyRequest_Mu
 	Input isSignWithKeyRequest_Input `protobuf_oneof:"input"`
 	// The version that signs; the default is the active one. A key for firmware signs with each version that is not destroyed.
-	KeyVersion    uint32 `protobuf:"varint,6,opt,name=key_version,json=keyVersion,proto3" json:"key_version,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	KeyVersion uint32 `protobuf:"varint,6,opt,name=key_version,json=keyVersion,proto3" json:"key_version,omitempty"`
+	// Refuse a request without key_version if a key for firmware has an earlier version that can still sign.
+	RefuseToGuessVersion bool `protobuf:"varint,8,opt,name=refuse_to_guess_version,json=refuseToGuessVersion,proto3" json:"refuse_to_guess_version,omitempty"`
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
 }
 
 func (x *SignWithKeyRequest) Reset() {
@@ -1055,6 +1057,13 @@ func (x *SignWithKeyRequest) GetKeyVersion() uint32 {
 		return x.KeyVersion
 	}
 	return 0
+}
+
+func (x *SignWithKeyRequest) GetRefuseToGuessVersion() bool {
+	if x != nil {
+		return x.RefuseToGuessVersion
+	}
+	return false
 }
 
 type isSignWithKeyRequest_Input interface {
@@ -1332,7 +1341,7 @@ const file_warder_v1_key_proto_rawDesc = "" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\"5\n" +
 	"\x11RotateKeyResponse\x12 \n" +
-	"\x03key\x18\x01 \x01(\v2\x0e.warder.v1.KeyR\x03key\"\xe9\x02\n" +
+	"\x03key\x18\x01 \x01(\v2\x0e.warder.v1.KeyR\x03key\"\xa0\x03\n" +
 	"\x12SignWithKeyRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12A\n" +
@@ -1342,7 +1351,8 @@ const file_warder_v1_key_proto_rawDesc = "" +
 	"\amessage\x18\x05 \x01(\fB\v\xbaH\bz\x06\x10\x01\x18\x80\x80\x04H\x00R\amessage\x12\x19\n" +
 	"\x02mu\x18\a \x01(\fB\a\xbaH\x04z\x02h@H\x00R\x02mu\x12\x1f\n" +
 	"\vkey_version\x18\x06 \x01(\rR\n" +
-	"keyVersionB\x0e\n" +
+	"keyVersion\x125\n" +
+	"\x17refuse_to_guess_version\x18\b \x01(\bR\x14refuseToGuessVersionB\x0e\n" +
 	"\x05input\x12\x05\xbaH\x02\b\x01\"\xd1\x01\n" +
 	"\x13SignWithKeyResponse\x12\x1c\n" +
 	"\tsignature\x18\x01 \x01(\fR\tsignature\x125\n" +

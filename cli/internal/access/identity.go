@@ -187,7 +187,6 @@ func newIdentityDisableCmd(sess *session.Session) *cobra.Command {
 		Use: "disable IDENTITY", Short: "Reject all requests of an identity until it is enabled again",
 		Example: "  warder identity disable workload:trading/bot",
 		RunE: sess.CallWithIdentity(0, func(c *session.Client, p *warderv1.Principal) error {
-			noticeForDevice(c, p, session.ReadingsEnd)
 			reply, err := c.Identities.DisableIdentity(c.Context(), &warderv1.DisableIdentityRequest{Principal: p})
 			defer c.LogWarnings(reply.GetWarnings())
 			return showIdentity(c, reply.GetIdentity(), err)
@@ -200,7 +199,6 @@ func newIdentityEnableCmd(sess *session.Session) *cobra.Command {
 		Use: "enable IDENTITY", Short: "Accept requests of a disabled identity again",
 		Example: "  warder identity enable workload:trading/bot",
 		RunE: sess.CallWithIdentity(0, func(c *session.Client, p *warderv1.Principal) error {
-			noticeForDevice(c, p, session.NeedsFeedToken)
 			reply, err := c.Identities.EnableIdentity(c.Context(), &warderv1.EnableIdentityRequest{Principal: p})
 			return showIdentity(c, reply.GetIdentity(), err)
 		}),
@@ -219,7 +217,9 @@ To stop all sign-ins, run "warder identity disable". To stop those through one i
 "warder issuer unlink".`,
 		Example: "  warder identity revoke workload:trading/bot",
 		RunE: sess.CallWithIdentity(0, func(c *session.Client, p *warderv1.Principal) error {
-			noticeForDevice(c, p, session.ReadingsEnd)
+			if p.GetKind() == warderv1.PrincipalKind_PRINCIPAL_KIND_DEVICE {
+				c.Notice(session.ReadingsEnd(output.FullName(p.GetNamespace(), p.GetName())))
+			}
 			reply, err := c.Identities.RevokeIdentity(c.Context(), &warderv1.RevokeIdentityRequest{Principal: p})
 			defer c.LogWarnings(reply.GetWarnings())
 			return showIdentity(c, reply.GetIdentity(), err)
@@ -228,12 +228,6 @@ To stop all sign-ins, run "warder identity disable". To stop those through one i
 			sess.Noticef("the identity can sign in again if it has an issuer or a linked account; to stop new sign-ins, run: warder identity disable %s", args[0])
 		},
 	}, "revoke every token and certificate of %s")
-}
-
-func noticeForDevice(c *session.Client, p *warderv1.Principal, notice func(device string) string) {
-	if p.GetKind() == warderv1.PrincipalKind_PRINCIPAL_KIND_DEVICE {
-		c.Notice(notice(output.FullName(p.GetNamespace(), p.GetName())))
-	}
 }
 
 func showIdentity(c *session.Client, identity *warderv1.Identity, err error) error {

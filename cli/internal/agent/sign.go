@@ -84,6 +84,7 @@ func runSigningTool(issuer *session.Client, o signOptions) error {
 	if request.Input, err = hashInput(issuer.Session, o.input); err != nil {
 		return err
 	}
+	request.RefuseToGuessVersion = true
 	if request.KeyVersion, err = issuer.AskKeyVersion(request.GetNamespace(), request.GetName(), o.keyVersion); err != nil {
 		return err
 	}

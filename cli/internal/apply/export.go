@@ -182,6 +182,7 @@ func (c *cluster) isCurrent(dir, file string, r ref, all objects) bool {
 		return false
 	}
 	resolveProviderOnly(o, nil) // the file must also rebuild the issuer
+	resolveListedOnly(o, nil)
 	return resolveClientSecret(o, stored, func(string) string { return "" }) == nil && matches(o, stored)
 }
 

@@ -75,6 +75,7 @@ func parse(r ref, text []byte) (o *object, err error) {
 		return nil, err
 	}
 	o.omitsProviderOnly = o.isForPeople() && !hasKey(document.Content[0], providerOnlyKey)
+	o.omitsListedOnly = o.hasManufacturer() && !hasKey(document.Content[0], listedOnlyKey)
 	return o, nil
 }
 
@@ -213,9 +214,11 @@ func render(r ref, o *object) string {
 	encoder.SetIndent(2)
 	node := renderMessage(settings.ProtoReflect())
 	renderLinks(node, o.links)
-	if o.isForPeople() && !hasKey(node, providerOnlyKey) { // a new cluster would turn it on
-		node.Content = append(node.Content, &yaml.Node{Kind: yaml.ScalarNode, Value: providerOnlyKey},
-			&yaml.Node{Kind: yaml.ScalarNode, Value: "false"})
+	if o.isForPeople() {
+		spellOutFalse(node, providerOnlyKey)
+	}
+	if o.hasManufacturer() {
+		spellOutFalse(node, listedOnlyKey)
 	}
 	_ = encoder.Encode(node) // the API's texts are valid UTF-8, and writing to a buffer cannot fail
 	return text.String()
@@ -268,4 +271,12 @@ func renderValue(field protoreflect.FieldDescriptor, value protoreflect.Value) *
 		}
 	}
 	return node
+}
+
+// spellOutFalse adds a setting that is off to a file, because a new cluster would otherwise turn it on.
+func spellOutFalse(mapping *yaml.Node, key string) {
+	if !hasKey(mapping, key) {
+		mapping.Content = append(mapping.Content,
+			&yaml.Node{Kind: yaml.ScalarNode, Value: key}, &yaml.Node{Kind: yaml.ScalarNode, Value: "false"})
+	}
 }

@@ -166,6 +166,7 @@ type object struct {
 	// Only from a folder:
 	file              string
 	omitsProviderOnly bool // an issuer for people
+	omitsListedOnly   bool // a device profile with a manufacturer
 
 	// Only from the cluster:
 	version        uint64 // the revision of a policy or a limit, or the epoch of an identity

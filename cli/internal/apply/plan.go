@@ -104,6 +104,7 @@ func (c *cluster) makePlan(ctx context.Context, files objects, prune bool) (*pla
 			return nil, err
 		}
 		resolveProviderOnly(files[r], stored[r])
+		resolveListedOnly(files[r], stored[r])
 		c.spareOwnCertificate(p, r)
 		if err := c.planFile(ctx, p, r, prune); err != nil {
 			return nil, err

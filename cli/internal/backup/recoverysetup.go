@@ -53,8 +53,9 @@ Run the command on a node's machine, as root or as the daemon's user. It writes 
 
 With --out -, the files go to stdout as a tar archive, and to no disk of the node. Use this in a container.
 
-If recovery is already set up, the command asks, replaces the key and rotates the data keys. Old backups need the old shares.
-No moment between the last backup and the next one can then be restored. To avoid that, run "warder backup create" first, unless
+If recovery is already set up, the command asks, replaces the key and rotates the data keys. Then it makes a backup, if the node has a
+destination. Old backups need the old shares.
+No moment between the last of them and the new one can be restored. To avoid that, run "warder backup create" first, unless
 somebody else has the old shares: they open that backup too.`,
 		Example: `  sudo warder recovery setup --threshold 2 --holder alice=age1… --holder bob=age1yubikey1… \
       --holder safe --out shares`,
@@ -101,8 +102,14 @@ func SetUpRecovery(ctx context.Context, c *session.Client, setup RecoverySetup) 
 	if err != nil { // the request may have taken effect, so the shares must stay
 		return fmt.Errorf("%w; the set-up may have succeeded anyway: keep the shares in %s if `warder recovery status` shows key ID %s", err, place, key.ID())
 	}
-	return c.Show(reply, func(t *output.Table) {
+	var backupID string
+	var backupErr error
+	if replaced != "" {
+		backupID, backupErr = backUpForNewShares(ctx, c)
+	}
+	showErr := c.Show(reply, func(t *output.Table) {
 		addRecoveryRows(t, reply.GetRecovery())
+		t.RowIfSet("new backup", backupID)
 		for _, file := range files {
 			t.Row(file.description, filepath.Join(setup.Dir, file.name))
 		}
@@ -112,9 +119,25 @@ func SetUpRecovery(ctx context.Context, c *session.Client, setup RecoverySetup) 
 		}
 		if old := request.GetReplacesKeyId(); old != "" {
 			t.AppendText("The cluster now rotates its data keys. Keep the shares of key " + output.Safe(old) + " as long as you keep older backups.\n")
-			t.AppendText("The new shares open no backup yet. Without a schedule, make one now: warder backup create\n")
+		}
+		if replaced != "" && backupID == "" {
+			t.AppendText("The new shares open no backup yet. Make one now: warder backup create\n")
 		}
 	})
+	if backupErr != nil {
+		return failure.Refusal("keep the new shares, fix the cause, and run warder backup create",
+			"the recovery key is replaced, but the first backup for it has failed: %s", failure.Summary(backupErr))
+	}
+	return showErr
+}
+
+// backUpForNewShares makes a backup and returns its ID, unless the node has no destination.
+func backUpForNewShares(ctx context.Context, c *session.Client) (id string, _ error) {
+	status, err := c.Backups.GetBackupStatus(ctx, &warderv1.GetBackupStatusRequest{})
+	if err != nil || status.GetDestination() == "" {
+		return "", err
+	}
+	return Create(c)
 }
 
 // splitKey is a new recovery key, with a share for each holder.
@@ -162,7 +185,7 @@ func confirmRecoveryReplacement(ctx context.Context, c *session.Client, yes bool
 }
 
 // noteUnrestorableMoments names the changes that no backup will have, because a backup cannot build on one of another recovery key.
-// The command makes no backup itself, because the old shares would open it.
+// The command makes no backup before the replacement, because the old shares would open it.
 func noteUnrestorableMoments(ctx context.Context, c *session.Client) {
 	status, _ := c.Backups.GetBackupStatus(ctx, &warderv1.GetBackupStatusRequest{}) // after an error, the notice only lacks the ID
 	last := "the last backup"

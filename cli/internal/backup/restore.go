@@ -27,11 +27,12 @@ const restoreHelp = `Run the command as root on a running node with an empty dat
 only member; add any number of others with "warder operator join". Callers keep their certificates, unless the plan warns of an
 expired authority.
 
-The command restores the newest backup, or BACKUP, or the state at the time --at. It first shows a plan. The plan lists each later
-revocation that the restore would undo, such as a revoked identity or a destroyed key. It also names the later CAs and keys that are lost,
-and who depends on them. If the command is interrupted, run it again.
+The command restores the newest backup, or BACKUP, or the state at the time --at. It first shows a plan. If the command is interrupted,
+run it again.
 
-Devices, their certificates, single tokens and signers' keys stay revoked if any backup in the location knows that.
+People, workloads, devices and single tokens stay revoked or disabled if any backup in the location knows that. Only the flags that begin
+with --readmit let them in again. The plan lists them, and each later change that the restore undoes, such as a deleted secret or a changed
+policy. It also names the later CAs and keys that are lost, and the operators and workloads that need a new certificate.
 
 ` + locationHelp
 
@@ -43,7 +44,8 @@ func newBackupRestoreCmd(sess *session.Session) *cobra.Command {
 that it had when the backup was made. Without such an HSM, use "warder recovery run".
 
 ` + restoreHelp,
-		Example: "  sudo warder backup restore --from s3://backups/prod --at 2026-01-31T09:30:00Z",
+		Example: "  sudo warder backup restore --from s3://backups/prod --at 2026-01-31T09:30:00Z\n" +
+			"  sudo warder backup restore --from /mnt/backups --at 2h --readmit-revoked-by operator:system/eve",
 	})
 }
 
@@ -83,7 +85,12 @@ func newRestoreCmd(sess *session.Session, shares *shareFlags, cmd *cobra.Command
 	addFromFlag(cmd, &from)
 	cmd.Flags().StringVar(&r.at, "at", "", "restore the state at this `time`, such as 2026-01-31T09:30:00Z, or at an age such as 2h")
 	cmd.Flags().BoolVar(&r.dryRun, "dry-run", false, "only show the plan")
-	cmd.Flags().BoolVar(&r.undoRevocations, "undo-revocations", false, "with --yes: continue even if the restore may undo later revocations")
+	cmd.Flags().BoolVar(&r.undoRevocations, "undo-revocations", false,
+		"with --yes: accept the changes that the plan undoes; this readmits nobody")
+	cmd.Flags().StringArrayVar(&r.request.Readmit, "readmit", nil,
+		"undo the later revocations of this `identity`, such as operator:system/alice; may be repeated")
+	cmd.Flags().StringVar(&r.request.ReadmitRevokedBy, "readmit-revoked-by", "",
+		"undo the later revocations of all identities that only this `operator` has revoked or disabled, such as an intruder")
 	cmd.Flags().BoolVar(&r.request.ReadmitDevices, "readmit-devices", false,
 		"undo later revocations of devices, tokens and signers' keys too, because they were the mistake")
 	if shares != nil {
@@ -151,7 +158,7 @@ func (r *restore) uploadBackups(ctx context.Context, m *archive.Manifest, report
 	if err != nil {
 		return err
 	}
-	if err := r.uploadLater(ctx, m, ids, report); err != nil || r.request.GetReadmitDevices() {
+	if err := r.uploadLater(ctx, m, ids, report); err != nil {
 		return err
 	}
 	return r.uploadOtherHistories(ctx, m, ids, report)
@@ -164,7 +171,8 @@ func (r *restore) uploadLater(ctx context.Context, m *archive.Manifest, ids []st
 			break
 		}
 		if archive.IsInFuture(id, time.Now()) {
-			r.warnings = append(r.warnings, fmt.Sprintf("backup %s is searched only for revocations of devices, because its time is in the future", id))
+			r.warnings = append(r.warnings,
+				fmt.Sprintf("backup %s is searched only for revocations that stay, because its time is in the future", id))
 			continue
 		}
 		later, err := archive.Load(ctx, r.store, id)
@@ -245,12 +253,16 @@ func (r *restore) uploadChain(ctx context.Context, last *archive.Manifest, until
 func (r *restore) plan(ctx context.Context) (*warderv1.RestorePlan, error) {
 	var undone, kept []*warderv1.UndoneRevocation
 	var lost []*warderv1.LostKey
+	var keyless []*warderv1.KeylessIdentity
 	last, err := receiveWithProgress(ctx, r.Client, r.Restore.PlanRestore, &r.request, func(message *warderv1.PlanRestoreResponse) {
 		if message.GetUndone() != nil {
 			undone = append(undone, message.GetUndone())
 		}
 		if message.GetKept() != nil {
 			kept = append(kept, message.GetKept())
+		}
+		if message.GetKeyless() != nil {
+			keyless = append(keyless, message.GetKeyless())
 		}
 		if message.GetLost() != nil {
 			lost = addLostKey(lost, message.GetLost())
@@ -264,7 +276,8 @@ func (r *restore) plan(ctx context.Context) (*warderv1.RestorePlan, error) {
 		slices.SortStableFunc(list, func(a, b *warderv1.UndoneRevocation) int { return strings.Compare(a.GetObject(), b.GetObject()) })
 	}
 	plan.Undone, plan.Kept, plan.Warnings = undone, kept, append(plan.Warnings, r.warnings...)
-	plan.Lost = lost
+	slices.SortFunc(keyless, func(a, b *warderv1.KeylessIdentity) int { return strings.Compare(a.GetIdentity(), b.GetIdentity()) })
+	plan.Lost, plan.Keyless = lost, keyless
 	return plan, nil
 }
 
@@ -301,6 +314,10 @@ func (r *restore) showPlan(plan *warderv1.RestorePlan) error {
 			t.RowIfSet("  affected", slicesx.JoinFirst(lost.GetAffected(), 20, "--format json has all"))
 			t.Row("  next", lost.GetNext())
 		}
+		for _, keyless := range plan.GetKeyless() {
+			t.Row("no key", keyless.GetIdentity()+": afterwards, run "+keyless.GetNext())
+		}
+		t.Row("versions", fmt.Sprintf("new versions of keys and secrets begin at %d", plan.GetNextVersion()))
 		t.Row("keys", "the backup's CA and recovery key return, also if you have replaced them since; all access tokens expire")
 		t.Row("not checked", "revocations after "+output.Time(plan.GetComparedUntil())+": if there were any, repeat them after the restore")
 		t.Row("also lost", "any CA or key from after that time, with its certificates and tokens")
@@ -318,7 +335,7 @@ func (r *restore) confirmPlan(plan *warderv1.RestorePlan) error {
 	if r.yes && !r.undoRevocations {
 		return failure.New("read the plan, and add --undo-revocations to accept it", "not done: the restore may bring back revoked rights or destroyed keys")
 	}
-	return r.Confirm(r.yes, "%s, and undo the later revocations", effect)
+	return r.Confirm(r.yes, "%s, and undo the later changes that the plan lists", effect)
 }
 
 func (r *restore) apply(ctx context.Context, plan *warderv1.RestorePlan) error {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 	"golang.org/x/sync/errgroup"
+	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
@@ -123,6 +124,9 @@ type result struct {
 	Token      string   `json:"token,omitempty"`
 	KeptGroups []string `json:"keptGroups,omitempty"`
 	Error      string   `json:"error,omitempty"`
+
+	warnings           []string
+	missedTokensExpire *timestamppb.Timestamp // see [checkNoTokenMissed]
 }
 
 // parallelRequests lets the cluster commit several changes at once.
@@ -160,9 +164,13 @@ func (b batch) run(c *session.Client, do func(*warderv1.Device, *result) error) 
 	for _, d := range b.skipped {
 		report["skipped"] = append(report["skipped"], result{Device: fullName(d), ID: d.GetId(), State: output.Enum(d.GetState())})
 	}
+	var warnings []string
 	for _, r := range results {
 		sayKeptGroups(c, r.Device, r.KeptGroups)
+		warnings = append(warnings, r.warnings...)
 	}
+	slices.Sort(warnings)
+	c.LogWarnings(slices.Compact(warnings))
 	err := c.Show(report, func(t *output.Table) {
 		for _, r := range results {
 			t.Row(r.Device, r.ID, strings.TrimSpace(r.State+" "+r.Token+" "+r.Error))
@@ -171,5 +179,8 @@ func (b batch) run(c *session.Client, do func(*warderv1.Device, *result) error) 
 	if len(errs) > 0 {
 		return fmt.Errorf("%d of %d devices have failed; the first: %w", len(errs), len(b.chosen), errs[0])
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return checkNoTokenMissed(results)
 }

@@ -58,6 +58,7 @@ func toKey(heading string) string {
 type inventory struct {
 	rows      []row
 	idHeading string
+	others    []string // the columns that Warder does not know, as keys of labels
 	notices   []string // about lines that are no devices, and about doubtful cells
 }
 
@@ -84,7 +85,8 @@ func (v *inventory) decode(file []byte) (string, error) {
 }
 
 // parseInventory parses CSV with commas, semicolons or tabs. idColumn may name the column of the ID.
-func parseInventory(file []byte, idColumn string) (v inventory, _ error) {
+// Of the columns that Warder does not know, it reads only the kept ones, because the others may have secrets.
+func parseInventory(file []byte, idColumn string, isKept func(key string) bool) (v inventory, _ error) {
 	text, err := v.decode(file)
 	if err != nil {
 		return v, fmt.Errorf(`%w: save it from the spreadsheet as "CSV UTF-8"`, err)
@@ -102,6 +104,7 @@ func parseInventory(file []byte, idColumn string) (v inventory, _ error) {
 	if at := slices.Index(h.keys, idKey); at >= 0 {
 		v.idHeading = h.headings[at]
 	}
+	v.others = slices.DeleteFunc(slices.Clone(h.keys), isKnownColumn)
 	seen := map[string]int{}
 	for {
 		cells, err := h.reader.Read()
@@ -127,7 +130,7 @@ func parseInventory(file []byte, idColumn string) (v inventory, _ error) {
 		case isTotal(h.keys, cells, len(v.rows)):
 			v.noticef("skipped line %d, which is a total: %.80q", line, strings.Join(filled, " "))
 		default:
-			r := toRow(h.keys, cells)
+			r := toRow(h.keys, cells, isKept)
 			r.line = line
 			r.checkUnique(seen)
 			v.checkRounding(&r)
@@ -184,7 +187,12 @@ func (v *inventory) checkRounding(r *row) {
 // idKey marks the column of the ID. No heading becomes this key.
 const idKey = " id"
 
-func toRow(keys, cells []string) row {
+// isKnownColumn reports whether Warder knows a column's meaning, or refuses its cells because it has no heading.
+func isKnownColumn(key string) bool {
+	return slices.Contains([]string{"", idKey, "name", "model", "profile", "labels"}, key) || slices.Contains(idHeadings, key)
+}
+
+func toRow(keys, cells []string, isKept func(key string) bool) row {
 	r := row{entry: &warderv1.DeviceEntry{}}
 	fields := map[string]*string{"name": &r.entry.Name, idKey: &r.entry.Id, "model": &r.entry.Model, "profile": &r.entry.Profile}
 	for i, cell := range cells {
@@ -196,6 +204,7 @@ func toRow(keys, cells []string) row {
 		case cell == "":
 		case i >= len(keys) || keys[i] == "":
 			r.problem = fmt.Sprintf("column %d has a value, but no heading", i+1)
+		case !isKnownColumn(keys[i]) && !isKept(keys[i]):
 		case len(keys[i])+len(cell) >= maxCell:
 			r.problem = fmt.Sprintf("column %d is too long", i+1)
 		case failed().MatchString(cell):

@@ -9,8 +9,10 @@ import (
 	"warder/internal/testkit/usertexttest"
 )
 
+func keepAll(string) bool { return true }
+
 func describeInventory(file []byte) string {
-	v, err := parseInventory(file, "")
+	v, err := parseInventory(file, "", keepAll)
 	if err != nil {
 		return "error: " + err.Error()
 	}

@@ -141,9 +141,6 @@ func newFeedRotateKeyCmd(sess *session.Session) *cobra.Command {
 				return err
 			}
 			reply, err := delegationService(c).RotateDelegationKey(c.Context(), &warderv1.RotateDelegationKeyRequest{DropOld: dropOld})
-			if err == nil {
-				c.Notice("make a backup now: an earlier one lacks this key")
-			}
 			return c.ShowResponse(reply, err, func(t *output.Table) { t.Row("active version", reply.GetVersion()) })
 		}),
 	}

@@ -44,7 +44,7 @@ The command verifies the image's hash, keeps its options and its trailer, and ve
 The result is HEX if --out ends in .hex, binary if it ends in .bin, and otherwise like the input.
 
 A boot loader trusts one version of a key. If the key has several, give --key-version. Without it, the command asks at a terminal;
-elsewhere it signs with the active version, and warns.`,
+elsewhere it refuses.`,
 		Example: "  warder firmware sign plant/boot zephyr.unsigned.bin --out zephyr.signed.bin\n" +
 			"  warder firmware sign plant/boot zephyr.signed.hex --key-version 1 --out release.hex",
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -90,12 +90,7 @@ func (o imageOptions) readImage(sess *session.Session, path string, hasAddress b
 	}
 	switch {
 	case extension == ".hex" || extension != ".bin" && file.IsHex():
-		err := file.ToHex(address)
-		if errors.Is(err, mcuboot.ErrAddress) {
-			sess.Logf("warning: the image states no address, so the HEX file begins at 0, where the boot loader usually is; before you flash it, give --hex-address")
-			err = file.ToHex(0)
-		}
-		if err != nil {
+		if err := file.ToHex(address); err != nil {
 			return file, failure.New("give the slot's address with --hex-address, or write a .bin file", "image %s: %w", path, err)
 		}
 	case hasAddress:
@@ -138,6 +133,7 @@ func explainImageError(path string, err error) error {
 
 func (o imageOptions) sign(issuer *session.Client, namespace, name string, file mcuboot.File) (err error) {
 	request := &warderv1.SignImageRequest{Namespace: namespace, Name: name, Image: file.Signed, Scheme: imageSchemes[file.Scheme], UpdateBootRecord: file.HasBootRecord()}
+	request.RefuseToGuessVersion = true
 	if request.KeyVersion, err = issuer.AskKeyVersion(namespace, name, o.keyVersion); err != nil {
 		return err
 	}

@@ -11,7 +11,7 @@ func FuzzInventory(f *testing.F) {
 	f.Add("sep=;\nSerial;Name;labels;Site\n\"=\"\"007\"\"\";a;b=c d=e;\"x\ny\"\n1E+14;;;;z\n")
 	f.Add("Batch 7\n\nid,site\n1,K\xf6ln\nsite,id\nx,2\nTotal,2\n")
 	f.Fuzz(func(t *testing.T, text string) {
-		file, _ := parseInventory([]byte(text), "")
+		file, _ := parseInventory([]byte(text), "", keepAll)
 		ids := map[string]bool{}
 		for _, r := range file.rows {
 			id := strings.ToLower(r.entry.GetId())

@@ -9,9 +9,11 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/output"
 	"warder/cli/internal/session"
+	"warder/internal/slicesx"
 )
 
 // The limits of an inventory file and of one request.
@@ -23,9 +25,9 @@ const (
 )
 
 type importOptions struct {
-	profile, idColumn string
-	labels            []string
-	dryRun            bool
+	profile, idColumn   string
+	labels, keptColumns []string
+	dryRun              bool
 }
 
 // importReport is the output of "warder device import".
@@ -55,21 +57,49 @@ func newDeviceImportCmd(sess *session.Session) *cobra.Command {
   name                                the name in Warder; the default is made from the ID
   model, profile                      the device's model, and the profile of its certificate
   labels                              key=value, with spaces between them; "key=" removes one
-  any other                           a label: "Install date" becomes the key install-date
+
+If the file has other columns, name those to keep with --keep-column, or give --keep-column none. "Install date" becomes the
+label install-date. Labels are not secret. The cells of all other columns stay on this machine, even if they are keys or passwords.
 
 Commas, semicolons or tabs can separate the columns. The file can be in UTF-8, UTF-16 or Windows-1252. Titles above the headings, repeated
 headings and totals are skipped with a notice. An ID that a spreadsheet has rounded, such as 1.23E+11, is refused.
 
 An empty cell changes nothing. The command applies the valid lines and lists the others.
 You can repeat it. With --format json, it reports every line.`,
-		Example: "  warder device import batch-7.csv --namespace plant --profile meters --label batch=7 --dry-run",
+		Example: "  warder device import batch-7.csv --namespace plant --profile meters --keep-column site --dry-run",
 		RunE:    sess.Call(func(c *session.Client) error { return importDevices(c, o) }),
 	}
 	cmd.Flags().StringVar(&o.profile, "profile", "", "profile of the devices whose line names none")
 	cmd.Flags().StringArrayVar(&o.labels, "label", nil, "label for all devices, as key=value; may be repeated")
 	cmd.Flags().StringVar(&o.idColumn, "id-column", "", "heading of the column with the maker's ID")
+	cmd.Flags().StringSliceVar(&o.keptColumns, "keep-column", nil,
+		"`heading` of a further column that becomes a label, or none; may be repeated")
 	cmd.Flags().BoolVar(&o.dryRun, "dry-run", false, "check the file against the inventory, and change nothing")
 	return cmd
+}
+
+// readInventory parses the command's file. It refuses to guess which of the unknown columns may leave the machine.
+func readInventory(c *session.Client, o importOptions) (file inventory, _ error) {
+	text, err := c.ReadLongFile("inventory", c.Args[0], maxInventory)
+	if err != nil {
+		return file, err
+	}
+	kept := slicesx.Map(o.keptColumns, toKey)
+	if file, err = parseInventory(text, o.idColumn, func(key string) bool { return slices.Contains(kept, key) }); err != nil {
+		return file, failure.New("see warder device import --help; nothing was imported", "inventory %s: %w", c.Args[0], err)
+	}
+	others := slicesx.JoinFirst(file.others, maxNamed, "see the file")
+	if len(kept) == 0 && len(file.others) > 0 {
+		return file, failure.New("name those that may become labels, which are not secret, with --keep-column NAME, or give --keep-column none",
+			"nothing was imported: inventory %s has further columns: %s", c.Args[0], others)
+	}
+	for _, key := range kept {
+		if key != command.None && !isKnownColumn(key) && !slices.Contains(file.others, key) {
+			return file, failure.New("its further columns are: "+cmp.Or(others, "none"),
+				"nothing was imported: inventory %s has no column %q for --keep-column", c.Args[0], key)
+		}
+	}
+	return file, nil
 }
 
 func importDevices(c *session.Client, o importOptions) error {
@@ -77,13 +107,9 @@ func importDevices(c *session.Client, o importOptions) error {
 	if err != nil {
 		return err
 	}
-	text, err := c.ReadLongFile("inventory", c.Args[0], maxInventory)
+	file, err := readInventory(c, o)
 	if err != nil {
 		return err
-	}
-	file, err := parseInventory(text, o.idColumn)
-	if err != nil {
-		return failure.New("see warder device import --help; nothing was imported", "inventory %s: %w", c.Args[0], err)
 	}
 	rows := file.rows
 	report := importReport{DryRun: o.dryRun, IDColumn: file.idHeading, Notices: file.notices, Counts: map[string]int{"created": 0, "updated": 0, "unchanged": 0, "refused": 0}}

@@ -44,6 +44,9 @@ func newProfilePutCmd(sess *session.Session) *cobra.Command {
 The subject can contain {name}, {namespace}, {id} and {model}, from the inventory. A DNS name can contain {name} and {namespace}. Warder
 takes only the public key from a device's certificate request.
 
+A manufacturer's CA also vouches for the devices of its other customers. So it admits only those that you have imported,
+unless you add --listed-only=false.
+
 For an existing NAME, repeat each setting, or remove it with "none".`,
 		Example: "  warder device profile put plant/meters --issuer devices --subject 'CN={name},O=Acme'",
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) (err error) {
@@ -60,6 +63,9 @@ For an existing NAME, repeat each setting, or remove it with "none".`,
 			}
 			if p.TpmMakersPem, err = c.ReadCertificates(tpmMakers...); err != nil {
 				return err
+			}
+			if !c.Cmd.Flags().Changed("listed-only") {
+				p.ListedOnly = p.GetManufacturersPem() != ""
 			}
 			if err := confirmProfile(c, yes, p); err != nil {
 				return err
@@ -81,7 +87,8 @@ For an existing NAME, repeat each setting, or remove it with "none".`,
 	command.DurationVar(f, &grace, "renew-after-expiry", 0, "how long a device can still renew its latest certificate after that has expired")
 	f.StringSliceVar(&p.Groups, "group", nil, "group that each device joins, for use in policies; may be repeated")
 	f.StringArrayVar(&manufacturers, "manufacturer", nil, "file with a CA whose certificates let a device enrol without a token; may be repeated")
-	f.BoolVar(&p.ListedOnly, "listed-only", false, "with --manufacturer: admit only devices that the inventory lists with this profile")
+	f.BoolVar(&p.ListedOnly, "listed-only", false,
+		"admit only devices that the inventory lists with this profile (default: true with --manufacturer)")
 	f.StringArrayVar(&tpmMakers, "tpm-maker", nil, "file with a CA of TPMs; the device's key must be in such a TPM; may be repeated")
 	f.StringVar(&p.CrlUrl, "crl-url", "", "address of the revocation list, for the certificates")
 	command.AddYesFlag(cmd, &yes)

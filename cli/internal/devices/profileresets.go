@@ -4,6 +4,8 @@ import (
 	"strconv"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/command"
 	"warder/cli/internal/session"
@@ -29,7 +31,9 @@ func checkProfileResets(c *session.Client, stored, next *warderv1.DeviceProfile)
 	})
 	add("group", func(p *warderv1.DeviceProfile) string { return strings.Join(p.GetGroups(), ",") })
 	add("manufacturer", func(p *warderv1.DeviceProfile) string { return fileIfSet(p.GetManufacturersPem()) })
-	add("listed-only", func(p *warderv1.DeviceProfile) string { return strconv.FormatBool(p.GetListedOnly()) })
+	if stored.GetListedOnly() && next.GetListedOnly() && !proto.Equal(stored, next) { // the call that has created it can be repeated
+		settings = append(settings, command.Setting{Flag: "listed-only", Stored: "true", Default: "false"})
+	}
 	add("tpm-maker", func(p *warderv1.DeviceProfile) string { return fileIfSet(p.GetTpmMakersPem()) })
 	add("crl-url", (*warderv1.DeviceProfile).GetCrlUrl)
 	return command.CheckResets(c.Cmd, settings...)

@@ -58,7 +58,6 @@ for profiles with --server until the longest lifetime of its profiles has passed
 				}
 				moved.Profiles = append(moved.Profiles, reply.GetProfile())
 			}
-			c.Notice("make a backup now: an earlier one does not know this rotation")
 			return c.Show(moved, func(t *output.Table) {
 				t.Row("PROFILE", "ISSUER")
 				for _, p := range moved.GetProfiles() {
@@ -162,6 +161,9 @@ func confirmProfile(c *session.Client, yes bool, p *warderv1.DeviceProfile) erro
 	old, err := findByName(all.GetProfiles(), "profile", p.GetName())
 	if err != nil {
 		return nil //nolint:nilerr // a new profile has no devices
+	}
+	if old.GetManufacturersPem() != "" && !c.Cmd.Flags().Changed("listed-only") { // a stored profile keeps admitting its devices
+		p.ListedOnly = p.GetListedOnly() && old.GetListedOnly()
 	}
 	if err := checkProfileResets(c, old, p); err != nil {
 		return err

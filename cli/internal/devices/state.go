@@ -21,23 +21,11 @@ const (
 	revoked   = warderv1.DeviceState_DEVICE_STATE_REVOKED
 )
 
-func addKeepReadingsFlag(cmd *cobra.Command, keep *bool) {
-	cmd.Flags().BoolVar(keep, "keep-readings", false,
-		"let the device's earlier readings still verify; only if its hardware is broken or retired, and not stolen")
-}
-
-// describeReadings says what the end of some devices' certificates does to their readings.
-func describeReadings(devices string, keep bool) string {
-	if keep {
-		return "the valid readings of " + devices + " stay valid, so whoever has the old hardware's key can still sign readings " +
-			"for the days of its tokens; a later revocation or suspension voids them"
-	}
-	return session.ReadingsEnd(devices) + "; if the hardware was not stolen, --keep-readings prevents that"
-}
-
 // deviceChange is what a command does to one device, or to each selected device to which it applies.
 type deviceChange struct {
 	applies func(*warderv1.Device) bool
+	// check can refuse the whole command before any change. It is optional.
+	check func(*session.Client, batch) error
 	// notice returns what the user must know before the change of some devices. It is optional.
 	notice func(devices string) string
 	// effect is for the confirmation. If it is empty, the command asks for none.
@@ -61,6 +49,11 @@ func withDevices(sess *session.Session, cmd *cobra.Command, change deviceChange)
 		if err := b.checkNotEmpty(c); err != nil {
 			return err
 		}
+		if change.check != nil {
+			if err := change.check(c, b); err != nil {
+				return err
+			}
+		}
 		if change.notice != nil {
 			c.Notice(change.notice(b.describe()))
 		}
@@ -77,6 +70,7 @@ func setState(c *session.Client, d *warderv1.Device, request *warderv1.SetDevice
 	request.Namespace, request.Name = d.GetNamespace(), d.GetName()
 	reply, err := fleetService(c).SetDeviceState(c.Context(), request)
 	r.ID, r.State = cmp.Or(reply.GetDevice().GetId(), r.ID), output.Enum(reply.GetDevice().GetState())
+	r.warnings, r.missedTokensExpire = reply.GetWarnings(), reply.GetMissedTokensExpireAt()
 	return err
 }
 
@@ -87,23 +81,22 @@ func changeTo(state warderv1.DeviceState) func(*session.Client, *warderv1.Device
 }
 
 func newDeviceSuspendCmd(sess *session.Session) *cobra.Command {
-	return withDevices(sess, &cobra.Command{
-		Use: "suspend [NAME]", Short: "Refuse devices until they are resumed, and put their certificates on hold",
-		Long: `Refuse devices until they are resumed, and put their certificates on hold.
+	cmd := withDevices(sess, &cobra.Command{
+		Use: "suspend [NAME]", Short: "Refuse devices until they are resumed, and put their certificates and readings on hold",
+		Long: `Refuse devices until they are resumed, and put their certificates and delegated tokens on hold.
 
-This revokes their delegated tokens, so their earlier readings stop verifying. Resuming does not undo that, so the command asks first.`,
+Verifiers refuse all their readings from the next trust file on, and accept them again after "warder device resume".`,
 		Example: "  warder device suspend --namespace plant --label batch=7",
-	}, deviceChange{
-		applies: inState(pending, active, expired, suspended), notice: session.ReadingsEnd,
-		effect: "suspend", do: changeTo(suspended),
-	})
+	}, deviceChange{applies: inState(pending, active, expired, suspended), do: changeTo(suspended)})
+	cmd.Flags().Bool("yes", false, "has no effect, because the command asks no question")
+	return cmd
 }
 
 func newDeviceResumeCmd(sess *session.Session) *cobra.Command {
 	return withDevices(sess, &cobra.Command{
-		Use: "resume [NAME]", Short: "Accept suspended devices again; their signing tokens stay revoked",
+		Use: "resume [NAME]", Short: "Accept suspended devices, their certificates and their readings again",
 		Example: "  warder device resume plant/meter-7",
-	}, deviceChange{applies: inState(suspended), notice: session.NeedsFeedToken, do: changeTo(active)})
+	}, deviceChange{applies: inState(suspended), do: changeTo(active)})
 }
 
 func newDeviceRevokeCmd(sess *session.Session) *cobra.Command {
@@ -150,9 +143,11 @@ func newDeviceReplaceCmd(sess *session.Session) *cobra.Command {
 		Use: "replace [NAME]", Short: "Revoke devices, and create the tokens with which others take their names",
 		Long: `Revoke a device, and create an enrolment token for its replacement. The name, labels, groups and signing keys stay.
 
-The old hardware's readings stop verifying. If it is broken, and was not stolen, give --keep-readings.
+If the device has had a delegated token, say what happens to its readings. Give --keep-readings if the hardware is broken,
+or --keep-readings=false if it may be stolen: they then stop verifying.
+
 With --id, the device gets that ID, and hardware with a manufacturer's certificate for it can enrol without the token.`,
-		Example: "  warder device replace plant/meter-7 --id SN-0108",
+		Example: "  warder device replace plant/meter-7 --id SN-0108 --keep-readings",
 		PreRunE: func(*cobra.Command, []string) error {
 			if o.ttl < minTokenTTL || o.ttl > 30*output.Day { // before anything is revoked
 				return failure.New("give a --ttl of 10s to 30d", "--ttl is out of range")
@@ -179,6 +174,7 @@ With --id, the device gets that ID, and hardware with a manufacturer's certifica
 	}
 	withDevices(sess, cmd, deviceChange{
 		applies: anyDevice, effect: "revoke and replace", do: replace,
+		check:  func(c *session.Client, b batch) error { return requireReadingsChoice(c, b, anyDevice) },
 		notice: func(devices string) string { return describeReadings(devices, keep) },
 	})
 	cmd.MarkFlagsMutuallyExclusive("id", "label")

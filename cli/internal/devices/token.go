@@ -72,7 +72,8 @@ and the command names the others. --revoke-earlier ends the unused tokens of all
 The profile decides which device CA issues the certificate. Without a profile, the cluster's CA issues one that only Warder accepts.
 A device that enrols again keeps its own groups, unless you give --group or --drop-groups.
 
-When an active device uses a token of --re-enrol, its earlier readings stop verifying, unless you give --keep-readings.`,
+With --re-enrol, an active device that has had a delegated token needs --keep-readings or --keep-readings=false.
+With the latter, its earlier readings stop verifying when it uses the token.`,
 		Example: "  warder device token plant/meter-7 --profile meters --ttl 1h",
 		RunE: sess.Call(func(c *session.Client) error {
 			states := []warderv1.DeviceState{pending, expired}
@@ -84,6 +85,9 @@ When an active device uses a token of --re-enrol, its earlier readings stop veri
 				return err
 			}
 			if o.reEnrol && len(b.chosen) > 0 {
+				if err := requireReadingsChoice(c, b, inState(active)); err != nil {
+					return err
+				}
 				c.Notice("once the token is used, " + describeReadings(b.describe(), o.keepReadings))
 			}
 			if selected.isSet() {

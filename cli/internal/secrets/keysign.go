@@ -45,7 +45,7 @@ which needs the action key.read. "openssl pkeyutl -verify" of OpenSSL 3.5 accept
 			if err != nil {
 				return err
 			}
-			request.KeyVersion = version
+			request.KeyVersion, request.RefuseToGuessVersion = version, true
 			var hashedFor uint32
 			if request.GetInput() == nil {
 				if hashedFor, err = addMu(sess, request, args[0], args[1]); err != nil {

@@ -20,7 +20,8 @@ import (
 
 // AddKeyVersionFlag adds --key-version.
 func AddKeyVersionFlag(cmd *cobra.Command, version *uint32) {
-	cmd.Flags().Uint32Var(version, "key-version", 0, "use this version of a firmware key, such as the one that shipped devices trust (default: the active one)")
+	cmd.Flags().Uint32Var(version, "key-version", 0,
+		"the version of a firmware key that the devices trust; signing needs it once the key has several")
 }
 
 // withKeyReader calls fn with a client that can read a key. It spares a token of the user's, whose uses may be counted.

@@ -14,7 +14,8 @@ const requestInterval = time.Minute
 
 func requestKey() kv.Key { return kv.K("backup", "request") }
 
-// Request moves the next scheduled backup forward. It is for a change whose loss nothing could make up for, such as a key that encrypts.
+// Request moves the next scheduled backup forward. It is for a change that a restore must not lose: a new key or CA, or an
+// operator's revocation.
 func Request(tx *kv.Tx) { tx.Put(requestKey(), []byte("{}")) }
 
 // pendingRequest returns the revision of the last request, or 0.

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
@@ -16,6 +17,7 @@ import (
 	"warder/api/archive/storage"
 	"warder/api/recovery"
 	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/identity"
 	"warder/daemon/core/seal"
 	"warder/hsm"
 	"warder/internal/durable"
@@ -23,25 +25,18 @@ import (
 	"warder/keystore/kv"
 )
 
-// RevocationFinder reports the changes between two states that took a right away or destroyed a key. Each package that stores rights or
-// keys has a finder. object names what changed, and change says how, such as "was revoked".
-type RevocationFinder func(earlier, later *kv.Tx, report func(object, change string)) error
-
-// RevocationKeeper adds to a restored state the revocations that the state of another backup has. That state can be from another history of
-// the cluster. isLater says whether its backup is the later one.
-type RevocationKeeper func(ctx context.Context, restored *kv.DB, other *kv.Tx, isLater bool, report func(object, change string)) error
-
-// LossFinder returns the keys that a later state has, and a restored one lacks.
-type LossFinder func(restored, later *kv.Tx) ([]*warderv1.LostKey, error)
-
 // RestorerConfig configures a Restorer. All fields are required.
 type RestorerConfig struct {
 	Dir         string // for uploaded files and sandboxes; on the same file system as the node's state
 	Node        string
 	TrustDomain string
+	Clock       func() time.Time
+	Identities  Identities
 	Keep        []RevocationKeeper
-	Finders     []RevocationFinder // they see the state after Keep
-	Losses      []LossFinder
+	// KeepForDevices run after Keep, unless the request readmits devices.
+	KeepForDevices []RevocationKeeper
+	Finders        []RevocationFinder // they see the state after the keepers
+	Losses         []LossFinder
 	// CheckReadable returns an error if a state needs a newer version of the program.
 	CheckReadable func(*kv.Tx) error
 	// Migrate brings a state to this program's formats, before anything is merged into it.
@@ -156,25 +151,11 @@ func (r *Restorer) makePlan(ctx context.Context, request *warderv1.PlanRestoreRe
 		}
 		plan.Warnings = append(plan.Warnings, fmt.Sprintf("this node's root key will have only %d bits", bits))
 	}
-	plan.ComparedUntil = plan.GetTime()
-	for _, id := range append([]string{request.GetLaterBackupId()}, request.GetOtherBackupIds()...) {
-		if id == "" {
-			continue
-		}
-		other, err := archive.Load(ctx, r.files, id)
-		if err != nil {
-			return nil, err
-		}
-		// A fault in the other state may be the reason for the restore, so it must not prevent the restore.
-		switch err := r.compare(ctx, j, request, restored, source{store: r.files, backup: other, keys: from.keys}, emit); {
-		case err != nil && id < r.backup.ID:
-			plan.Warnings = append(plan.Warnings, fmt.Sprintf("cannot search the earlier backup %s for revocations: %v", id, err))
-		case err != nil:
-			plan.Warnings = append(plan.Warnings, fmt.Sprintf("cannot search the later backup %s for revocations: %v", id, err))
-			plan.ComparedUntil = plan.GetTime()
-		case id == request.GetLaterBackupId():
-			plan.ComparedUntil = timestamppb.New(other.Time)
-		}
+	others := &comparison{
+		Restorer: r, request: request, plan: plan, job: j, restored: restored, emit: emit, keyless: map[identity.Principal]bool{},
+	}
+	if err := others.run(ctx, from.keys); err != nil {
+		return nil, err
 	}
 	return plan, ctx.Err()
 }
@@ -223,65 +204,6 @@ func (r *Restorer) describe(ctx context.Context, j *job, restored *sandbox, toke
 		}
 		return err
 	})
-}
-
-// compare restores another backup into a second sandbox, and keeps its revocations. For the request's later backup, it also reports
-// those that it cannot keep, and the keys that the restore loses.
-func (r *Restorer) compare(
-	ctx context.Context, j *job, request *warderv1.PlanRestoreRequest, restored *sandbox, from source, emit func(*warderv1.PlanRestoreResponse),
-) (err error) {
-	dir := filepath.Join(r.cfg.Dir, "later")
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	other, err := from.restoreInto(ctx, j, dir)
-	if err != nil {
-		return err
-	}
-	defer other.store.Close()
-	j.begin("looking for later revocations", 0, recordsUnit)
-	kept := func(object, change string) {
-		emit(&warderv1.PlanRestoreResponse{Kept: &warderv1.UndoneRevocation{Object: object, Change: change}})
-	}
-	undone := func(object, change string) {
-		emit(&warderv1.PlanRestoreResponse{Undone: &warderv1.UndoneRevocation{Object: object, Change: change}})
-	}
-	return other.db.View(ctx, func(otherTx *kv.Tx) (keepErr error) {
-		if !request.GetReadmitDevices() {
-			for _, keep := range r.cfg.Keep {
-				keepErr = errors.Join(keepErr, keep(ctx, restored.db, otherTx, from.backup.ID >= r.backup.ID, kept))
-			}
-		}
-		if from.backup.ID != request.GetLaterBackupId() {
-			return keepErr
-		}
-		return errors.Join(keepErr, restored.db.View(ctx, func(restoredTx *kv.Tx) error {
-			for _, find := range r.cfg.Finders {
-				if err := find(restoredTx, otherTx, undone); err != nil {
-					return err
-				}
-			}
-			return r.reportLosses(restoredTx, otherTx, emit)
-		}))
-	})
-}
-
-// maxAffected is how many identities one message of a plan names.
-const maxAffected = 1000
-
-func (r *Restorer) reportLosses(restored, later *kv.Tx, emit func(*warderv1.PlanRestoreResponse)) error {
-	for _, find := range r.cfg.Losses {
-		keys, err := find(restored, later)
-		if err != nil {
-			return err
-		}
-		for _, key := range keys {
-			affected := slices.Sorted(slices.Values(key.GetAffected()))
-			emit(&warderv1.PlanRestoreResponse{Lost: &warderv1.LostKey{Object: key.GetObject(), Effect: key.GetEffect(), Next: key.GetNext()}})
-			for some := range slices.Chunk(affected, maxAffected) {
-				emit(&warderv1.PlanRestoreResponse{Lost: &warderv1.LostKey{Object: key.GetObject(), Affected: some}})
-			}
-		}
-	}
-	return nil
 }
 
 // Restored is the state of a plan before it becomes a node's state.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"warder/api/sessioncert"
+	"warder/daemon/core/backup"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/inventory"
@@ -90,6 +91,7 @@ func (s state) startRotation(tx *kv.Tx, callers Callers, now time.Time) error {
 	if err != nil {
 		return err
 	}
+	backup.Request(tx)
 	lastExpiry := now
 	for caller := range callers.All() {
 		for _, key := range caller.Keys {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"warder/daemon/core/backup"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/kvwrite"
 	"warder/keystore/keyring"
@@ -150,6 +151,9 @@ func (s *Service) Revoke(ctx context.Context, by identity.Principal, id string) 
 	}
 	err := s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
 		key, ends := revokedKey(revocationScope(by), id), revocationExpiry(id, s.cfg.Clock())
+		if by.Kind == identity.Operator {
+			backup.Request(tx)
+		}
 		text, _, err := tx.Get(key)
 		if errors.Is(err, kv.ErrNotFound) {
 			return putExpiry(tx, key, ends)
@@ -200,10 +204,10 @@ func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) 
 }
 
 // KeepRevocations adds to a restored state the revocations of single tokens and leases that another state has.
-func KeepRevocations(ctx context.Context, restored *kv.DB, other *kv.Tx, report func(object, change string)) error {
-	keys, err := kvwrite.CopyMissing(ctx, restored, other, revokedPrefix())
+func KeepRevocations(ctx context.Context, m backup.Merge) error {
+	keys, err := kvwrite.CopyMissing(ctx, m.Restored, m.Other, revokedPrefix())
 	for _, key := range keys {
-		report("token or lease "+idIn(key), "was revoked")
+		m.Report("token or lease "+idIn(key), "was revoked")
 	}
 	return err
 }

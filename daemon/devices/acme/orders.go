@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"warder/daemon/core/backup"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/pki"
@@ -154,6 +155,7 @@ func (s *Store) revoke(ctx context.Context, c certificate, reason ca.Reason) (o 
 		if err != nil {
 			return err
 		}
+		backup.Request(tx)
 		return o.revoke(tx, reason, s.clock())
 	})
 	return o, err

@@ -5,8 +5,8 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"time"
 
+	"warder/daemon/core/backup"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/kvread"
@@ -19,35 +19,30 @@ import (
 
 // merge brings a restored state up to date with the state of another backup. It gets the ends of accounts, and the certificates, so that a
 // revocation can list them. It gets a new account only for one of its own unused keys.
-type merge struct {
-	other   *kv.Tx
-	isLater bool // otherwise the other state's account keys may be outdated
-	now     time.Time
-	report  func(object, change string)
-}
+type merge struct{ backup.Merge }
 
 // KeepRevocations adds to a restored state what another state knows about accounts and certificates. The revocation lists must be up to date.
-func KeepRevocations(ctx context.Context, restored *kv.DB, other *kv.Tx, isLater bool, now time.Time, report func(object, change string)) error {
+func KeepRevocations(ctx context.Context, from backup.Merge) error {
+	m := merge{from}
 	allOrders := func(tx *kv.Tx) ([]Order, error) { return kvjson.List[Order](tx, kv.K(orderPrefix)) }
-	accounts, accountsErr := kvjson.List[Account](other, kv.K(accountPrefix))
-	others, othersErr := allOrders(other)
-	own, ownErr := kvread.View(ctx, restored, allOrders)
-	bindings, err := kvread.View(ctx, restored, func(tx *kv.Tx) ([]Binding, error) { return kvjson.List[Binding](tx, kv.K(bindingPrefix)) })
+	accounts, accountsErr := kvjson.List[Account](m.Other, kv.K(accountPrefix))
+	others, othersErr := allOrders(m.Other)
+	own, ownErr := kvread.View(ctx, m.Restored, allOrders)
+	bindings, err := kvread.View(ctx, m.Restored, func(tx *kv.Tx) ([]Binding, error) { return kvjson.List[Binding](tx, kv.K(bindingPrefix)) })
 	if err := cmp.Or(accountsErr, othersErr, ownErr, err); err != nil {
 		return err
 	}
-	m := merge{other, isLater, now, report}
 	return errors.Join(
-		kvwrite.Each(ctx, restored, accounts, 64, m.keepAccount), kvwrite.Each(ctx, restored, bindings, 512, m.keepBinding),
-		kvwrite.Each(ctx, restored, slices.Concat(own, others), 64, m.keepOrder),
+		kvwrite.Each(ctx, m.Restored, accounts, 64, m.keepAccount), kvwrite.Each(ctx, m.Restored, bindings, 512, m.keepBinding),
+		kvwrite.Each(ctx, m.Restored, slices.Concat(own, others), 64, m.keepOrder),
 	)
 }
 
 // keepBinding deletes an unused key whose workload or creator was revoked or disabled.
 func (m merge) keepBinding(tx *kv.Tx, b Binding) error {
-	err := errors.Join(registry.CheckCreatorTx(m.other, b.Workload), registry.CheckCreatorTx(m.other, b.Creator))
-	if m.isLater && errors.Is(err, registry.ErrEpoch) {
-		m.report("ACME key of "+b.Workload.Principal.String(), "was revoked")
+	err := errors.Join(registry.CheckCreatorTx(m.Other, b.Workload), registry.CheckCreatorTx(m.Other, b.Creator))
+	if m.IsLater && errors.Is(err, registry.ErrEpoch) {
+		m.Report("ACME key of "+b.Workload.Principal.String(), "was revoked")
 		tx.Delete(kv.K(bindingPrefix, b.ID))
 	}
 	return nil
@@ -60,15 +55,15 @@ func (m merge) keepAccount(tx *kv.Tx, other Account) error {
 		if isUnused, err := kvjson.Find(tx, kv.K(bindingPrefix, other.ID), &Binding{}); err != nil || !isUnused {
 			return err
 		}
-		m.report("ACME key of "+other.Workload.String(), "was used")
+		m.Report("ACME key of "+other.Workload.String(), "was used")
 		tx.Delete(kv.K(bindingPrefix, other.ID))
 		return other.put(tx)
 	case err != nil || a.Status != statusValid:
 		return err
 	case other.Status != statusValid:
-		m.report("ACME account of "+a.Workload.String(), "was "+other.Status)
-	case m.isLater && !slices.Equal(a.Key, other.Key):
-		m.report("ACME account of "+a.Workload.String(), "has got another key")
+		m.Report("ACME account of "+a.Workload.String(), "was "+other.Status)
+	case m.IsLater && !slices.Equal(a.Key, other.Key):
+		m.Report("ACME account of "+a.Workload.String(), "has got another key")
 	default:
 		return nil
 	}
@@ -78,7 +73,7 @@ func (m merge) keepAccount(tx *kv.Tx, other Account) error {
 
 // keepOrder stores a valid certificate, and deletes one that is revoked.
 func (m merge) keepOrder(tx *kv.Tx, o Order) error {
-	if !o.IsValid(m.now) {
+	if !o.IsValid(m.Now) {
 		return nil
 	}
 	if isFinal, err := ca.IsRevokedForGood(tx, o.Workload.Namespace, o.Issued); err != nil || isFinal {
@@ -86,7 +81,7 @@ func (m merge) keepOrder(tx *kv.Tx, o Order) error {
 		return err
 	}
 	if _, err := enabledWorkload(tx, o.Workload); errors.Is(err, errDisabled) {
-		return cmp.Or(o.put(tx), o.revoke(tx, ca.OnHold, m.now))
+		return cmp.Or(o.put(tx), o.revoke(tx, ca.OnHold, m.Now))
 	} else if err != nil && !errors.Is(err, registry.ErrNotFound) {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"warder/daemon/core/backup"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/pki"
@@ -117,6 +118,7 @@ func (s *Store) Create(ctx context.Context, ca CA, lifetime time.Duration) (CA, 
 		return ca, err
 	}
 	algorithm := ca.Key.Scheme().X509
+	subject = devicecert.WithUTF8Strings(subject)
 	if ca.Request, err = x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{Subject: subject, SignatureAlgorithm: algorithm}, signer); err != nil {
 		return ca, err
 	}
@@ -178,6 +180,7 @@ func (s *Store) Install(ctx context.Context, namespace, name identity.Name, text
 			return err
 		}
 		ca.Chain = signingkey.DER(chain)
+		backup.Request(tx)
 		return kvjson.Put(tx, caKey(namespace, name), ca)
 	})
 	return ca, err

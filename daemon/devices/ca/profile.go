@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"warder/daemon/core/backup"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/kvwrite"
@@ -176,6 +177,9 @@ func (s *Store) PutProfile(ctx context.Context, p Profile, moveServersNow bool) 
 		}
 		if err != nil {
 			return err
+		}
+		if old.CA != p.CA {
+			backup.Request(tx)
 		}
 		p.ChallengeKey, p.Order, p.FirstGroups = old.ChallengeKey, old.Order, old.FirstGroups
 		if p.FirstGroups == nil {

@@ -5,29 +5,35 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
+	"warder/daemon/core/backup"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/kvwrite"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
 
-// KeepRevocations adds to the lists of a restored state the entries that another state has. It leaves out holds, which can end.
-func KeepRevocations(ctx context.Context, restored *kv.DB, other *kv.Tx, now time.Time, report func(object, change string)) error {
-	all, err := List(other, identity.Name{})
+// KeepRevocations adds to the lists of a restored state the entries that another state has. It leaves out holds, which can end,
+// and the spared serial numbers.
+func KeepRevocations(ctx context.Context, m backup.Merge, spared map[string]bool) error {
+	all, err := List(m.Other, identity.Name{})
 	for _, ca := range all {
-		entries, readErr := kvjson.List[revocation](other, kv.K(revokedPrefix, ca.Namespace.String(), ca.Name.String()))
+		entries, readErr := kvjson.List[revocation](m.Other, kv.K(revokedPrefix, ca.Namespace.String(), ca.Name.String()))
+		entries = slices.DeleteFunc(entries, func(one revocation) bool {
+			return one.Reason == OnHold || m.Now.Sub(one.NotAfter) > keepExpired || spared[one.Serial]
+		})
 		added := 0
-		err = errors.Join(err, readErr, kvwrite.Each(ctx, restored, entries, 512, func(tx *kv.Tx, one revocation) error {
-			if isFinal, err := IsRevokedForGood(tx, ca.Namespace, one.Issued); err != nil || isFinal || one.Reason == OnHold || now.Sub(one.NotAfter) > keepExpired {
+		err = errors.Join(err, readErr, kvwrite.Each(ctx, m.Restored, entries, 512, func(tx *kv.Tx, one revocation) error {
+			if isFinal, err := IsRevokedForGood(tx, ca.Namespace, one.Issued); err != nil || isFinal {
 				return err
 			}
 			added++
 			return Revoke(tx, ca.Namespace, one.Issued, one.Reason, one.Time)
 		}))
 		if added > 0 {
-			report(fmt.Sprintf("certificates of the device CA %s/%s", ca.Namespace, ca.Name), fmt.Sprintf("were revoked: %d", added))
+			m.Report(fmt.Sprintf("certificates of the device CA %s/%s", ca.Namespace, ca.Name), fmt.Sprintf("were revoked: %d", added))
 		}
 	}
 	return err

@@ -5,7 +5,6 @@ package firmware
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	"warder/daemon/core/problem"
@@ -112,24 +111,5 @@ func (s *Signer) Reset(ctx context.Context, key signingkey.Key, record *signingk
 	return s.keys.Record(ctx, key, record, func(tx *kv.Tx) error {
 		tx.Delete(highestKey(key))
 		return nil
-	})
-}
-
-// FindRevocations reports the keys that have signed a higher version between two states, and the grants that were used.
-func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) error {
-	err := later.EachChanged(kv.K(highestPrefix), earlier, func(item kv.Item, _ []byte) error {
-		last, err := kvjson.Decode[highest](item.Value)
-		report("key "+strings.Join(item.Key.Parts()[1:], "/"), fmt.Sprintf("has signed version %s with security counter %d", last.Version, last.SecurityCounter))
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	return earlier.EachChanged(kv.K(grantPrefix), later, func(item kv.Item, _ []byte) error {
-		grant, err := kvjson.Decode[Grant](item.Value)
-		if time.Now().Before(grant.Expires) {
-			report("a signing grant of "+grant.Signer.String(), "was used")
-		}
-		return err
 	})
 }

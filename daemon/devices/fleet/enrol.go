@@ -24,7 +24,6 @@ import (
 	"warder/daemon/devices/enrolment"
 	"warder/daemon/secrets/signingkey"
 	"warder/keystore/kv"
-	"warder/keystore/kvjson"
 )
 
 // Invitation says how a planned enrolment token relates to the inventory.
@@ -339,15 +338,15 @@ func (s *Store) endEarlier(tx *kv.Tx, r *record, token *enrolment.Token) error {
 		return nil
 	}
 	if r.hasExpired(s.cfg.Clock()) { // the clock may be wrong
-		return s.retire(tx, r, false)
+		return s.retire(tx, r, Transition{})
 	}
 	if len(r.known.Keys) == 0 { // its revocation has decided about its readings
-		return s.retire(tx, r, false)
+		return s.retire(tx, r, Transition{})
 	}
 	if token != nil && token.KeepsReadings {
-		return s.retire(tx, r, false)
+		return s.retire(tx, r, Transition{})
 	}
-	return s.revoke(tx, r, false)
+	return s.revoke(tx, r, Transition{})
 }
 
 func (r *record) hasExpired(now time.Time) bool {
@@ -383,7 +382,7 @@ func (s *Store) planByCertificate(tx *kv.Tx, a Application, p *plan) (err error)
 		return err
 	}
 	p.groups = slices.Concat(own, p.profile.Groups)
-	isKnown, err := kvjson.Find(tx, idKey(a.Device.Namespace, a.ID), new(identity.Name))
+	known, err := findID(tx, a.Device.Namespace, a.ID)
 	if err != nil {
 		return err
 	}
@@ -391,7 +390,7 @@ func (s *Store) planByCertificate(tx *kv.Tx, a Application, p *plan) (err error)
 	switch state := p.state(s.cfg.Clock()); {
 	case !isListed && p.profile.ListedOnly, isListed && p.Profile != a.Profile:
 		return fmt.Errorf("%w: the inventory does not list the ID %q with the profile %s", ErrNotAdmitted, a.ID, a.Profile)
-	case p.listed && !strings.EqualFold(p.ID, a.ID), !p.listed && isKnown, state == Revoked:
+	case p.listed && !strings.EqualFold(p.ID, a.ID), !p.listed && known.isBarred(), state == Revoked:
 		return fmt.Errorf("%w: the device with the ID %q was revoked or replaced", ErrNotAdmitted, a.ID)
 	case p.NeedsToken:
 		return fmt.Errorf("%w: the device with the ID %q needs an enrolment token", ErrNotAdmitted, a.ID)

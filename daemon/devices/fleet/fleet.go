@@ -16,6 +16,7 @@ import (
 	"sync"
 	"time"
 
+	"warder/daemon/core/backup"
 	"warder/daemon/core/cache"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
@@ -43,7 +44,7 @@ var (
 		problem.Hint("let it renew its certificate, or create a token with: warder device token NAME --re-enrol"))
 	ErrOtherKey = problem.Public(problem.AlreadyExists, "the device has enrolled already, with another key",
 		problem.Hint("if it has lost that key or the answer, revoke the key and let it enrol again: "+
-			"warder device replace NAME --id ID --keep-readings; if somebody else may have enrolled, leave out --keep-readings"))
+			"warder device replace NAME --id ID --keep-readings; if somebody else may have enrolled, write --keep-readings=false"))
 	ErrNotAdmitted = problem.Public(problem.PermissionDenied, "the device may not enrol or renew", problem.Hint("an operator can see its state with: warder device show NAME"))
 	ErrChanged     = problem.Public(problem.Conflict, "the device has changed during the request", problem.Hint("repeat the request"))
 )
@@ -55,6 +56,7 @@ type Config struct {
 	Authority  *pki.Authority // issues the certificates of devices without a profile
 	CAs        *ca.Store
 	Tokens     *enrolment.Tokens
+	Series     delegation.Series
 	Clock      func() time.Time
 	// SteadyClock decides when a device's expired certificates are forgotten.
 	SteadyClock func() time.Time
@@ -204,6 +206,7 @@ type Transition struct {
 	MayResume bool
 	// KeepsReadings lets [Pending] and [Revoked] leave the device's delegated tokens valid.
 	KeepsReadings bool
+	By            identity.Principal // the caller
 }
 
 func (t Transition) revokes() bool { return t.To == Pending || t.To == Revoked }
@@ -229,6 +232,9 @@ func (s *Store) SetState(ctx context.Context, p identity.Principal, t Transition
 		if err := product.Require(tx, product.Devices); err != nil {
 			return err
 		}
+		if t.To != Active {
+			backup.Request(tx)
+		}
 		r, err := readExisting(tx, p)
 		switch {
 		case err != nil:
@@ -236,7 +242,7 @@ func (s *Store) SetState(ctx context.Context, p identity.Principal, t Transition
 		case t.To == Active && r.state(s.cfg.Clock()) == Revoked:
 			return fmt.Errorf("%w: %s is revoked, and needs a new enrolment token", signingkey.ErrInput, p)
 		case !t.revokes():
-			return s.suspend(tx, r, t.To == Suspended)
+			return s.suspend(tx, r, t)
 		case t.To == Pending && r.isSuspended() && !t.MayResume:
 			return ErrChanged
 		}
@@ -244,7 +250,10 @@ func (s *Store) SetState(ctx context.Context, p identity.Principal, t Transition
 		if t.KeepsReadings {
 			end = s.retire
 		}
-		if err := end(tx, &r, t.MayResume); err != nil || t.To == Revoked {
+		if err := end(tx, &r, t); err != nil || t.To == Revoked {
+			return err
+		}
+		if err := checkIDIsFree(tx, p, t.ID); err != nil {
 			return err
 		}
 		if err := setID(tx, &r.Entry, t.ID); err != nil {
@@ -267,37 +276,42 @@ func readExisting(tx *kv.Tx, p identity.Principal) (record, error) {
 	return r, err
 }
 
-func (s *Store) suspend(tx *kv.Tx, r record, suspended bool) error {
+// suspend suspends or resumes a device.
+func (s *Store) suspend(tx *kv.Tx, r record, t Transition) error {
 	if !r.registered {
-		r.Suspended = suspended
+		r.Suspended = t.To == Suspended
 		return r.put(tx)
 	}
 	state := registry.Enabled
-	if suspended {
+	if t.To == Suspended {
 		state = registry.Disabled
 	}
-	return s.cfg.Identities.SetStateTx(tx, r.Principal, state)
+	return s.cfg.Identities.By(t.By).SetStateTx(tx, r.Principal, state)
 }
 
-// revoke revokes a device's certificates and tokens, and updates r. With resume, that ends a suspension, so that a replacement can enrol.
-func (s *Store) revoke(tx *kv.Tx, r *record, resume bool) (err error) {
+// revoke revokes a device's certificates and tokens, and updates r. With t.MayResume, that ends a suspension, so that a replacement can
+// enrol.
+func (s *Store) revoke(tx *kv.Tx, r *record, t Transition) (err error) {
 	if !r.registered {
-		r.Revoked, r.NeedsToken, r.Suspended, r.Generation = true, true, r.Suspended && !resume, r.Generation+1
-		return r.put(tx)
+		r.Revoked, r.NeedsToken, r.Suspended, r.Generation = true, true, r.Suspended && !t.MayResume, r.Generation+1
+		return errors.Join(r.put(tx), s.cfg.Series.Revoke(tx, r.Principal)) // a restore may have forgotten its enrolment
 	}
-	if err = s.cfg.Identities.ChangeTx(tx, r.Principal, (*registry.Identity).Revoke); err == nil && r.isSuspended() && resume {
-		err = s.suspend(tx, *r, false)
+	if err := s.cfg.Identities.By(t.By).ChangeTx(tx, r.Principal, (*registry.Identity).Revoke); err != nil {
+		return err
 	}
-	if err == nil {
-		*r, err = read(tx, r.Principal)
+	if r.isSuspended() && t.MayResume {
+		if err := s.suspend(tx, *r, Transition{To: Active}); err != nil {
+			return err
+		}
 	}
+	*r, err = read(tx, r.Principal)
 	return err
 }
 
 // retire is like revoke, but leaves the device's delegated tokens valid, so that its readings still verify.
-func (s *Store) retire(tx *kv.Tx, r *record, resume bool) error {
+func (s *Store) retire(tx *kv.Tx, r *record, t Transition) error {
 	kept := r.vouchers()
-	if err := delegation.KeepTokens(tx, r.Principal, func() error { return s.revoke(tx, r, resume) }); err != nil {
+	if err := s.cfg.Series.KeepTokens(tx, r.Principal, func() error { return s.revoke(tx, r, t) }); err != nil {
 		return err
 	}
 	if len(kept) == 0 {

@@ -19,6 +19,7 @@ import (
 	"warder/daemon/core/problem"
 	"warder/daemon/core/product"
 	"warder/daemon/devices/ca"
+	"warder/daemon/devices/delegation"
 	"warder/daemon/secrets/signingkey"
 	"warder/internal/lazy"
 	"warder/internal/slicesx"
@@ -39,6 +40,7 @@ type Status struct {
 	State             State
 	Contact, NotAfter time.Time
 	HasEnrolled       bool
+	MayHaveReadings   bool // see [delegation.MayHaveTokens]
 	// LostCA is the CA of an active device's latest certificate, if the cluster no longer has it, or the device's profile never had.
 	LostCA identity.Name
 }
@@ -87,6 +89,9 @@ func (s *Store) status(tx *kv.Tx, p identity.Principal, issuers issuerSet) (Stat
 	if status.State == Active {
 		status.LostCA = issuers.findLostCA(r.Entry)
 	}
+	if err == nil && r.registered {
+		status.MayHaveReadings, err = delegation.MayHaveTokens(tx, r.known)
+	}
 	return status, err
 }
 
@@ -127,7 +132,9 @@ func (s *Store) Import(ctx context.Context, namespace identity.Name, rows []Row,
 func importRow(tx *kv.Tx, namespace identity.Name, row Row, outcome *Outcome) (err error) {
 	switch {
 	case row.Name != "":
-		outcome.Name, err = identity.ParseName(row.Name)
+		if outcome.Name, err = identity.ParseName(row.Name); err != nil {
+			err = fmt.Errorf("the column name has %.80q, but %w; for free text, give that column another heading", row.Name, err)
+		}
 	case row.ID != "":
 		outcome.Name, err = nameForID(tx, namespace, row.ID)
 	default:
@@ -206,36 +213,38 @@ func (r *record) setProfile(tx *kv.Tx, text string) (err error) {
 // setFirstID gives a device without an ID one that no device has had. So an import cannot undo a revocation or a replacement, and cannot let
 // other hardware act as an enrolled device. An ID that a deleted device has left barred can be used again, but then needs a token.
 func (r *record) setFirstID(tx *kv.Tx, id string) error {
-	var holder identity.Name
-	isKnown, err := kvjson.Find(tx, idKey(r.Principal.Namespace, id), &holder)
+	known, err := findID(tx, r.Principal.Namespace, id)
 	if err != nil {
 		return err
 	}
-	if isKnown {
-		if err := checkFormerHolder(tx, Principal(r.Principal.Namespace, holder), id); err != nil {
-			return err
-		}
+	if known.holder.listed {
+		return known.refuseImport(id)
 	}
 	if r.ID != "" {
 		return fmt.Errorf("%w: %s has the ID %q, and only a replacement, which revokes that hardware, can change it; "+
 			"to add other hardware, give it another name", signingkey.ErrInput, r.Principal, r.ID)
 	}
-	r.NeedsToken = r.NeedsToken || r.registered || isKnown
+	r.NeedsToken = r.NeedsToken || r.registered || known.exists()
 	return setID(tx, &r.Entry, id)
 }
 
-// checkFormerHolder refuses an ID whose device is still listed. Its advice never touches that device, which may have new hardware in use.
-func checkFormerHolder(tx *kv.Tx, holder identity.Principal, id string) error {
-	other, err := read(tx, holder)
-	if err != nil || !other.listed {
-		return err
+// refuseImport refuses an ID whose device is still listed. Its advice never touches that device, which may have new hardware in use.
+func (k knownID) refuseImport(id string) error {
+	holder := k.holder.Principal
+	if !k.isCurrent() {
+		return fmt.Errorf("%w: %s had this ID before it was replaced; to use the old hardware as another device, import a new name "+
+			"without an ID, and then run: warder device replace %s/NEW-NAME --id %q", signingkey.ErrInput, holder, holder.Namespace, id)
 	}
-	if strings.EqualFold(other.ID, id) {
-		return fmt.Errorf("%w: %s has this ID; to use its former hardware as another device, import a new name without an ID",
-			signingkey.ErrInput, holder)
+	var state string
+	if k.holder.Revoked {
+		state = ", and is revoked"
 	}
-	return fmt.Errorf("%w: %s had this ID before it was replaced; to use the old hardware as another device, import a new name "+
-		"without an ID, and then run: warder device replace %s/NEW-NAME --id %q", signingkey.ErrInput, holder, holder.Namespace, id)
+	if !strings.EqualFold(k.spelling, id) {
+		return fmt.Errorf("%w: %s has this address as %q%s; to change that device, write its ID in the same way",
+			signingkey.ErrInput, holder, k.holder.ID, state)
+	}
+	return fmt.Errorf("%w: %s has this ID%s; to use its former hardware as another device, import a new name without an ID",
+		signingkey.ErrInput, holder, state)
 }
 
 // setID gives a device an ID that no other device of its namespace has. The caller stores the entry.

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"warder/daemon/core/backup"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/kvread"
@@ -25,21 +26,19 @@ import (
 // merge brings the devices of a restored state up to date with the state of another backup. A device gets that state's certificates,
 // revocations and suspension. It gets no right from it: profiles and groups stay, and so does a revocation or suspension that has ended there.
 type merge struct {
-	other      *kv.Tx
-	isLater    bool // otherwise its suspensions may have ended since
-	now        time.Time
-	report     func(object, change string)
+	backup.Merge
 	identities *registry.Registry // of the restored state, without observers
 	invited    map[identity.Principal]bool
 }
 
 // KeepRevocations adds to a restored state what another state knows about enrolment tokens and the devices' certificates.
 // The revocation lists must be up to date.
-func KeepRevocations(ctx context.Context, restored *kv.DB, other *kv.Tx, isLater bool, now time.Time, report func(object, change string)) error {
-	m := merge{other, isLater, now, report, registry.New(restored, func() time.Time { return now }, nil), map[identity.Principal]bool{}}
-	tokens, err := kvread.View(ctx, restored, enrolment.Unused)
+func KeepRevocations(ctx context.Context, from backup.Merge) error {
+	m := merge{from, registry.New(from.Restored, func() time.Time { return from.Now }, nil), map[identity.Principal]bool{}}
+	tokens, err := kvread.View(ctx, m.Restored, enrolment.Unused)
 	if err == nil {
-		err = kvwrite.Each(ctx, restored, slices.Collect(maps.Keys(tokens)), 512, func(tx *kv.Tx, key kv.Key) error { return m.keepToken(tx, key, tokens[key]) })
+		keep := func(tx *kv.Tx, key kv.Key) error { return m.keepToken(tx, key, tokens[key]) }
+		err = kvwrite.Each(ctx, m.Restored, slices.Collect(maps.Keys(tokens)), 512, keep)
 	}
 	if err != nil {
 		return err
@@ -48,20 +47,39 @@ func KeepRevocations(ctx context.Context, restored *kv.DB, other *kv.Tx, isLater
 	if err != nil {
 		return err
 	}
-	return errors.Join(kvwrite.Each(ctx, restored, devices, 32, m.keepDevice), kvwrite.Each(ctx, restored, barredIDs, 512, m.keepBarredID))
+	devices = slices.DeleteFunc(devices, func(p identity.Principal) bool { return m.Readmitted[p] })
+	return errors.Join(kvwrite.Each(ctx, m.Restored, devices, 32, m.keepDevice), kvwrite.Each(ctx, m.Restored, barredIDs, 512, m.keepBarredID))
+}
+
+// SerialsOf returns the serial numbers of the certificates that some devices have from device CAs.
+func SerialsOf(tx *kv.Tx, devices map[identity.Principal]bool) (map[string]bool, error) {
+	serials := map[string]bool{}
+	for p := range devices {
+		if p.Kind != identity.Device {
+			continue
+		}
+		r, err := read(tx, p)
+		if err != nil {
+			return nil, err
+		}
+		for _, one := range r.Certificates {
+			serials[one.Serial] = true
+		}
+	}
+	return serials, nil
 }
 
 // keepToken deletes an unused token that the other state would refuse.
 func (m merge) keepToken(tx *kv.Tx, key kv.Key, token enrolment.Token) error {
 	r, err := read(tx, token.Device)
-	o, otherErr := read(m.other, token.Device)
+	o, otherErr := read(m.Other, token.Device)
 	if err := cmp.Or(err, otherErr); err != nil || token.Generation != r.Generation || token.Round != r.TokenRound {
 		return err
 	}
 	m.invited[token.Device] = true
 	isUsed := o.Generation > token.Generation || !o.listed && o.registered && !token.Registered // release 0.1.0 had no entries
 	if isUsed || o.Generation == token.Generation && o.TokenRound > token.Round {
-		m.report("enrolment token of "+token.Device.String(), "was used or revoked")
+		m.Report("enrolment token of "+token.Device.String(), "was used or revoked")
 		tx.Delete(key)
 	}
 	return nil
@@ -69,8 +87,8 @@ func (m merge) keepToken(tx *kv.Tx, key kv.Key, token enrolment.Token) error {
 
 // list returns the other state's devices, and the keys of the IDs that belong to replaced or deleted hardware there.
 func (m merge) list() (devices []identity.Principal, barredIDs []kv.Key, _ error) {
-	entries, err := kvjson.List[Entry](m.other, kv.K(entryPrefix))
-	known, knownErr := registry.ListKindTx(m.other, identity.Device)
+	entries, err := kvjson.List[Entry](m.Other, kv.K(entryPrefix))
+	known, knownErr := registry.ListKindTx(m.Other, identity.Device)
 	if err := cmp.Or(err, knownErr); err != nil {
 		return nil, nil, err
 	}
@@ -81,7 +99,7 @@ func (m merge) list() (devices []identity.Principal, barredIDs []kv.Key, _ error
 	for _, one := range known {
 		all[one.Principal] = true
 	}
-	for item, err := range m.other.Scan(kv.K(idPrefix)) {
+	for item, err := range m.Other.Scan(kv.K(idPrefix)) {
 		if err != nil {
 			return nil, nil, err
 		}
@@ -94,7 +112,7 @@ func (m merge) list() (devices []identity.Principal, barredIDs []kv.Key, _ error
 
 // keepBarredID keeps a manufacturer's certificate with the ID from enrolling.
 func (m merge) keepBarredID(tx *kv.Tx, key kv.Key) error {
-	holder, err := kvjson.Get[identity.Name](m.other, key)
+	holder, err := kvjson.Get[identity.Name](m.Other, key)
 	if err != nil {
 		return err
 	}
@@ -107,7 +125,7 @@ func (m merge) keepBarredID(tx *kv.Tx, key kv.Key) error {
 	}
 	p := Principal(namespace, holder)
 	r, err := read(tx, p)
-	o, otherErr := read(m.other, p)
+	o, otherErr := read(m.Other, p)
 	if err := cmp.Or(err, otherErr); err != nil || o.Generation <= r.Generation || idKey(namespace, r.ID) != key {
 		return err
 	}
@@ -117,12 +135,12 @@ func (m merge) keepBarredID(tx *kv.Tx, key kv.Key) error {
 
 func (m merge) keepDevice(tx *kv.Tx, p identity.Principal) error {
 	r, err := read(tx, p)
-	o, otherErr := read(m.other, p)
+	o, otherErr := read(m.Other, p)
 	if err := cmp.Or(err, otherErr); err != nil {
 		return err
 	}
 	before, object := r, fmt.Sprintf("device %s/%s", p.Namespace, p.Name)
-	r.Suspended = before.isSuspended() || m.isLater && o.isSuspended()
+	r.Suspended = before.isSuspended() || m.IsLater && o.isSuspended()
 	hasEnded := o.known.Epoch > r.known.Epoch // without entries, only the epoch shows a revocation
 	if o.listed {
 		if hasEnded, err = m.followCertificates(tx, &r, o); err != nil {
@@ -134,16 +152,16 @@ func (m merge) keepDevice(tx *kv.Tx, p identity.Principal) error {
 	}
 	switch {
 	case r.Revoked && before.Revoked && r.Generation > before.Generation && !o.Revoked:
-		m.report(object, "was revoked before this backup; its later enrolment is revoked too")
+		m.Report(object, "was revoked before this backup; its later enrolment is revoked too")
 	case r.Revoked && !before.Revoked:
-		m.report(object, "was revoked")
+		m.Report(object, "was revoked")
 	case r.awaitsImport() && !before.awaitsImport():
-		m.report(object, "has enrolled; it can renew once an import gives it its profile")
+		m.Report(object, "has enrolled; it can renew once an import gives it its profile")
 	case hasEnded && slices.ContainsFunc(before.known.Keys, func(key registry.Key) bool { return !r.known.HasKey(key.Hash) }):
-		m.report(object, "was revoked or has enrolled again")
+		m.Report(object, "was revoked or has enrolled again")
 	}
 	if r.Suspended && !before.isSuspended() {
-		m.report(object, "was suspended")
+		m.Report(object, "was suspended")
 	}
 	if reflect.DeepEqual(r.Entry, before.Entry) {
 		return nil
@@ -173,7 +191,7 @@ func (m merge) followCertificates(tx *kv.Tx, r *record, o record) (hasEnded bool
 			return false, err
 		}
 	case len(o.Certificates) > 0 && !r.hasSerial(o.Certificates[len(o.Certificates)-1]) && !o.Latest.Time.Before(r.Latest.Time):
-		onlyHere := slices.DeleteFunc(r.validCertificates(m.now), o.hasSerial)
+		onlyHere := slices.DeleteFunc(r.validCertificates(m.Now), o.hasSerial)
 		r.Certificates, r.Latest = slices.Concat(onlyHere, o.Certificates), o.Latest
 	default: // the same enrolment, with nothing new
 		all = r.Certificates
@@ -199,11 +217,11 @@ func (m merge) listCertificate(tx *kv.Tx, r *record, one certificate) error {
 		return err
 	case isFinal && r.hasSerial(one):
 		r.Certificates = slices.DeleteFunc(slices.Clone(r.Certificates), func(c certificate) bool { return c.Serial == one.Serial })
-	case isFinal, m.now.After(one.NotAfter):
+	case isFinal, m.Now.After(one.NotAfter):
 	case !r.hasSerial(one):
-		return ca.Revoke(tx, namespace, one.Issued, ca.Unspecified, m.now)
+		return ca.Revoke(tx, namespace, one.Issued, ca.Unspecified, m.Now)
 	case r.Suspended:
-		return ca.Revoke(tx, namespace, one.Issued, ca.OnHold, m.now)
+		return ca.Revoke(tx, namespace, one.Issued, ca.OnHold, m.Now)
 	}
 	return nil
 }
@@ -236,7 +254,7 @@ func (m merge) followIdentity(tx *kv.Tx, r *record, o record, hasEnded, hasRenew
 	if r.Suspended {
 		next.SetState(registry.Disabled)
 	}
-	next.Epoch = max(next.Epoch, o.known.Epoch)
+	next.CatchUp(o.known)
 	if reflect.DeepEqual(next, r.known) {
 		return nil
 	}

@@ -129,12 +129,12 @@ func (h *History) hasForgotten(v PastVersion) bool {
 }
 
 // firstNumber returns the number with which a free name continues, so that no kept version shares its number with a later one.
-func (h *History) firstNumber() uint32 {
-	var highest uint32
+func (h *History) firstNumber(tx *kv.Tx) (uint32, error) {
+	number, err := keystore.LowestNumber(tx)
 	for _, v := range h.kept {
-		highest = max(highest, v.Number)
+		number = max(number, v.Number+1)
 	}
-	return highest + 1
+	return number, err
 }
 
 // Selector chooses a version in a [History]. The zero Selector chooses the one that was active at the last deletion.
@@ -256,8 +256,12 @@ func (s *Store) addCopy(
 	if err != nil {
 		return entry, err
 	}
-	if !history.Exists() {
-		return keystore.AddVersionFrom(tx, entry, history.firstNumber(), restored, info, now)
+	if history.Exists() {
+		return keystore.AddVersion(tx, entry, restored, info, now, now.Add(change.Grace))
 	}
-	return keystore.AddVersion(tx, entry, restored, info, now, now.Add(change.Grace))
+	number, err := history.firstNumber(tx)
+	if err != nil {
+		return entry, err
+	}
+	return keystore.AddVersionFrom(tx, entry, number, restored, info, now)
 }

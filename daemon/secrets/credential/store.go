@@ -89,7 +89,11 @@ func (s *Store) create(tx *kv.Tx, h Handle, kind entryInfo, format Format, first
 	if err != nil {
 		return keystore.Entry{}, err
 	}
-	entry, number := keystore.Entry{Ref: h.ref(), Info: info}, history.firstNumber()
+	number, err := history.firstNumber(tx)
+	if err != nil {
+		return keystore.Entry{}, err
+	}
+	entry := keystore.Entry{Ref: h.ref(), Info: info}
 	described, err := describeVersion(tx, &entry, first, first.Values, versionInfo{IsFirst: number > 1})
 	if err != nil {
 		return keystore.Entry{}, err

@@ -8,6 +8,7 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/attention"
+	"warder/daemon/core/backup"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/kvwrite"
 	"warder/keystore/kv"
@@ -137,17 +138,20 @@ func noteDropped(tx *kv.Tx, keys []Key) error {
 }
 
 // KeepRevocations removes from a restored state the keys that another state has dropped, also with their signer.
-func KeepRevocations(ctx context.Context, restored *kv.DB, other *kv.Tx, isLater bool, report func(object, change string)) error {
-	all, err := Store{DB: restored}.List(ctx, identity.Name{})
-	return cmp.Or(err, kvwrite.Each(ctx, restored, all, 16, func(tx *kv.Tx, s *Signer) error {
-		theirs, exists, err := find(other, s.ID)
-		isSuccessor := isLater && exists && theirs.restores == s.restores // release 0.5.0 noted nothing, but no restore came between
+func KeepRevocations(ctx context.Context, m backup.Merge) error {
+	all, err := Store{DB: m.Restored}.List(ctx, identity.Name{})
+	if err != nil {
+		return err
+	}
+	return kvwrite.Each(ctx, m.Restored, all, 16, func(tx *kv.Tx, s *Signer) error {
+		theirs, exists, err := find(m.Other, s.ID)
+		isSuccessor := m.IsLater && exists && theirs.restores == s.restores // release 0.5.0 noted nothing, but no restore came between
 		var dropped []Key
 		for _, k := range slices.Clone(s.Keys) {
-			isNoted, readErr := kvjson.Find(other, droppedKey(k), new(bool))
+			isNoted, readErr := kvjson.Find(m.Other, droppedKey(k), new(bool))
 			err = cmp.Or(err, readErr)
 			if err == nil && !theirs.hasKey(k) && (isNoted || isSuccessor) {
-				report("key "+k.ID+" of signer "+s.String(), "was dropped")
+				m.Report("key "+k.ID+" of signer "+s.String(), "was dropped")
 				dropped, err = append(dropped, k), s.Drop(k.ID)
 			}
 		}
@@ -159,5 +163,5 @@ func KeepRevocations(ctx context.Context, restored *kv.DB, other *kv.Tx, isLater
 			return noteDropped(tx, dropped)
 		}
 		return cmp.Or(noteDropped(tx, dropped), kvjson.Put(tx, s.key(), s))
-	}))
+	})
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"warder/daemon/core/backup"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/kvwrite"
@@ -83,6 +84,7 @@ func (st Store) Put(ctx context.Context, id ID, settings Settings) (s *Signer, e
 		}
 		s.Settings = settings
 		if err == nil && !found && kvwrite.Rehearsal(ctx) == nil { // a key is too dear to discard
+			backup.Request(tx)
 			err = s.addKey(active, st.Clock())
 		}
 		if err != nil {
@@ -111,6 +113,7 @@ func (st Store) Update(ctx context.Context, id ID, change func(*Signer) error) (
 		if err := change(s); err != nil {
 			return err
 		}
+		backup.Request(tx)
 		return cmp.Or(noteDropped(tx, slices.DeleteFunc(before, s.hasKey)), kvjson.Put(tx, id.key(), s))
 	})
 	return s, err
@@ -121,6 +124,7 @@ func (st Store) Delete(ctx context.Context, id ID) error {
 	return st.DB.Update(ctx, func(tx *kv.Tx) error {
 		s, err := Read(tx, id)
 		tx.Delete(id.key())
+		backup.Request(tx)
 		return cmp.Or(err, noteDropped(tx, s.Keys))
 	})
 }

@@ -14,6 +14,7 @@ import (
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/pki"
 	"warder/daemon/core/problem"
+	"warder/internal/devicecert"
 	"warder/keystore"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -82,7 +83,10 @@ func (k *Keys) SelfSign(ctx context.Context, key Key, template *x509.Certificate
 	}
 	template.SignatureAlgorithm, template.KeyUsage, template.BasicConstraintsValid = key.Spec.Scheme().X509, x509.KeyUsageDigitalSignature, true
 	if isRequest {
-		der, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{Subject: template.Subject, SignatureAlgorithm: template.SignatureAlgorithm}, signer)
+		request := &x509.CertificateRequest{
+			Subject: devicecert.WithUTF8Strings(template.Subject), SignatureAlgorithm: template.SignatureAlgorithm,
+		}
+		der, err := x509.CreateCertificateRequest(rand.Reader, request, signer)
 		return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: der})), err
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, signer.Public(), signer)

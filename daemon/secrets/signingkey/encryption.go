@@ -8,14 +8,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"time"
 
 	"warder/daemon/core/backup"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/problem"
 	"warder/keystore"
 	"warder/keystore/kv"
-	"warder/keystore/kvjson"
 )
 
 // encryptionKeySize is the size of an AES-256 key, in bytes.
@@ -62,11 +60,12 @@ type ImportedVersion struct {
 // CreateForEncryption creates a key that encrypts. It has the imported versions, whose numbers must ascend, or else one generated version.
 // With mayExtend, an import may add versions to an existing key.
 func (k *Keys) CreateForEncryption(ctx context.Context, namespace, name identity.Name, versions []ImportedVersion, mayExtend bool) (Key, error) {
-	info := Pair{imported: len(versions) > 0}.versionInfo()
 	if len(versions) == 0 {
-		versions, mayExtend = []ImportedVersion{{1, newEncryptionKey()}}, false
-		defer versions[0].Material.Wipe()
+		pair := Pair{keys: k, spec: EncryptionSpec, material: newEncryptionKey()}
+		defer pair.Wipe()
+		return k.updateKey(ctx, func(tx *kv.Tx) (keystore.Entry, error) { return pair.create(tx, namespace, name, pair.spec) })
 	}
+	info := Pair{imported: true}.versionInfo()
 	var previous uint32
 	for _, one := range versions {
 		if one.Number <= previous || one.Material.Len() != encryptionKeySize {
@@ -143,35 +142,6 @@ func (k *Keys) SetMinVersion(ctx context.Context, namespace, name identity.Name,
 		}
 		return keystore.SetInfo(tx, entry, info)
 	})
-}
-
-// skippedNumbers is how many version numbers a key that encrypts leaves out after a restore. Ciphertext of versions that were created after the
-// backup still exists, and must not be mistaken for that of a new version.
-const skippedNumbers = 1000
-
-func lastRestoreKey() kv.Key { return kv.K("key-restore", "last") }
-
-// NoteRestore stores the time of a restore in the restored state.
-func NoteRestore(tx *kv.Tx, now time.Time) error {
-	return kvjson.Put(tx, lastRestoreKey(), now.UTC())
-}
-
-// LastRestore returns when the cluster was last restored from a backup, or the zero time.
-func LastRestore(tx *kv.Tx) (restored time.Time, err error) {
-	_, err = kvjson.Find(tx, lastRestoreKey(), &restored)
-	return restored, err
-}
-
-// nextNumber returns the number of a key's next version.
-func nextNumber(tx *kv.Tx, key Key) (number uint32, err error) {
-	var restored time.Time
-	if key.Spec.Purpose == PurposeEncryption {
-		restored, err = LastRestore(tx)
-	}
-	if number = key.Newest().Number + 1; key.Newest().Created.Before(restored) {
-		number += skippedNumbers
-	}
-	return number, err
 }
 
 // FindLostVersions reports the versions of keys that encrypt which a restore would lose, and the lowest versions that it would lower.

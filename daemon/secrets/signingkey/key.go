@@ -52,6 +52,9 @@ var (
 		problem.Hint("create the key in its owner's namespace"))
 	ErrNotOwner = problem.Public(problem.PermissionDenied, "the key belongs to another identity",
 		problem.Hint("sign as the key's owner; for several signers, create a key with --shared"))
+	errChooseVersion = problem.Public(problem.InvalidArgument,
+		"the key has several versions, and a device accepts only the one that it trusts",
+		problem.Hint("choose one with --key-version; warder firmware list KEY shows what each has signed"))
 )
 
 // Spec describes a key. Only MinVersion ever changes.
@@ -92,6 +95,7 @@ type Key struct {
 
 	// A request can set these fields. They are not stored.
 	Chosen     uint32 // the version that signs; 0 is the active one
+	MustChoose bool   // a firmware key with an earlier version needs Chosen
 	SaltLength int    // for RSA-PSS; 0 is the usual one
 }
 
@@ -120,6 +124,9 @@ func (k Key) Signing() (KeyVersion, error) {
 	if k.Spec.Purpose == PurposeEncryption {
 		return KeyVersion{}, fmt.Errorf("%w: %s/%s encrypts, and never signs", ErrPurpose, k.Namespace, k.Name)
 	}
+	if k.MustChoose && k.isVersionAGuess() {
+		return KeyVersion{}, fmt.Errorf("%w: %s/%s", errChooseVersion, k.Namespace, k.Name)
+	}
 	if active, ok := k.Active(); ok && (k.Chosen == 0 || k.Chosen == active.Number) {
 		return active, nil
 	} else if k.Chosen == 0 {
@@ -137,10 +144,15 @@ func (k Key) Signing() (KeyVersion, error) {
 	}
 }
 
+// isVersionAGuess reports whether the signer has chosen no version, although devices may trust an earlier one.
+func (k Key) isVersionAGuess() bool {
+	isRetired := func(v KeyVersion) bool { return v.State == keystore.Retired }
+	return k.Spec.Purpose == PurposeFirmware && k.Chosen == 0 && slices.ContainsFunc(k.Versions, isRetired)
+}
+
 // Warnings tells a signer who has chosen no version that devices may trust an earlier one.
 func (k Key) Warnings() []string {
-	isRetired := func(v KeyVersion) bool { return v.State == keystore.Retired }
-	if k.Spec.Purpose != PurposeFirmware || k.Chosen != 0 || !slices.ContainsFunc(k.Versions, isRetired) {
+	if !k.isVersionAGuess() {
 		return nil
 	}
 	active, _ := k.Active()

@@ -115,9 +115,7 @@ func (k *Keys) RotateIf(ctx context.Context, namespace, name identity.Name, admi
 		if err != nil {
 			return keystore.Entry{}, err
 		}
-		if current.Spec.Purpose == PurposeEncryption {
-			backup.Request(tx)
-		}
+		backup.Request(tx)
 		return keystore.AddVersionFrom(tx, entry, number, pair.material, pair.versionInfo(), k.clock())
 	})
 }
@@ -132,6 +130,7 @@ func (k *Keys) Destroy(ctx context.Context, namespace, name identity.Name, versi
 		if key, _ := k.Read(tx, namespace, name); key.encryptsWith(version) { // a damaged key can be destroyed too
 			return keystore.Entry{}, errActiveVersion
 		}
+		backup.Request(tx)
 		entry, err := keystore.Destroy(tx, k.ref(namespace, name), version, k.clock())
 		for _, cause := range []error{keystore.ErrDestroyed, keystore.ErrNoVersion} {
 			if errors.Is(err, cause) && k.kind == keyKind { // the keystore names the stored kind, but the key need not be a device's

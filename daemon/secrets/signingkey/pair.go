@@ -9,9 +9,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"time"
 
 	mldsax509 "filippo.io/mldsa/x509"
 
+	"warder/daemon/core/backup"
 	"warder/daemon/core/identity"
 	"warder/hsm"
 	"warder/internal/signing"
@@ -90,11 +92,22 @@ func (p Pair) versionInfo() []byte {
 func (p Pair) Store(tx *kv.Tx, namespace, name identity.Name) (keystore.Entry, error) {
 	spec := p.spec
 	spec.Published, spec.FullHistory = true, true
+	return p.create(tx, namespace, name, spec)
+}
+
+func (p Pair) create(tx *kv.Tx, namespace, name identity.Name, spec Spec) (keystore.Entry, error) {
+	ref := p.keys.ref(namespace, name)
+	if _, err := keystore.Get(tx, ref); err == nil {
+		return keystore.Entry{}, fmt.Errorf("%w: key %s/%s", keystore.ErrExists, namespace, name)
+	} else if !errors.Is(err, keystore.ErrNotFound) {
+		return keystore.Entry{}, err
+	}
 	info, err := json.Marshal(spec)
 	if err != nil {
 		return keystore.Entry{}, fmt.Errorf("encode key %s/%s: %w", namespace, name, err)
 	}
-	return keystore.Create(tx, p.keys.ref(namespace, name), info, p.material, p.versionInfo(), p.keys.clock())
+	backup.Request(tx)
+	return keystore.AddVersion(tx, keystore.Entry{Ref: ref, Info: info}, p.material, p.versionInfo(), p.keys.clock(), time.Time{})
 }
 
 // Signer returns a signer that works until ctx ends or the pair is wiped.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"warder/daemon/core/backup"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/kvread"
 	"warder/daemon/core/problem"
@@ -99,8 +100,12 @@ func (s *Store) changeAccount(ctx context.Context, operator identity.Principal, 
 		if err != nil {
 			return err
 		}
+		count := len(found.Factors)
 		if err := change(found); err != nil {
 			return err
+		}
+		if len(found.Factors) < count {
+			backup.Request(tx)
 		}
 		return found.save(tx)
 	})

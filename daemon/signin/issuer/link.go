@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"warder/daemon/core/backup"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/kvread"
@@ -121,20 +122,25 @@ func (s *Store) Unlink(ctx context.Context, id ID, who identity.Principal) error
 		if at < 0 {
 			return ErrNoLink
 		}
-		tx.Delete(linkKey(id, links[at].Account))
 		issuer, err := GetTx(tx, id)
 		if err != nil {
 			return err
 		}
-		if err := issuer.rememberLinks(tx, links[at:at+1]); err != nil {
-			return err
-		}
-		return s.changeLinked(tx, issuer, links[at:at+1], (*registry.Identity).LoseProvider)
+		backup.Request(tx)
+		return s.removeLink(tx, issuer, links[at])
 	})
 	if err != nil && !errors.Is(err, ErrNoLink) {
 		return err
 	}
 	return cmp.Or(kv.WrapPostCommitReadError(s.cfg.Sessions.EndByIssuer(ctx, who, id.String())), err)
+}
+
+func (s *Store) removeLink(tx *kv.Tx, issuer *Issuer, link *Link) error {
+	tx.Delete(linkKey(issuer.ID, link.Account))
+	if err := issuer.rememberLinks(tx, []*Link{link}); err != nil {
+		return err
+	}
+	return s.changeLinked(tx, issuer, []*Link{link}, (*registry.Identity).LoseProvider)
 }
 
 // Links returns an issuer's links, sorted by account.

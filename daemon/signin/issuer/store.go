@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"warder/daemon/core/backup"
 	"warder/daemon/core/identity"
 	"warder/daemon/core/identity/registry"
 	"warder/daemon/core/kvread"
@@ -179,6 +180,7 @@ func (s *Store) Remove(ctx context.Context, id ID) error {
 			return deleteWithLinks(tx, id)
 		}
 		removed.Removing = true
+		backup.Request(tx)
 		return kvjson.Put(tx, issuerKey(id), removed)
 	})
 	if err != nil {

@@ -90,6 +90,8 @@ type Identity struct {
 	PrunedEpoch uint64 `json:"pruned_epoch,omitempty"`
 	// Revoked is when a new epoch has last left the identity without keys; zero if that is unknown.
 	Revoked time.Time `json:"revoked,omitzero"`
+	// EndedBy says who has revoked or disabled the identity last; zero if that is unknown.
+	EndedBy Ending `json:"ended_by,omitzero"`
 	// Revision is the revision of the stored record.
 	Revision uint64 `json:"-"`
 }
@@ -118,6 +120,7 @@ type Registry struct {
 	guard ChangeGuard
 
 	observers []Observer
+	caller    identity.Principal // see [Registry.By]
 }
 
 // New returns the registry that is stored in db. It is empty until Run, Reload or a change has loaded it. A nil guard allows
@@ -263,6 +266,7 @@ func (r *Registry) SetStateTx(tx *kv.Tx, p identity.Principal, state State) erro
 	}
 	if state == Disabled && found.State == Disabled {
 		found.Epoch++
+		r.noteEnding(tx, &found, found.Epoch-1)
 		return put(tx, found)
 	}
 	return r.ChangeTx(tx, p, func(i *Identity) { i.SetState(state) })
@@ -310,6 +314,7 @@ func (r *Registry) changeUnguarded(tx *kv.Tx, p identity.Principal, change func(
 		after.Revoked = r.clock().UTC()
 	}
 	after.makeRoomForKeys(r.clock())
+	r.noteEnding(tx, &after, before.Epoch)
 	return put(tx, after)
 }
 

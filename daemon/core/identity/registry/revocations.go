@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"warder/daemon/core/identity"
 	"warder/keystore/kv"
 )
 
@@ -19,17 +18,19 @@ func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) 
 		object := "identity " + before.Principal.String()
 		after, missing := decode(laterValue, 0)
 		if missing != nil {
-			report(object, "was deleted")
+			if before.State == Enabled {
+				report(object, "was deleted")
+			}
 			return nil //nolint:nilerr // the registry treats an unreadable record like a missing one
 		}
 		if after.State == Disabled && before.State != Disabled {
 			report(object, "was disabled")
 			before.Epoch++ // disabling starts an epoch without revoking the certificates
 		}
-		if after.Epoch != before.Epoch {
+		if after.Epoch > before.Epoch {
 			report(object, "was revoked")
 		}
-		isNew := before.Principal.Kind == identity.Device && !before.Created.Equal(after.Created) // the restore itself has registered it
+		isNew := !before.Created.Equal(after.Created) // the restore itself has registered it
 		if !isNew && !slices.Equal(after.Groups, before.Groups) {
 			report(object, fmt.Sprintf("changed its groups from %v to %v", before.Groups, after.Groups))
 		}
