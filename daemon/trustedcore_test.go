@@ -86,7 +86,8 @@ var trustedCore = []struct{ keys, use, packages string }{
 	{
 		"keys derived from the keyring",
 		`\.Derive\b|keyring\.DeriveFunc`,
-		`core/feature core/seal daemon devices devices/delegation secrets secrets/consumer signin signin/factor signin/oauth trading trading/lease`,
+		`core/feature core/seal daemon devices devices/delegation secrets secrets/consumer
+		signin signin/factor signin/oauth trading trading/lease`,
 	},
 	{
 		"private keys",
