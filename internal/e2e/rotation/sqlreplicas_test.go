@@ -99,7 +99,7 @@ func TestSQLReplicasQueryThroughRotations(t *testing.T) {
 		old, stopStuck := r.active(), r.startReplica("stuck", "")
 		r.awaitUsers(replicas + 1)
 		r.begin()
-		r.await("(warder rotation status shop/db || true) | grep 'stuck on'")
+		r.await("(warder rotation status shop/db || true) | grep 'waits for.*stuck on'")
 		r.awaitUsers(replicas)
 		testcluster.Sleep(r, 25*time.Second) // the spread, the proofs, and many times the overlap
 		reasons := r.source().GetWaitsFor()
