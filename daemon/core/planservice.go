@@ -235,6 +235,9 @@ func (p *plan) describeTo(reviewer *policy.Reviewer) {
 			if who, err := rpc.ToPrincipal(request.GetPrincipal()); err == nil { // the step reports an invalid name
 				reviewer.ExpectIdentity(who)
 			}
+			reviewer.ExpectGroups(request.GetPrincipal().GetNamespace(), request.GetGroups())
+		case *warderv1.SetIdentityGroupsRequest:
+			reviewer.ExpectGroups(request.GetPrincipal().GetNamespace(), request.GetGroups())
 		case *warderv1.AddIssuerRequest:
 			reviewer.PlannedPeople = append(reviewer.PlannedPeople, request.GetSettings().GetPeopleNamespace())
 		case *warderv1.PutPolicyRequest:

@@ -13,9 +13,11 @@ func TestForbidThatProtectsNothingIsRefused(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, _ := newShop(t)
 		f.Warder("identity create workload:bank/teller")
+		f.Warder("identity groups workload:shop/api backends")
 		const elsewhere = "store the policy in the namespace shop"
 		for _, c := range []struct{ namespace, text, cause, entity string }{
 			{"shop", fmt.Sprintf(forbidOn, "shop/bd"), "does not exist", `Credential::"shop/bd"`},
+			{"shop", `forbid (principal in Group::"shop/backend", action, resource);`, "mean shop/backends", `Group::"shop/backend"`},
 			{"system", `forbid (principal, action, resource in Namespace::"shpo");`, "has no identities", `Namespace::"shpo"`},
 			{"bank", fmt.Sprintf(forbidOn, "shop/db"), elsewhere, `Credential::"shop/db"`},
 			{"bank", `forbid (principal == Workload::"shop/web", action, resource);`, elsewhere, `Workload::"shop/web"`},
@@ -30,6 +32,7 @@ func TestForbidThatProtectsNothingIsRefused(t *testing.T) {
 			f.Warder("policy delete " + c.namespace + "/rule --yes")
 		}
 
+		f.Pipe(`forbid (principal in Group::"shop/quarantine", action, resource);`, "policy put shop/rule -")
 		f.Warder("secret allow shop/db workload:bank/teller")
 		f.Pipe(fmt.Sprintf(forbidOn, "shop/db"), "policy put bank/rule -", "!protects nothing")
 		f.Pipe(`forbid (principal == Workload::"bank/teller", action, resource);`, "policy put shop/rule -", "!protects nothing")

@@ -99,12 +99,23 @@ func (all objects) provides(entity types.EntityUID, from string) bool {
 		return false
 	}
 	switch entity.Type {
-	case "Group", "Device":
+	case "Device":
 		return true
+	case "Group":
+		return all.hasMember(namespace, name)
 	case "Namespace", "Cluster", "Audit":
 		return namespace == systemNamespace || all.hasKind(namespace, workload) || all.hasKind(namespace, operator)
 	case "Workload", "Operator", "Policy":
 		return all[ref{kind: kind(strings.ToLower(string(entity.Type))), namespace: namespace, name: name}] != nil
+	}
+	return false
+}
+
+func (all objects) hasMember(namespace, group string) bool {
+	for r, o := range all {
+		if r.namespace == namespace && slices.Contains(o.groups(), group) {
+			return true
+		}
 	}
 	return false
 }

@@ -2,6 +2,7 @@ package policy
 
 import (
 	"bytes"
+	"path"
 	"slices"
 	"strings"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/cedar-policy/cedar-go/types"
 
 	"warder/daemon/core/identity"
+	"warder/daemon/core/spelling"
 	"warder/internal/policynote"
 	"warder/keystore/kv"
 )
@@ -26,6 +28,13 @@ func (r *Reviewer) ExpectIdentity(who identity.Principal) {
 	}
 	r.ids["Identity"][string(entity.ID)] = true
 	r.ids["Namespace"][who.Namespace.String()] = true
+}
+
+// ExpectGroups lets policies name the groups that their plan gives to an identity of a namespace.
+func (r *Reviewer) ExpectGroups(namespace string, groups []string) {
+	for _, group := range groups {
+		r.ids["Group"][namespace+"/"+group] = true
+	}
 }
 
 // checkExists refuses a statement that does nothing of what its author meant, because an entity is missing. Other missing entities get
@@ -63,8 +72,10 @@ func (r statementReviewer) refuseUnlessMeant(uid types.EntityUID, message, hint 
 // needs reports whether an entity must exist before the statement is stored.
 func (r statementReviewer) needs(uid types.EntityUID) bool {
 	switch uid.Type {
-	case "Group", "Device": // a group's forbid must come before its first member, and devices enrol by themselves
+	case "Device": // devices enrol by themselves
 		return false
+	case "Group": // its forbid must come before its first member, so only a likely misspelling counts
+		return slices.Contains(r.statement.neededEntities(), uid) && r.resemblesAGroup(uid)
 	case "Workload", "Operator":
 		if r.mayBeCreated(uid) { // a rebuilt cluster has none of its people yet
 			return r.statement.isOnlyForSecret && !r.IsPlan
@@ -75,6 +86,12 @@ func (r statementReviewer) needs(uid types.EntityUID) bool {
 		return false
 	}
 	return slices.Contains(r.statement.neededEntities(), uid)
+}
+
+// resemblesAGroup compares the names without their namespaces, beside which any two short names would be similar.
+func (r statementReviewer) resemblesAGroup(uid types.EntityUID) bool {
+	nearest := r.nearestTo(uid)
+	return nearest != "" && spelling.Nearest(path.Base(string(uid.ID)), []string{path.Base(nearest)}) != ""
 }
 
 // mayFollowPlan reports whether a plan comes before the first resource of a kind in a namespace that it fills, as in a rebuild.

@@ -195,13 +195,19 @@ func (r statementReviewer) describeMissing(uid types.EntityUID) (message, hint s
 	case "Namespace":
 		message, hint = uid.String()+" has no identities and no credentials", "check the name"
 	}
-	if similar := spelling.Nearest(id, slices.DeleteFunc(slices.Sorted(maps.Keys(ids)), func(id string) bool { return !isVisible(id) })); similar != "" {
+	if similar := r.nearestTo(uid); similar != "" {
 		hint = "did you mean " + similar + "?"
 	}
 	if r.mayBeCreated(uid) {
 		hint = "name the person after the first sign-in, because a name that a permit expects is given to nobody"
 	}
 	return message, hint, true
+}
+
+// nearestTo returns the ID of an entity that exists, and that the author has probably meant, or "".
+func (r statementReviewer) nearestTo(uid types.EntityUID) string {
+	ids := slices.Sorted(maps.Keys(r.idsOf(uid.Type)))
+	return spelling.Nearest(string(uid.ID), slices.DeleteFunc(ids, func(id string) bool { return !r.statement.sees(id) }))
 }
 
 // coversNamespace reports whether a statement can apply to the identities and resources of a namespace.
