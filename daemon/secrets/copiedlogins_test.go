@@ -52,3 +52,19 @@ func TestLoginOfADeletedSecretEndsWithItsLastCopy(t *testing.T) {
 		f.Says(exposureOfBob, "!copied login")
 	})
 }
+
+func TestLeakThroughACopyWithItsOwnSourceRotatesTheOriginal(t *testing.T) {
+	withLegacyLogin(t, func(f legacyFixture) {
+		user, password := f.copyOwnLogin()
+		f.Warder("secret get shop/copy" + addBob(f.Fixture))
+		f.Warder(disableBob)
+		f.Warder("rotation source shop/copy --database app --overlap 1s")
+		f.WantExit(unfinished, "rotation start shop/copy")
+		f.WantExit(2, exposureOfBob, "exposed +copied login +shop/app:"+user+" .*add --rotate", "!earlier login")
+		f.Try(exposureOfBob+" --rotate", "")
+		f.expectLogin(user, password, false)
+		f.expectLogin(f.get("username"), f.get("password"), true)
+		time.Sleep(35 * time.Second) // until the leader has seen that the copy's earlier login has ended
+		f.WantExit(0, exposureOfBob)
+	})
+}

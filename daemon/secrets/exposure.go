@@ -3,6 +3,7 @@ package secrets
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -82,6 +83,7 @@ func (s exposedSecrets) list(ctx context.Context, trail review.Trail) ([]review.
 			fields := k.fields(history, first)
 			if hasSource {
 				fields = k.atSource(fields, &r, history.Credential, trail.Identity)
+				fields = append(fields, k.formerLogin(tx, &r, history.Credential, logins)...)
 				markUnknownForms(tx, h, fields)
 			}
 			verdict := source.Judge(source.Facts{Status: consumer.Status{Entries: others[h]}})
@@ -201,7 +203,7 @@ func (k knowledge) fields(history *credential.History, firstStored map[string]ti
 
 // atSource corrects the state of the fields that a source sets. A replaced value works there until it is revoked.
 func (k knowledge) atSource(all []review.Exposure, r *source.Record, c credential.Credential, who identity.Principal) []review.Exposure {
-	oldest, newest := numberAt(c.Versions, k.oldest), numberAt(c.Versions, k.newest)
+	newest := numberAt(c.Versions, k.newest)
 	isRecreated := slices.ContainsFunc(c.Versions, func(v credential.Version) bool {
 		isRestoredLater := v.RestoredFrom != "" && v.Created.After(k.oldest)
 		return v.IsFirst && (v.Created.After(k.newest) || isRestoredLater)
@@ -220,14 +222,25 @@ func (k knowledge) atSource(all []review.Exposure, r *source.Record, c credentia
 			e.State, e.Next = warderv1.ExposureState_EXPOSURE_STATE_REVOKED, ""
 		}
 	}
-	wasRestored := r.First == 1 // the numbers have begun again
-	if r.Former != "" && (oldest < r.First || wasRestored || !r.Active.IsManaged) {
-		all = append(all, review.Exposure{Holding: review.Holding{
-			Kind: "earlier login", Resource: r.Secret.Resource(), Part: r.Former, Issued: k.last,
-			Next: "drop it and end its sessions; then check with warder rotation source " + r.Secret.String(),
-		}})
-	}
 	return all
+}
+
+// formerLogin returns the login from before a source, if the identity knows it. That of a copy may still be another secret's.
+func (k knowledge) formerLogin(tx *kv.Tx, r *source.Record, c credential.Credential, logins []database.KnownLogin) []review.Exposure {
+	wasRestored := r.First == 1 // the numbers have begun again
+	isKnown := numberAt(c.Versions, k.oldest) < r.First || wasRestored || !r.Active.IsManaged
+	if r.Former == "" || !isKnown {
+		return nil
+	}
+	for _, l := range logins {
+		if l.Name == r.Former && l.WasMadeForAnother(r.Secret.Namespace, r.Secret.Name) {
+			return []review.Exposure{k.copiedLogin(tx, l)}
+		}
+	}
+	const format = "end it as warder rotation status %s says; then check with warder rotation source %[1]s"
+	return []review.Exposure{{Holding: review.Holding{
+		Kind: "earlier login", Resource: r.Secret.Resource(), Part: r.Former, Issued: k.last, Next: fmt.Sprintf(format, r.Secret),
+	}}}
 }
 
 // markUnknownForms corrects the fields that a rotation would have to guess. None starts while a secret has such a field.
@@ -253,7 +266,11 @@ func (k knowledge) leftBehind(tx *kv.Tx, h credential.Handle, logins []database.
 			continue
 		}
 		held, _ := source.HeldLogins(tx, h.Namespace, h.Name) // in doubt, the login is listed
-		if _, isHeld := held[l.Name]; !isHeld {
+		switch _, isHeld := held[l.Name]; {
+		case isHeld:
+		case l.WasMadeForAnother(h.Namespace, h.Name):
+			all = append(all, k.copiedLogin(tx, l))
+		default:
 			holding := review.Holding{Kind: "earlier login", Resource: h.Resource(), Part: l.Name, Issued: k.last, Next: l.Remedy(tx)}
 			all = append(all, review.Exposure{Holding: holding})
 		}
@@ -273,18 +290,23 @@ func (k knowledge) copiedLogins(tx *kv.Tx, h credential.Handle, logins []databas
 		if l.Enabled.After(k.last) || len(l.Secrets) == 0 {
 			continue
 		}
-		original := credential.Handle{Namespace: l.Database.Namespace, Name: l.Secrets[0]}
-		e := review.Exposure{Holding: review.Holding{
-			Kind: "copied login", Resource: original.Resource(), Part: l.Name, Issued: k.last, Next: l.Remedy(tx),
-		}}
-		_, hasSource, _ := source.Find(tx, original) // in doubt, a person must revoke the login
-		held, _ := source.HeldLogins(tx, original.Namespace, original.Name)
-		if _, isHeld := held[l.Name]; isHeld && hasSource {
-			e.Next, e.IsRotatable = "add --rotate", true
-		}
-		all = append(all, e)
+		all = append(all, k.copiedLogin(tx, l))
 	}
 	return all, err
+}
+
+// copiedLogin lists a login under the secret for which Warder has made it, because only that secret's rotation ends it without harm.
+func (k knowledge) copiedLogin(tx *kv.Tx, l database.KnownLogin) review.Exposure {
+	original := credential.Handle{Namespace: l.Database.Namespace, Name: l.Secrets[0]}
+	e := review.Exposure{Holding: review.Holding{
+		Kind: "copied login", Resource: original.Resource(), Part: l.Name, Issued: k.last, Next: l.Remedy(tx),
+	}}
+	_, hasSource, _ := source.Find(tx, original) // in doubt, a person must revoke the login
+	held, _ := source.HeldLogins(tx, original.Namespace, original.Name)
+	if _, isHeld := held[l.Name]; isHeld && hasSource {
+		e.Next, e.IsRotatable = "add --rotate", true
+	}
+	return e
 }
 
 // numberAt returns the number of the last version that was stored until a time, and at least 1.

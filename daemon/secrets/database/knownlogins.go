@@ -47,6 +47,11 @@ func (k KnownLogin) MayBeOf(secret identity.Name) bool {
 	return slices.Contains(k.Secrets, secret) || len(k.Secrets) == 0 && strings.HasPrefix(k.Name, loginPrefixOf(secret.String()))
 }
 
+// WasMadeForAnother reports whether a secret has the login only as a copy.
+func (k KnownLogin) WasMadeForAnother(namespace, secret identity.Name) bool {
+	return !k.IsAdopted && k.Database.Namespace == namespace && slices.Index(k.Secrets, secret) > 0
+}
+
 // HasPassword reports whether Warder has last given this password to the login.
 func (k KnownLogin) HasPassword(password string) bool {
 	return strings.HasSuffix(k.Mark, digestOf(password))
