@@ -259,3 +259,18 @@ func TestLoginsOfADeletedSecretAreRevoked(t *testing.T) {
 		expectLogin(user, "f")
 	})
 }
+
+func TestNewURLGetsTheTLSModeOfItsRole(t *testing.T) {
+	withLegacyLogin(t, func(f legacyFixture) {
+		f.writeSource("{database_role: app, fields: [DATABASE_URL], url_parameters: application_name=web}")
+		f.Warder(applySource)
+		f.Warder(waitForApp)
+		f.Warder("secret get shop/app DATABASE_URL", "sslmode=verify-full", "application_name=web")
+		f.destroy()
+
+		f.put("note", "no login yet")
+		f.Warder(setSource + "--field DATABASE_URL --url-parameters sslmode=require")
+		f.Warder(startApp)
+		f.Warder("secret get shop/app DATABASE_URL", "sslmode=require", "!verify-full")
+	})
+}

@@ -49,14 +49,15 @@ func digestOf(password string) string {
 type Destination struct {
 	dblogin.Login // without those two
 	Engine        engine.Kind
-	TLS           engine.TLS
+	TLS           engine.TLS // the database's mode
+	RoleTLS       engine.TLS // the mode for programs, or "" if they choose
 }
 
 // Destination returns where a role's logins connect. It asks no server.
 func (s *Store) Destination(ctx context.Context, role ID) (Destination, error) {
 	r, d, err := s.role(ctx, role)
 	login := dblogin.Login{IsMySQL: d.Engine == engine.MySQL, DBName: r.DBName, Addresses: r.addresses(d)}
-	return Destination{login, d.Engine, d.TLS}, err
+	return Destination{login, d.Engine, d.TLS, r.Protection(d).TLS}, err
 }
 
 // roleConn is the administrator's session at a role's database.

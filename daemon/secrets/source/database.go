@@ -77,7 +77,7 @@ func (s *Store) nextLogin(ctx context.Context, r *Record) (map[string]string, er
 			if !ok {
 				return nil, fmt.Errorf("%w: %s", errSettings, r.unknownForm(name))
 			}
-			value = r.rewrite(present, to.Login)
+			value = r.rewrite(name, present, to)
 		}
 		fields[name] = value
 	}

@@ -10,7 +10,6 @@ import (
 	"warder/daemon/core/kvread"
 	"warder/daemon/secrets/database"
 	"warder/daemon/secrets/database/connstring"
-	"warder/internal/dblogin"
 	"warder/keystore/kv"
 )
 
@@ -47,11 +46,16 @@ func (r *Record) getsParameters(s connstring.String) bool {
 	return s.IsURL() || len(r.stringFields()) == 1
 }
 
-func (r *Record) rewrite(present connstring.String, next dblogin.Login) string {
+// rewrite returns a field's string with the next login.
+func (r *Record) rewrite(name string, present connstring.String, to database.Destination) string {
 	if !r.getsParameters(present) {
-		return present.Rewrite(next, "")
+		return present.Rewrite(to.Login, "")
 	}
-	return present.Rewrite(next, r.Settings.URLParameters)
+	query := r.Settings.URLParameters
+	if r.Active.Fields[name] == "" && to.RoleTLS != "" && !tlsLike().MatchString(query) { // no program depends on a new URL yet
+		query = present.MissingTLS(to.Engine, to.RoleTLS) + "&" + query
+	}
+	return present.Rewrite(to.Login, strings.Trim(query, "&"))
 }
 
 // CheckFields returns what is wrong with the fields of a source that has its values. It asks no server.
@@ -89,7 +93,7 @@ func (r *Record) startCommand() string { return "warder rotation start " + r.Sec
 func (r *Record) checkTLS(name string, present connstring.String, to database.Destination) []FieldProblem {
 	const lacks = "lacks the database's TLS mode"
 	to.User = "any"
-	next, _ := connstring.Parse(r.rewrite(present, to.Login)) // Warder can parse what it writes
+	next, _ := connstring.Parse(r.rewrite(name, present, to)) // Warder can parse what it writes
 	missing := next.MissingTLS(to.Engine, to.TLS)
 	remedy := fmt.Sprintf("run warder rotation source %s --url-parameters %s, or what your client needs, and %s",
 		r.Secret, quoteForShell(missing), r.startCommand())

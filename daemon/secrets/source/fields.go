@@ -22,6 +22,7 @@ var (
 	// Warder shows the present user's name, and sends its password to the server. So a mapping must not make either of any other field.
 	userLike     = lazy.Regexp(`(?i)(user|usr|login|uid|role|account)[._-]?(name|id)?$`)
 	passwordLike = lazy.Regexp(`(?i)pass|pw|secret$`)
+	tlsLike      = lazy.Regexp(`(?i)(^|&)(use)?(ssl|tls)[_-]?(mode)?=`)
 	ownLogin     = lazy.Regexp(`wr_\w+`) // see [engine.LoginPrefix]
 )
 

@@ -91,7 +91,7 @@ func satisfies(name string, wanted engine.TLS) bool {
 
 // tlsParameter returns how the string's drivers most often name a mode.
 func (s String) tlsParameter(kind engine.Kind, mode engine.TLS) (name, value string) {
-	ofMySQL := map[engine.TLS]string{engine.VerifyFull: "VERIFY_IDENTITY", engine.VerifyCA: "VERIFY_CA"}
+	ofMySQL := map[engine.TLS]string{engine.VerifyFull: "VERIFY_IDENTITY", engine.VerifyCA: "VERIFY_CA", engine.Unverified: "REQUIRED"}
 	switch {
 	case s.Form == ADO:
 		return "SslMode", map[engine.TLS]string{engine.VerifyFull: "VerifyFull", engine.VerifyCA: "VerifyCA"}[mode]
