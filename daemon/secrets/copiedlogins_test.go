@@ -65,6 +65,6 @@ func TestLeakThroughACopyWithItsOwnSourceRotatesTheOriginal(t *testing.T) {
 		f.expectLogin(user, password, false)
 		f.expectLogin(f.get("username"), f.get("password"), true)
 		time.Sleep(35 * time.Second) // until the leader has seen that the copy's earlier login has ended
-		f.WantExit(0, exposureOfBob)
+		f.WantExit(2, exposureOfBob, "exposed +secret +shop/copy:note", "!(copied|earlier) login")
 	})
 }

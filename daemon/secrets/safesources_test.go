@@ -264,7 +264,7 @@ func TestNewURLGetsTheTLSModeOfItsRole(t *testing.T) {
 	withLegacyLogin(t, func(f legacyFixture) {
 		f.writeSource("{database_role: app, fields: [DATABASE_URL], url_parameters: application_name=web}")
 		f.Warder(applySource)
-		f.Warder(waitForApp)
+		f.Warder("rotation wait shop/app --timeout 1m")
 		f.Warder("secret get shop/app DATABASE_URL", "sslmode=verify-full", "application_name=web")
 		f.destroy()
 
