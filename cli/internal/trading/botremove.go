@@ -29,15 +29,16 @@ func newBotRemoveCmd(sess *session.Session) *cobra.Command {
 	var yes, keepCredential bool
 	cmd := &cobra.Command{
 		Use:   "remove NAME",
-		Short: "End a bot's access, and delete its key unless others use it",
+		Short: "End a bot's access, and delete its key unless it is still needed",
 		Long: `Permanently revoke a bot's access: its certificates and leases stop working, and its policy is deleted. Its identity stays,
 disabled. You can add a bot with the same name again.
 
 The command also deletes the credential that "warder bot add" has stored, with its limit. It keeps both if a policy permits anybody else
-to use the credential. The API key itself stays valid at the exchange.
+to use the credential, if Warder counts an open order or position, or if it cannot read the account. The API key itself stays valid at
+the exchange.
 
 Open orders and positions stay at the exchange, and the bot can no longer close them. To cancel and close them, run
-"warder close NAME" before you remove the bot.`,
+"warder close NAME" before you remove the bot, or "warder close --credential NAME" afterwards.`,
 		Example: "  warder bot remove trading/grid",
 		RunE: sess.Call(func(c *session.Client) error {
 			return removeBot(client.Linearizable(c.Context()), c, yes, keepCredential)
@@ -66,11 +67,8 @@ func removeBot(ctx context.Context, c *session.Client, yes, keepCredential bool)
 		orders = "the dead-man switch cancels all open orders, stop-losses too, unless another bot is connected; positions stay at the exchange"
 		result.Orders = orders + "; "
 	}
-	if result.CredentialDeleted = result.KeptBecause == ""; result.CredentialDeleted {
-		effect += ", and delete the credential " + result.Credential
-		result.Orders += "cancel and close them there"
-	} else {
-		result.Orders += "close them there, or cancel all orders of the account with: warder halt --credential " + result.Credential + " --cancel-open --reason REASON"
+	if result.KeptBecause == "" {
+		effect += ", and delete the credential " + result.Credential + " unless something is open"
 	}
 	if !yes && input.IsTerminal(c.Stdin) {
 		c.ShowEffects(c.DryRun(&warderv1.RevokeIdentityRequest{Principal: b.principal()}).GetEffects())
@@ -78,8 +76,22 @@ func removeBot(ctx context.Context, c *session.Client, yes, keepCredential bool)
 	if err := c.Confirm(yes, "%s; %s", effect, orders); err != nil {
 		return err
 	}
-	if err := b.deleteObjects(ctx, c, o, result.CredentialDeleted); err != nil {
-		return fmt.Errorf("%w (the bot is not removed completely: repeat the command to continue)", err)
+	const incomplete = "%w (the bot is not removed completely: repeat the command to continue)"
+	if err := runRemovalSteps(b.stepsToEndAccess(ctx, c, o)); err != nil {
+		return fmt.Errorf(incomplete, err)
+	}
+	advice := "close them there, or cancel all orders of the account with: warder halt --credential " + result.Credential +
+		" --cancel-open --reason REASON"
+	if result.KeptBecause == "" && o.credential != nil { // only now, when the bot can open nothing more
+		result.KeptBecause = b.describeOpenTrades(ctx, c, o)
+		advice = "close them with: warder close --credential " + result.Credential + "; then run: warder credential delete " + result.Credential
+	}
+	if result.CredentialDeleted = result.KeptBecause == ""; result.CredentialDeleted {
+		advice = "cancel and close them there"
+	}
+	result.Orders += advice
+	if err := runRemovalSteps(b.stepsToDelete(ctx, c, o, result.CredentialDeleted)); err != nil {
+		return fmt.Errorf(incomplete, err)
 	}
 	return c.Show(result, func(t *output.Table) {
 		t.Row("removed", result.Bot+"; its certificates and leases no longer work")
@@ -111,13 +123,43 @@ func (b tradingBot) reasonToKeepCredential(ctx context.Context, c *session.Clien
 	return "", nil
 }
 
-// deleteObjects ends the bot's access first. It deletes the policy last, so that a repeated command still finds the bot.
-func (b tradingBot) deleteObjects(ctx context.Context, c *session.Client, o botObjects, withCredential bool) error {
-	for _, step := range []struct {
-		what     string
-		isNeeded bool
-		run      func() (any, error)
-	}{
+// dustShare is the part of a position limit below which a bot's coins are no open trade. A sale leaves less than the exchange's step.
+const dustShare = 0.001
+
+// describeOpenTrades returns why "warder close" may still need the bot's credential, or "".
+func (b tradingBot) describeOpenTrades(ctx context.Context, c *session.Client, o botObjects) string {
+	account, err := c.Risk.GetAccount(ctx, &warderv1.GetAccountRequest{Namespace: b.namespace, Name: b.credential, Refresh: true})
+	if err != nil {
+		return "Warder cannot see whether something is open: " + err.Error()
+	}
+	var open []string
+	for _, p := range account.GetPositions() {
+		if p.GetMarket() != "spot" || parseNumber(p.GetValue()) > dustShare*parseNumber(o.sharedLimit.GetMaxPosition()) {
+			open = append(open, p.GetSymbol())
+		}
+	}
+	for _, coins := range account.GetCoins() {
+		if parseNumber(coins.GetInOpenSales()) > 0 {
+			open = append(open, coins.GetSymbol())
+		}
+	}
+	switch {
+	case len(open) > 0:
+		return "positions or orders are open in " + strings.Join(input.Unique(open), ", ")
+	case account.GetRefreshError() != "":
+		return "Warder cannot see whether something is open: " + account.GetRefreshError()
+	}
+	return ""
+}
+
+type removalStep struct {
+	what     string
+	isNeeded bool
+	run      func() (any, error)
+}
+
+func (b tradingBot) stepsToEndAccess(ctx context.Context, c *session.Client, o botObjects) []removalStep {
+	return []removalStep{
 		{"revoke the certificates and leases", !o.isDisabled() || len(o.identity.GetKeyFingerprints()) > 0, func() (any, error) {
 			reply, err := c.Identities.RevokeIdentity(ctx, &warderv1.RevokeIdentityRequest{Principal: b.principal()})
 			c.LogWarnings(reply.GetWarnings())
@@ -126,6 +168,12 @@ func (b tradingBot) deleteObjects(ctx context.Context, c *session.Client, o botO
 		{"disable the identity", !o.isDisabled(), func() (any, error) {
 			return c.Identities.DisableIdentity(ctx, &warderv1.DisableIdentityRequest{Principal: b.principal()})
 		}},
+	}
+}
+
+// stepsToDelete has the policy last, so that a repeated command still finds the bot.
+func (b tradingBot) stepsToDelete(ctx context.Context, c *session.Client, o botObjects, withCredential bool) []removalStep {
+	return []removalStep{
 		{"delete the credential", withCredential && o.credential != nil, func() (any, error) {
 			return c.Credentials.DeleteCredential(ctx, &warderv1.DeleteCredentialRequest{Namespace: b.namespace, Name: b.credential})
 		}},
@@ -138,7 +186,11 @@ func (b tradingBot) deleteObjects(ctx context.Context, c *session.Client, o botO
 		{"delete the policy", o.policy != nil, func() (any, error) {
 			return c.Policies.DeletePolicy(ctx, &warderv1.DeletePolicyRequest{Namespace: b.namespace, Name: b.policy()})
 		}},
-	} {
+	}
+}
+
+func runRemovalSteps(steps []removalStep) error {
+	for _, step := range steps {
 		if !step.isNeeded {
 			continue
 		}

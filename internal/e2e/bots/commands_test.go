@@ -349,6 +349,15 @@ func TestBotCommands(t *testing.T) {
 			u.run("bot add grid --out DIR/a" + atBinance + " --budget 50")
 		})
 
+		step(t, "open coins keep the credential", func() {
+			u := f.newUserAt(t, "binance")
+			u.add("bot add holder --out DIR/a" + atBinance)
+			u.run("limit assign holder --identity workload:trading/holder BTCUSDT=0.01")
+			u.run("bot remove holder --yes", "is kept", "are open in BTCUSDT", "warder close --credential trading/holder")
+			u.refuse("bot connect DIR/a")
+			u.run("limit show holder")
+		})
+
 		step(t, "a dead-man switch keeps its credential", func() {
 			u := f.newUserAt(t, "binance")
 			u.add("bot add timed --out DIR/a" + atBinance)
