@@ -37,6 +37,7 @@ import (
 	"warder/daemon/signin"
 	"warder/daemon/trading/brokerlogin"
 	"warder/daemon/trading/closing"
+	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/ledger"
 	"warder/hsm"
 	"warder/internal/wait"
@@ -73,7 +74,8 @@ func (e *environment) restoreWarnings(ctx context.Context, db *kv.DB) ([]string,
 	logins, err := brokerlogin.RestoreWarnings(ctx, db)
 	signers, signersErr := signer.RestoreWarnings(ctx, db)
 	sources, sourcesErr := source.RestoreWarnings(ctx, db)
-	return slices.Concat(authority, logins, signers, sources), errors.Join(authorityErr, err, signersErr, sourcesErr)
+	coins, coinsErr := risk.RestoreWarnings(ctx, db)
+	return slices.Concat(authority, logins, signers, sources, coins), errors.Join(authorityErr, err, signersErr, sourcesErr, coinsErr)
 }
 
 // expiredAuthorityWarnings warns if a restore of db would replace the CA. It shows the node's time, because the clock may be wrong.

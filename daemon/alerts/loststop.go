@@ -6,7 +6,10 @@ import (
 	"time"
 
 	"warder/daemon/alerts/watch/detect"
+	"warder/daemon/core/identity"
+	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/closing"
+	"warder/daemon/trading/risk"
 	"warder/internal/remedy"
 )
 
@@ -32,5 +35,15 @@ func (w *Observer) SawLostStop(s closing.LostStop) {
 		Kind: detect.LostStop, Identity: nameOf(s.Owner), Credential: s.Credential.String(), Symbol: s.Symbol, Time: now,
 		Summary: fmt.Sprintf(`%s by %s. %s Check the account, and run "%s".`,
 			what, now.UTC().Format(time.RFC3339), retry, remedy.Close(remedy.ScopeOf(s.Credential.String(), nameOf(s.Owner)).In(s.Symbol))),
+	})
+}
+
+// SawStopLostInHalt implements [risk.Watcher].
+func (w *Observer) SawStopLostInHalt(of credential.Handle, owner identity.Principal, symbol string, halted risk.Scope) {
+	w.queue(detect.Finding{
+		Kind: detect.LostStop, Identity: nameOf(owner), Credential: of.String(), Symbol: symbol, Time: w.clock(),
+		Summary: fmt.Sprintf(`A position in %s of %s has lost its stop, and a halt refuses a new one. To let the bot place it, run "%s". `+
+			`To close the position, run "%s".`,
+			symbol, of, remedy.AllowExits(scopeOf(halted)), remedy.Close(remedy.ScopeOf(of.String(), nameOf(owner)).In(symbol))),
 	})
 }

@@ -107,12 +107,7 @@ func (s riskService) AssignCoins(ctx context.Context, request *warderv1.AssignCo
 		return nil, fmt.Errorf("quantity: %w", err)
 	}
 	done, err := s.controls.Accounts.Ledger().Assign(ctx, secrets.AuthorizedCredential(ctx), owner, request.GetSymbol(), quantity)
-	response := &warderv1.AssignCoinsResponse{Coins: fromCoins(done.Coins), PreviousQuantity: done.Before.String()}
-	if done.HasUnreadOrders {
-		response.Warnings = []string{"the exchange has not said what the bot's orders for this symbol have filled so far, " +
-			"so these fills can count a second time; when it answers again, assign the coins once more"}
-	}
-	return response, err
+	return &warderv1.AssignCoinsResponse{Coins: fromCoins(done.Coins), PreviousQuantity: done.Before.String()}, err
 }
 
 func fromSample(s loss.Sample) *warderv1.LossSample {

@@ -22,6 +22,7 @@ import (
 	"warder/daemon/secrets"
 	"warder/daemon/trading/bot"
 	"warder/daemon/trading/risk"
+	"warder/daemon/trading/risk/ledger"
 	"warder/daemon/trading/sameaccount"
 	"warder/keystore/kv"
 )
@@ -123,10 +124,8 @@ func (s riskService) SetLimit(ctx context.Context, request *warderv1.SetLimitReq
 		return nil, err
 	}
 	account, _ := s.controls.Accounts.Ledger().Status(ctx, limit.Credential, false) // without it, the warnings are less specific
-	if request.GetKeepExits() {
-		if err := s.checkKeepsExits(ctx, new(limit.WithPairs()), &previous, profile); err != nil {
-			return nil, err
-		}
+	if account, err = s.keepExits(ctx, request, new(limit.WithPairs()), &previous, profile, account); err != nil {
+		return nil, err
 	}
 	stored, err := s.controls.Limits.Set(rpc.Rejudging(ctx), limit, request.ExpectedRevision)
 	if err != nil {
@@ -143,21 +142,33 @@ func (s riskService) SetLimit(ctx context.Context, request *warderv1.SetLimitReq
 
 var errLosesExits = problem.Public(problem.IllegalState, "an open trade would lose its exit")
 
-// checkKeepsExits refuses a limit that would newly refuse the exit of an open position.
-func (s riskService) checkKeepsExits(ctx context.Context, limit, previous *risk.Limit, profile *broker.Profile) error {
+// keepExits lets the positions that a limit no longer allows keep their exits, and returns the account with them. If the request says so,
+// it refuses a limit under which a position would lose its exit all the same.
+func (s riskService) keepExits(
+	ctx context.Context, request *warderv1.SetLimitRequest, limit, previous *risk.Limit, profile *broker.Profile, account ledger.Status,
+) (_ ledger.Status, err error) {
 	mayLose := previous.Observe || !slices.Equal(limit.Symbols, previous.Symbols) || !slices.Equal(limit.Markets, previous.Markets)
 	if limit.Observe || !mayLose {
-		return nil
+		return account, nil
 	}
-	rpc.Release(ctx) // the exchange may be slow
-	ctx, cancel := context.WithTimeout(ctx, sameaccount.MaxIdentifying)
-	defer cancel()
-	account, err := s.controls.Accounts.Ledger().Status(ctx, limit.Credential,
-		profile.Account.ListsOpenOrders() && (!profile.HasNonces() || s.isLeader()))
-	if lost := limit.LostExits(previous, account); err == nil && len(lost) > 0 {
-		return fmt.Errorf("%w: %s", errLosesExits, strings.Join(lost, ". Also, "))
+	books := s.controls.Accounts.Ledger()
+	if request.GetKeepExits() {
+		rpc.Release(ctx) // the exchange may be slow
+		reading, cancel := context.WithTimeout(ctx, sameaccount.MaxIdentifying)
+		defer cancel()
+		canRead := profile.Account.ListsOpenOrders() && (!profile.HasNonces() || s.isLeader())
+		account, _ = books.Status(reading, limit.Credential, canRead) // a limit must be changeable while the exchange is down
 	}
-	return nil // a limit must be changeable while the exchange is down
+	if account.Left, err = s.controls.Limits.LeftPositions(ctx, limit, previous); err != nil {
+		return account, err
+	}
+	if lost := limit.LostExits(previous, account); request.GetKeepExits() && len(lost) > 0 {
+		return account, fmt.Errorf("%w: %s", errLosesExits, strings.Join(lost, ". Also, "))
+	}
+	if kvwrite.Rehearsal(ctx) != nil {
+		return account, nil
+	}
+	return account, books.Leave(ctx, limit.Credential, account.Left)
 }
 
 // describeLimit returns a limit with its currency. A limit can outlive its credential, and then the currency is unknown.

@@ -63,6 +63,8 @@ type Attributes struct {
 	PriceBound string `yaml:"price_bound"`
 	// InCoins has the parameters that turn a sale for an amount of money into one of a quantity. See [LeasedCall.InCoins].
 	InCoins string `yaml:"in_coins"`
+	// NewClientID has the parameter that gives an order a client ID. See [LeasedCall.WithClientIDs].
+	NewClientID string `yaml:"new_client_id"`
 	// Restate has the parameters for the quantity and the price in an amendment. See [LeasedCall.Restated].
 	Restate string `yaml:"restate"`
 	// IDInstead names the parameters for the client ID and for the broker's ID of the order that the request changes, such as
@@ -122,6 +124,7 @@ func (x *Attributes) compile(p *Profile) error {
 		checkExitFlag(x.ExitFlag), checkIDInstead(x.IDInstead), x.Cancelled.compile(p, sc),
 		checkPriceBound(x.PriceBound), checkEdit("in_coins", x.InCoins, qtyPlaceholder),
 		checkEdit("restate", x.Restate, pricePlaceholder),
+		checkEdit("new_client_id", x.NewClientID, clientIDPlaceholder),
 		sc.CompileAll(expr.Text, &x.Symbol, &x.Side, &x.Qty, &x.Price, &x.QuoteQty, &x.Market, &x.Kind, &x.Trigger, &x.TriggerWhen, &x.ReducesInMode, &x.Leverage,
 			&x.LongLeverage, &x.ShortLeverage, &x.MarginMode, &x.SideInMode, &x.ExitsInMode, &x.Replaces, &x.AmendedID, &x.ClientID, &x.ListedIn, &x.Account, &x.Currency),
 		sc.CompileAll(expr.Bool, &x.QtyInQuote, &x.QtyInCoins, &x.AtMarket, &x.NoValue, &x.ReduceOnly, &x.ByID, &x.Borrows, &x.RemovesMargin, &x.ChangesAccountMode, &x.Amends,

@@ -64,14 +64,19 @@ type Client struct {
 
 // forOneCall returns a copy of the client whose requests share one reading of the account's modes.
 func (c Client) forOneCall(ctx context.Context) Client {
-	reader, turn := c, make(chan struct{}, 1)
-	read := sync.OnceValues(func() ([]string, error) { return reader.CachedModes(ctx) })
-	c.modes = func() ([]string, error) {
-		turn <- struct{}{} // virtual time passes while a goroutine waits for a channel, but not for a sync.Once
-		defer func() { <-turn }()
-		return read()
-	}
+	reader := c
+	c.modes = once(func() ([]string, error) { return reader.CachedModes(ctx) })
 	return c
+}
+
+// once is [sync.OnceValues] for a read. Virtual time passes while a goroutine waits for a channel, but not for a sync.Once.
+func once[T any](read func() (T, error)) func() (T, error) {
+	turn, result := make(chan struct{}, 1), sync.OnceValues(read)
+	return func() (T, error) {
+		turn <- struct{}{}
+		defer func() { <-turn }()
+		return result()
+	}
 }
 
 // Filter selects a part of an account. An empty field selects everything.

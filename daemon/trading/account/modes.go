@@ -1,9 +1,11 @@
 package account
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"warder/daemon/exchange/accountspec"
 )
@@ -12,8 +14,15 @@ import (
 // a [*PartialModesError].
 func (c Client) Modes(ctx context.Context) ([]string, error) {
 	specs := where(c.Profile.Account.Modes, func(s *accountspec.ModeSpec) bool { return s.Request.ExistsIn(c.environment()) })
+	pages := map[string]func() (accountspec.Page, error){} // several modes can come from one answer
+	keyOf := func(s *accountspec.ModeSpec) string {
+		return strings.Join([]string{s.Request.URL, s.Request.Body, *cmp.Or(s.Request.Rows, s.Request.Row, new(""))}, " ")
+	}
+	for _, s := range specs {
+		pages[keyOf(s)] = once(func() (accountspec.Page, error) { return c.readPage(ctx, &s.Request, accountspec.Arguments{}) })
+	}
 	modes, errs := inParallel(specs, len(specs), func(s *accountspec.ModeSpec) ([]string, error) {
-		page, err := c.readPage(ctx, &s.Request, accountspec.Arguments{})
+		page, err := pages[keyOf(s)]()
 		if err != nil {
 			return nil, err
 		}

@@ -70,6 +70,7 @@ func TestOKXReadsPositionsInBothModes(t *testing.T) {
 func TestOKXReadsWhetherReduceOnlyApplies(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		x := openStub(t, "okx", "production")
+		x.books.Set("autoLoan", "true")
 		for level, want := range map[string][]string{"1": nil, "2": {"net", "single-currency"}, "3": {"multi-currency", "net"}, "4": {"multi-currency"}} {
 			x.books.Set("acctLv", level)
 			if modes, err := x.Modes(t.Context()); err != nil || !slices.Equal(modes, want) {

@@ -33,6 +33,9 @@ type entriesRun struct {
 	// lastOpen and cancelledStops have orders for futures and margin that are not reduce-only.
 	lastOpen       []account.Open
 	cancelledStops []*exit // that a position may yet need
+	// seen has all orders that lastOpen has had, and counted the entries that the book had at the halt. Only these can open a bot's position.
+	seen    []account.Open
+	counted []*book.Order
 }
 
 // cancelForLoss cancels the open entries, until the exchange must have listed those that were on their way, and no order is left
@@ -41,6 +44,7 @@ func (c *Closer) cancelForLoss(ctx context.Context, h risk.Halt) {
 	of := credential.Handle{Namespace: h.Scope.Namespace, Name: h.Scope.Credential}
 	request := Request{Credential: of, Scope: h.Scope, By: c.cfg.Node, haltedAt: h.At}
 	r := &entriesRun{run: &run{Closer: c, Request: request}, flatSince: map[string]time.Time{}}
+	r.counted = c.cfg.Controls.Accounts.Ledger().Known(of).Orders
 	isDue, began := func(now risk.Halt) bool { return now.At.Equal(h.At) && c.cancelsEntries(now) }, time.Now()
 	isRecent := func(since time.Time) bool { return time.Since(since) < positionLag }
 	backoff := wait.Backoff{First: retryPause, Max: quietRetry}
@@ -110,7 +114,7 @@ func (r *entriesRun) dueEntries(ctx context.Context, w *positionsRun, open []acc
 			}
 		}
 	}
-	r.lastOpen = open
+	r.lastOpen, r.seen = open, append(r.seen, without(open, r.seen)...)
 	return w.withoutExits(ctx, filter(open, func(o account.Open) bool {
 		if w.showsPositionFor(o) {
 			delete(r.flatSince, o.ID)
@@ -127,9 +131,11 @@ func mayProtect(stop, entry account.Open) bool {
 
 // isUnfiredStop reports whether the exchange confirms that an order is a stop that has ended before it fired.
 func (r *run) isUnfiredStop(ctx context.Context, o account.Open) bool {
-	if !o.MayBeStop() {
-		return false
-	}
+	return o.MayBeStop() && r.hasEndedUnfilled(ctx, o)
+}
+
+// hasEndedUnfilled reports whether the exchange confirms that an order has ended without any effect.
+func (r *run) hasEndedUnfilled(ctx context.Context, o account.Open) bool {
 	state, err := r.account.LookUp(ctx, o.List, o.Symbol, o.ID)
 	return err == nil && state.Ended && state.Filled.IsZero() && state.Successor == ""
 }
@@ -159,6 +165,10 @@ func (r *entriesRun) restoreStops(ctx context.Context, w *positionsRun) {
 		if len(lost) == 0 || p.Left.IsZero() {
 			continue
 		}
+		if !r.mayHaveEntered(ctx, lost[0]) { // the owner has opened the position by hand
+			r.cancelledStops = filter(r.cancelledStops, func(x *exit) bool { return !slices.ContainsFunc(lost, x.Is) })
+			continue
+		}
 		p.all = filter(r.cancelledStops, func(x *exit) bool { return slices.ContainsFunc(lost, x.Is) })
 		w.ask(ctx, p)
 		w.putBack(ctx, p, true)
@@ -171,4 +181,16 @@ func (r *entriesRun) restoreStops(ctx context.Context, w *positionsRun) {
 	}
 	mayBeNeeded := func(x *exit) bool { return w.unread != nil || time.Since(r.flatSince[x.ID]) < timing.Delivery }
 	r.cancelledStops = filter(r.cancelledStops, mayBeNeeded)
+}
+
+// mayHaveEntered reports whether an order from before the halt can have opened the position that a stop would close.
+func (r *entriesRun) mayHaveEntered(ctx context.Context, stop account.Open) bool {
+	for _, o := range r.counted {
+		isEntry := o.Kind == stop.Kind && o.Side != stop.Side && !o.IsExit
+		wasSeen := slices.ContainsFunc(r.seen, func(listed account.Open) bool { return listed.ID == o.ID })
+		if isEntry && !wasSeen && book.IsSamePair(o.Symbol, stop.Symbol) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(r.seen, func(o account.Open) bool { return mayProtect(stop, o) && !r.hasEndedUnfilled(ctx, o) })
 }

@@ -61,6 +61,9 @@ func (o *order) admit(ctx context.Context, caller access.Caller) (err error) {
 	if o.testsFor != (identity.Principal{}) {
 		return o.cfg.Risk.Admission.CheckTestOrder(ctx, o.riskRequest(caller, o.call.Call), o.testsFor)
 	}
+	if o.call.LacksClientID() && o.cfg.Risk.Rules.CountsAccount(o.credential) {
+		o.call = o.call.WithClientIDs(o.symbols(ctx))
+	}
 	split := o.call.Split(o.symbols(ctx))
 	if split == nil {
 		o.reservation, err = o.reserve(ctx, caller)

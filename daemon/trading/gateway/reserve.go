@@ -142,6 +142,7 @@ func (o *order) riskRequest(caller access.Caller, call *broker.Call) risk.Reques
 		Class: call.Class(), Effect: call.Effect(), Orders: call.Orders(), SetsTimer: call.SetsTimer(), Began: o.batchBegan,
 		MayOmitPrices: func() bool { return o.permits(caller, call, "price", "notional") }, Gate: o.passGate,
 		Scope: call.Scope(), IsOwn: o.entry == o.own, Restates: call.CanRestate(), Arrived: o.arrived, Window: o.window,
+		MentionedIDs: call.MentionedIDs(),
 	}
 }
 

@@ -78,6 +78,14 @@ func (s *Readers) Of(of credential.Handle) *Reader {
 	return r.(*Reader)
 }
 
+// Credentials returns those that have a reader.
+func (s *Readers) Credentials() (all []credential.Handle) {
+	for of := range s.all.Range {
+		all = append(all, of.(credential.Handle))
+	}
+	return all
+}
+
 // Forget drops the reader of a deleted credential.
 func (s *Readers) Forget(of credential.Handle) { s.all.Delete(of) }
 
@@ -100,6 +108,7 @@ type Reader struct {
 	exits     cache.Generations[string, trade.OrderFacts] // by ID; also the spot sales
 	exitIDs   cache.Generations[orderName, string]
 	entryIDs  cache.Generations[orderName, string] // apart, so that many entries push out no exit
+	stops     []Stop                               // the oldest first
 }
 
 // answers is what the exchange has answered to one key. A read that began with an earlier key ends in that key's answers.
@@ -161,6 +170,7 @@ func (a Account) OpenOrders(ctx context.Context, f account.Filter) ([]trade.List
 	for i := range open {
 		a.reader.lists.Put(open[i].ID, open[i].List, keptEntries)
 	}
+	a.reader.noteListedStops(f, open)
 	return open, nil
 }
 

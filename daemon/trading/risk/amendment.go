@@ -48,7 +48,7 @@ func (a *admission) proveAmendment(ctx context.Context, current *rules, o *order
 		if err := current.checkHalts(&a.request, []order{exit}); err != nil { // before the coins are reserved
 			return err
 		}
-		sale := ledger.Sale{Order: a.ledgerOrder(&exit, exit.Side), Leeway: a.leeway(), Listed: a.adoptableQty(&target)}
+		sale := ledger.Sale{Order: a.ledgerOrder(&exit, exit.Side), Leeway: a.leewayFor(&exit), Listed: a.adoptableQty(&target)}
 		if _, err := a.accounts.ledger.Sell(ctx, sale); errors.As(err, &o.notOwn) {
 			return nil
 		} else if err != nil {

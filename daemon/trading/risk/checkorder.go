@@ -20,9 +20,11 @@ func (l *Limit) checkOrder(o *order, p *broker.Profile, now time.Time) error {
 	if entry != "" && p.IsShare(o.Symbol) && !symbol.ParseEntry(entry).Names(symbol.Parse(o.Symbol), true) { // the share BRK/B is not BRKB
 		err = l.exceededError("the symbol %s is not allowed", o.Symbol)
 	}
-	if err != nil && o.Effect == trade.Reduces {
-		return fmt.Errorf("%w; --symbols and --markets apply to exits too, and `warder halt --reduce-only` stops only entries", err)
-	} else if err != nil {
+	switch {
+	case err == nil || o.closesLeft:
+	case o.Effect == trade.Reduces:
+		return fmt.Errorf("%w; --symbols and --markets apply to exits too, except for what the bot held when they changed", err)
+	default:
 		return err
 	}
 	switch o.Effect {
@@ -91,6 +93,9 @@ func (l *Limit) checkSymbol(o *order) (entry string, err error) {
 
 func (l *Limit) checkLeverage(o *order) error {
 	switch {
+	case l.NoBorrowing && o.Borrows && o.Amends:
+		return l.exceededError("Warder cannot see from this amendment whether its order is for spot or margin; " +
+			"cancel the order, and place a new one")
 	case l.NoBorrowing && o.Borrows:
 		return l.exceededError("borrowing is not allowed")
 	case !l.MaxLeverage.IsZero() && o.RemovesMargin:

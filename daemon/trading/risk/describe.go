@@ -2,11 +2,13 @@ package risk
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"warder/daemon/core/identity"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/ledger"
 	"warder/internal/durationtext"
 	"warder/internal/limitfield"
@@ -58,34 +60,40 @@ func (l *Limit) ChangeWarnings(previous *Limit, account ledger.Status) (warnings
 	}
 	exits := l.LostExits(previous, account)
 	if lost := l.noLongerAllowed(previous); len(exits) == 0 && len(lost) > 0 && !l.Observe { // Warder may not have read the account lately
-		warn("the limit no longer allows %s; if a position is open there, its exit and its stops are refused too", strings.Join(lost, ", "))
+		warn("the limit no longer allows %s; bots can close only their own coins there, "+
+			"and the futures positions that Warder has counted", strings.Join(lost, ", "))
 	}
 	return append(warnings, exits...)
 }
 
 // LostExits names the positions that bots can no longer close, because the limit has fewer symbols or markets than before.
 func (l *Limit) LostExits(previous *Limit, account ledger.Status) (warnings []string) {
-	check := func(name string, kind trade.MarketKind, owner identity.Principal, what string) {
-		scope := remedy.ScopeOf(l.Credential.String(), nameOf(owner)).In(name)
-		advice := fmt.Sprintf(`close it with "%s", or allow it and use "%s"`, remedy.Close(scope), remedy.HaltEntries(scope))
-		if !l.allowsMarket(kind) { // "warder close" keeps to the limit's markets
-			advice = fmt.Sprintf(`close it at the exchange, or allow the market again and use "%s" or "%s"`, remedy.Close(scope), remedy.HaltEntries(scope))
-		}
-		if !l.Observe && (previous.Observe || previous.Allows(name, kind)) && !l.Allows(name, kind) {
-			warnings = append(warnings, fmt.Sprintf("this limit refuses the exit and the stops of the open position in %s (%s); %s", name, what, advice))
-		}
-	}
 	for _, p := range account.Positions {
-		if p.Kind != trade.Spot {
-			check(p.Symbol, p.Kind, l.Identity, string(p.Kind))
+		if l.keepsExitOf(p.Slot, &account) || !l.takesAway(previous, p.Symbol, p.Kind) {
+			continue
 		}
-	}
-	for _, c := range account.Coins {
-		if c.Qty.Sign() > 0 && (l.Identity == identity.Principal{} || l.Identity == c.Owner) {
-			check(c.Symbol, trade.Spot, c.Owner, fmt.Sprintf("%s has %s", c.Owner, c.Qty))
+		scope := remedy.ScopeOf(l.Credential.String(), nameOf(l.Identity)).In(p.Symbol)
+		advice := fmt.Sprintf(`close it with "%s", or allow it and use "%s"`, remedy.Close(scope), remedy.HaltEntries(scope))
+		if !l.allowsMarket(p.Kind) { // "warder close" keeps to the limit's markets
+			advice = fmt.Sprintf(`close it at the exchange, or allow the market again and use "%s" or "%s"`,
+				remedy.Close(scope), remedy.HaltEntries(scope))
 		}
+		warnings = append(warnings,
+			fmt.Sprintf("this limit refuses the exit and the stops of the open position in %s (%s); %s", p.Symbol, p.Kind, advice))
 	}
 	return warnings
+}
+
+// keepsExitOf reports whether bots can close a position outside the limit. They cannot sell the coins that no bot has bought.
+func (l *Limit) keepsExitOf(at book.Slot, account *ledger.Status) bool {
+	if at.Kind == trade.Spot {
+		return !slices.ContainsFunc(account.Coins, func(c book.Coins) bool {
+			return c.Symbol == at.Symbol && c.Owner == identity.Principal{} && c.Qty.Sign() > 0
+		})
+	}
+	return slices.ContainsFunc(account.Left, func(left book.LeftPosition) bool {
+		return left.Symbol == at.Symbol && left.Kind == at.Kind && left.Owner == l.Identity
+	})
 }
 
 // noLongerAllowed names the symbols and markets that a previous limit has allowed, and l does not.

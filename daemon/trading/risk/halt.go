@@ -178,16 +178,23 @@ func (h *Halt) check(r *Request, orders []order) error {
 			allowed = "only orders that can be seen to reduce a position are allowed, for example with the exchange's flag reduceOnly"
 			if o.notOwn != nil {
 				allowed = "a bot may sell only its own coins: " + o.describeOwnCoins()
+			} else if o.Trigger != "" && !o.Amends {
+				allowed = "only orders that can be seen to reduce a position are allowed"
 			} else if o.RemovesMargin {
 				allowed = "taking margin out of a position is not allowed, because it raises the leverage"
 			} else if o.Amends && len(o.Attached) > 0 {
 				allowed = "the stops of an entry cannot be changed, because that can add risk; cancel the entry, or place a stop of its own"
 			}
 		}
-		err := fmt.Errorf("%w (%s) since %s by %s: %s; %s", ErrHalted, h.Scope, h.At.UTC().Format(time.RFC3339), h.Author(), h.Reason, allowed)
-		return refusalError{err, "halt of " + h.Scope.String() + ": " + h.Reason}
+		return h.refusal(allowed)
 	}
 	return nil
+}
+
+// refusal returns the halt's error, which ends with some advice.
+func (h *Halt) refusal(advice string) error {
+	err := fmt.Errorf("%w (%s) since %s by %s: %s; %s", ErrHalted, h.Scope, h.At.UTC().Format(time.RFC3339), h.Author(), h.Reason, advice)
+	return refusalError{err, "halt of " + h.Scope.String() + ": " + h.Reason}
 }
 
 // Author says who or what has halted trading.

@@ -36,6 +36,9 @@ func (a *admission) explainRefusal(err error) error {
 			return fmt.Errorf("%w; --no-market-orders or a policy forbids market exits, so the amendment of a stop-limit must state both its price and its trigger", err)
 		case slices.Contains(p.NoExits, o.Kind) && slices.ContainsFunc(a.limits, func(l *Limit) bool { return slices.Contains(l.Markets, o.Kind) }):
 			return fmt.Errorf("%w; --markets allows %s, where Warder recognizes no exit at %s", err, o.Kind, p.Title)
+		case a.isStopThatIgnoresExitFlag(o):
+			return fmt.Errorf("%w; at %s, reduceOnly does not make this type of order an exit; send a stop-loss order, in ccxt with stopLossPrice",
+				err, p.Title)
 		case o.isUnknownAmendment():
 			return fmt.Errorf("%w; instead of amending it, cancel the order and place a new one", err)
 		}
@@ -50,4 +53,16 @@ func (o *order) isUnknownAmendment() bool { return o.Amends && o.Kind != trade.S
 func (o *order) awaitsExchange() bool {
 	e := o.notOwn
 	return e != nil && (e.Unread != nil || !e.InUnknownSales.IsZero())
+}
+
+// isStopThatIgnoresExitFlag reports whether a futures stop opposes a position, but is an entry even with the flag for exits.
+func (a *admission) isStopThatIgnoresExitFlag(o *order) bool {
+	if o.Trigger == "" || o.IsHedged || len(o.Attached) > 0 {
+		return false
+	}
+	if !a.accounts.isOnClosingSide(&a.request) {
+		return false
+	}
+	flagged, ok := a.request.WithExitFlag()
+	return !ok || slices.ContainsFunc(flagged.Orders, isUnmarked)
 }

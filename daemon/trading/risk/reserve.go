@@ -43,6 +43,8 @@ type Request struct {
 	SetsTimer  bool               // from [broker.Call.SetsTimer]
 	Restates   bool               // from [broker.Call.CanRestate]: it amends one order that keeps its ID, and its quantity includes the fills
 	IsOwn      bool               // the node has built it for an operator, so no limit restricts what it cancels
+	// MentionedIDs is from [broker.Call.MentionedIDs].
+	MentionedIDs []string
 	// MayOmitPrices, if set, reports whether the policies would also permit the orders as market orders.
 	MayOmitPrices func() bool
 	// Gate, if set, is the last check of entries. The reservation calls giveBack, unless that is nil, if they are not placed.
@@ -82,6 +84,7 @@ type order struct {
 	counted      money.Amount      // the part of an amendment's value that the turnover has from the order's earlier versions
 	lowestPrice  money.Amount      // see [admission.noteLowestPrice]
 	isProvedSale bool              // it sells only what is the bot's
+	closesLeft   bool              // see [admission.closesLeftPosition]; for the limit that is being checked
 	lacksPrice   bool              // it would be the amendment of an exit if it stated both the price and the trigger
 }
 
@@ -145,8 +148,9 @@ func Join(parts []Reservation) Reservation {
 	return Reservation{&all}
 }
 
-// Reserve decides whether a request may be sent now, and counts it. Reads and cancellations pass, unless they set a dead-man switch's timer or stop
-// something outside a limit. A halt stops all others, and limits apply to those that trade. One refused order refuses the request, so ask for each
+// Reserve decides whether a request may be sent now, and counts it. Reads and cancellations pass, unless they set a dead-man
+// switch's timer, stop something outside a limit, or cancel a stop under a full halt.
+// A halt stops all others, and limits apply to those that trade. One refused order refuses the request, so ask for each
 // part of a batch. The error wraps [ErrHalted] or [ErrLimit], or else the node cannot decide. Without an error, call [Reservation.Settle].
 //
 // Reserve can wait for the cluster, for a price, and for a reading of the account. Most orders wait for none of them.
@@ -169,7 +173,14 @@ func (d *Admitter) Reserve(ctx context.Context, r Request) (Reservation, error) 
 func (d *Admitter) reserveStop(ctx context.Context, r Request) (Reservation, error) {
 	a := d.newAdmission(r)
 	a.limits, a.counts.Cancels = d.rules.last().limitsFor(&r), int64(max(1, len(r.Orders)))
-	if r.IsOwn || len(a.limits) == 0 {
+	if r.IsOwn {
+		d.accounts.Reader(r.Credential).ForgetStops("") // the operator's command reports what becomes of them
+		return Reservation{a}, nil
+	}
+	if err := d.checkKeepsStops(ctx, &r); err != nil {
+		return Reservation{}, err
+	}
+	if len(a.limits) == 0 {
 		return Reservation{a}, nil
 	}
 	stopped, what := r.Orders, "cancel orders"
@@ -294,6 +305,7 @@ func (a *admission) checkOrders(ctx context.Context, now time.Time) (entries []t
 		o := &a.orders[i]
 		a.dropUncheckablePrices(o)
 		for _, l := range a.limits {
+			o.closesLeft = a.closesLeftPosition(ctx, l, o)
 			if err := l.checkOrder(o, a.request.Profile, now); err != nil {
 				return nil, err
 			}
@@ -430,6 +442,7 @@ func (d *Admitter) CheckSigning(ctx context.Context, r Request, couldTrade bool)
 func (d *Admitter) CheckCall(ctx context.Context, by identity.Principal, of credential.Handle,
 	profile *broker.Profile, call *broker.Call) error {
 	r := Request{Principal: by, Credential: of, Profile: profile, Class: call.Class(), Effect: call.Effect(), Orders: call.Orders(), SetsTimer: call.SetsTimer()}
+	r.MentionedIDs = call.MentionedIDs()
 	isUnchecked := call.Scope() == broker.ScopeStrategy && slices.ContainsFunc(d.rules.last().limitsFor(&r), (*Limit).IsEnforced)
 	return d.CheckSigning(ctx, r, isUnchecked || call.ContainsSecret() || call.UnsignedParts()&(broker.PartMethod|broker.PartPath) != 0)
 }

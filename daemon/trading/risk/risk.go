@@ -108,6 +108,7 @@ func (c *Controls) Run(ctx context.Context) error {
 	jobs.Go(func() { c.Halts.replicateLocalHalts(ctx) })
 	jobs.Go(func() { _ = c.Accounts.ledger.Run(ctx) }) // it returns only ctx's error
 	jobs.Go(func() { c.Accounts.publishTraded(ctx) })
+	jobs.Go(func() { c.Admission.watchStops(ctx) })
 	jobs.Go(func() { c.Quotas.runRefills(ctx) })
 	jobs.Go(func() { c.Quotas.runRefunds(ctx) })
 	jobs.Go(func() { c.Quotas.awaitCrashedQuota(ctx) })

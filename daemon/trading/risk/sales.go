@@ -21,6 +21,7 @@ func (a *admission) proveSale(ctx context.Context, current *rules, o *order) (er
 	isDedicated := slices.ContainsFunc(a.limits, func(l *Limit) bool { // a limit that only observes must not lift a halt
 		return l.Dedicated && (l.IsEnforced() || current.checkHalts(&a.request, []order{*o}) == nil)
 	})
+	isDedicated = isDedicated && !a.isOutsideLimits(o) // the coins of other symbols can be the owner's
 	isCovered := isDedicated && a.isCovered(o)
 	var ticket *ledger.Ticket
 	switch {
@@ -35,7 +36,7 @@ func (a *admission) proveSale(ctx context.Context, current *rules, o *order) (er
 		if err := current.checkHalts(&a.request, exit); err != nil { // before the coins are reserved
 			return err
 		}
-		ticket, err = a.storeSale(ctx, ledger.Sale{Order: a.ledgerOrder(o, o.Side), Leeway: a.leeway(), IsOnCredit: !o.canFollow(p), IsDedicated: isDedicated})
+		ticket, err = a.storeSale(ctx, ledger.Sale{Order: a.ledgerOrder(o, o.Side), Leeway: a.leewayFor(o), IsOnCredit: !o.canFollow(p), IsDedicated: isDedicated})
 		if errors.As(err, &o.notOwn) {
 			return nil
 		} else if err != nil || ticket == nil {
@@ -61,7 +62,17 @@ func (o *order) onlySells() bool {
 
 // isCovered reports whether the broker itself refuses a spot sale of coins that are not the bots'.
 func (a *admission) isCovered(o *order) bool {
-	return a.request.Profile.SpotNeedsCoins && !o.Borrows && slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.Dedicated })
+	if o.Borrows || !slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.Dedicated }) {
+		return false
+	}
+	if a.isOutsideLimits(o) { // only the coins of the limits' symbols are all the bots'
+		return false
+	}
+	if a.request.Profile.SpotNeedsCoins {
+		return true
+	}
+	keepsLoansOff := slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.NoBorrowing && l.needsReading() })
+	return keepsLoansOff && a.accounts.ledger.Book(a.request.Credential).Balances.ShowSales
 }
 
 // leeway returns what the request's limits let a sale take beyond the bot's confirmed coins. One that only observes adds nothing to another.

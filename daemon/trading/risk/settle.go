@@ -109,6 +109,7 @@ func (a *admission) settleReader(o outcome) {
 	reader := a.accounts.Reader(a.request.Credential)
 	if o.mayBePlaced() {
 		reader.NoteSent(&o.OrderFacts, o.answer.OrderID, o.answer.Order)
+		reader.NoteStop(a.request.Principal, &o.OrderFacts, o.answer.OrderID)
 	}
 	if o.answer.OrderID != "" && a.endsPostponement(o.order) {
 		reader.ForgetPostponed(&o.OrderFacts)

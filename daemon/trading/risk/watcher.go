@@ -19,6 +19,8 @@ type Watcher interface {
 	CheckPrice(of credential.Handle, profile *broker.Profile, market *trade.Market, symbol string) error
 	// SawOpenOrders gets each list of open orders that the limits read.
 	SawOpenOrders(credential.Handle, []trade.ListedOrder)
+	// SawStopLostInHalt reports a position whose last stop has ended under a full halt. The owner is zero if it is unknown.
+	SawStopLostInHalt(of credential.Handle, owner identity.Principal, symbol string, halted Scope)
 }
 
 // mayBeUnrecognizedExit reports whether the order is in a market in which Warder cannot tell exits from entries. No alert holds back such an order.

@@ -1,6 +1,7 @@
 package simulation_test
 
 import (
+	"errors"
 	"slices"
 	"time"
 
@@ -8,6 +9,7 @@ import (
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
+	"warder/daemon/trading/risk/ledger"
 )
 
 var theScope = risk.Scope{Namespace: theCredential.Namespace, Credential: theCredential.Name}
@@ -119,6 +121,9 @@ func (w *world) assignCoins(s step) bool {
 	gift := min(round(s.Size/w.exchange.price(s.Symbol)), w.truth.ownersCoins(s.Symbol))
 	qty := round(w.truth.holding(s.Bot, s.Symbol).coins + gift)
 	_, err := n.controls.Accounts.Ledger().Assign(w.ctx, theCredential, bots[s.Bot], w.symbols[s.Symbol], amount(qty))
+	if errors.Is(err, ledger.ErrUnreadOrders) && w.truth.wasDisturbed(recovery) {
+		return false
+	}
 	if err != nil && w.api.rotations > 0 && time.Since(w.truth.lostWrite) <= 5*time.Second { // a node asks for a key's account at most that often
 		return !w.excuse(failedWrite)
 	}

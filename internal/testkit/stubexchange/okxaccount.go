@@ -28,6 +28,7 @@ func (a okxAccount) read(path string, q fields) (list, error) {
 		return list{object{
 			"uid": strconv.Itoa(userID(a.Account)), "acctLv": a.level(), "posMode": map[bool]string{false: "net_mode", true: "long_short_mode"}[a.Hedge()],
 			"autoLoan": a.Setting("autoLoan", "false") == "true", "perm": a.Setting("perm", "read_only,trade"),
+			"enableSpotBorrow": false,
 		}}, nil
 	case "account/balance":
 		return list{object{"uTime": okxTime(time.Now()), "totalEq": decimal(a.Equity("")), "details": describeAll(a.Balances(""), func(b engine.Balance) object {

@@ -191,6 +191,7 @@ attributes:
     # Nothing bounds the price at which a trailing stop fires. Only the limit of a purchase bounds its value.
     no_value: all(on('trailingDelta'), not(all(is('side', 'BUY'), contains('type', 'LIMIT'))))
     client_id: param('newClientOrderId')
+    new_client_id: newClientOrderId="{client_id}"
     # Without ONLY_NEW, a part of the old order can be filled before Binance cancels it.
     replaces: if(all(eq(param('cancelReplaceMode'), 'STOP_ON_FAILURE'), eq(param('cancelRestrictions'), 'ONLY_NEW')), param('cancelOrderId'), '')
     exit_flag: cancelRestrictions="ONLY_NEW"

@@ -118,6 +118,7 @@ attributes:
     price_bound: orderType="Limit" timeInForce="IOC" price="{price}" marketUnit=null slippageToleranceType=null slippageTolerance=null
     in_coins: marketUnit="baseCoin" qty="{qty}"
     client_id: param('orderLinkId')
+    new_client_id: orderLinkId="{client_id}"
     listed_in: *category
     refuse:
       - if: any(on('trailingStop'), on('activePrice'), on('slSize'), on('tpSize'))

@@ -58,6 +58,7 @@ attributes:
     borrows: on('auto_borrow')
     at_market: is('type', 'market')
     client_id: param('text')
+    new_client_id: text="t-{client_id}"
     listed_in: "if(is('account', 'cross_margin'), '', 'spot')"
   spot_stop:
     <<: *spot

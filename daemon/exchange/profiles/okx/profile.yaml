@@ -85,6 +85,7 @@ attributes:
     price_bound: ordType="ioc" px="{price}" pxAmendType="1" tgtCcy=null banAmend=null # OKX lowers a price above its own limit
     in_coins: tgtCcy="base_ccy" sz="{qty}"
     client_id: param('clOrdId')
+    new_client_id: clOrdId="{client_id}"
     listed_in: if(any(is('tdMode', 'spot_isolated'), not(empty(opt(part(param('instId'), '-', '3'))))), '', 'orders')
     refuse:
       - &opens_and_reduces
@@ -151,6 +152,7 @@ attributes:
       if(single(param('instId'), '^[^-]+-[^-]+-[^-]+$'), if(is('posSide', '', 'net'), 'net', ''),
       if(all(single(param('instId'), '^[^-]+-[^-]+$'), is('tdMode', 'isolated', 'cross'), not(is('ccy', ''))), 'single-currency', '')))
     client_id: param('algoClOrdId')
+    new_client_id: algoClOrdId="{client_id}"
     listed_in: >-
       if(any(is('tdMode', 'spot_isolated'), is('tpOrdKind', 'limit'), not(empty(opt(part(param('instId'), '-', '3'))))), '',
       lookup(param('ordType'), '', 'conditional', 'stops', 'oco', 'stops', 'trigger', 'triggers', 'move_order_stop', 'trailing-stops'))
@@ -467,6 +469,8 @@ account:
   modes:
     - {request: *config, mode: "if(is('/posMode', 'long_short_mode'), 'long-short', if(all(is('/posMode', 'net_mode'), is('/acctLv', '2', '3')), 'net', ''))"}
     - {request: *config, mode: "lookup(field('/acctLv'), '', '2', 'single-currency', '3', 'multi-currency', '4', 'multi-currency')"}
+    # An account borrows for a spot sale with enableSpotBorrow in spot mode, and with autoLoan in the modes with multi-currency margin.
+    - {request: *config, mode: "if(all(is('/autoLoan', 'false'), is('/enableSpotBorrow', 'false')), 'no-loans', '')"}
   quotas:
     - {for: /account/config, limit: 5, window: 2s, per_path: true}
     - {for: [/account/balance, /account/positions, /account/bills], limit: 10, window: 2s, per_path: true}

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 
+	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/trading/account"
@@ -71,7 +72,7 @@ func (g *reading) readBalances(ctx context.Context) error {
 
 // readDedicated adds the prices of the assets that a dedicated account has, and the sales that may explain missing coins.
 func (g *reading) readDedicated(ctx context.Context, read *book.BalanceReading, symbols []string) error {
-	read.ShowSales, read.Places = g.exchange.Profile.SpotNeedsCoins, map[string]book.Place{}
+	read.ShowSales, read.Places = g.sellsOnlyCoins(ctx), map[string]book.Place{}
 	for _, name := range symbols {
 		asset := g.exchange.Profile.AssetIn(name, g.Needs.Filter.Symbols)
 		if _, isFound := read.Places[asset]; isFound || read.Assets[asset].Qty.IsZero() {
@@ -89,4 +90,21 @@ func (g *reading) readDedicated(ctx context.Context, read *book.BalanceReading, 
 		read.Ended = append(read.Ended, history.Ended...)
 	}
 	return nil
+}
+
+// modeWithoutLoans is the mode of an account that refuses a spot sale of missing coins, at an exchange where others can borrow for it.
+const modeWithoutLoans = "no-loans"
+
+// sellsOnlyCoins reports whether the exchange refuses a plain spot sale of missing coins. If it does not answer, its last word counts.
+func (g *reading) sellsOnlyCoins(ctx context.Context) bool {
+	profile := g.exchange.Profile
+	statesLoans := func(spec accountspec.ModeSpec) bool { return spec.CanYield(modeWithoutLoans) }
+	if profile.SpotNeedsCoins || !slices.ContainsFunc(profile.Account.Modes, statesLoans) {
+		return profile.SpotNeedsCoins
+	}
+	modes, err := g.exchange.Modes(ctx)
+	if err != nil {
+		return g.Before.Balances.ShowSales
+	}
+	return slices.Contains(modes, modeWithoutLoans)
 }

@@ -22,6 +22,8 @@ const (
 	maxLookups = 20
 	// fewOrders is how many orders a node looks up one by one, instead of reading the list of open orders first.
 	fewOrders = 3
+	// manyOrders is the number of a symbol's orders from which its history costs less than their lookups. At Binance, it weighs five.
+	manyOrders = 6
 )
 
 // Report asks what has become of some spot orders. After an error, the report has what was read, or is nil.
@@ -88,6 +90,10 @@ func (e Exchange) AddLookups(ctx context.Context, p *book.Report, orders []*book
 	orders = slices.DeleteFunc(slices.Clone(orders), func(o *book.Order) bool {
 		return o.Kind != trade.Spot || slices.ContainsFunc(described[o.ID], func(name string) bool { return book.IsSamePair(name, o.Symbol) })
 	})
+	ended := e.findInHistory(ctx, orders)
+	orders = slices.DeleteFunc(orders, func(o *book.Order) bool {
+		return slices.ContainsFunc(ended, func(state trade.ListedOrder) bool { return o.HasID(state.Symbol, state.ID) })
+	})
 	slices.SortStableFunc(orders, func(a, b *book.Order) int { return a.Asked.Compare(b.Asked) })
 	orders = orders[:min(len(orders), most)]
 	var (
@@ -125,8 +131,34 @@ func (e Exchange) AddLookups(ctx context.Context, p *book.Report, orders []*book
 		})
 	}
 	err := reading.Wait()
-	p.States = slices.Concat(states...)
+	p.States = append(ended, slices.Concat(states...)...)
 	return err
+}
+
+// findInHistory returns the ends of plain orders, for each symbol that has many. Lookups find the others, and missing fees.
+func (e Exchange) findInHistory(ctx context.Context, orders []*book.Order) (ended []trade.ListedOrder) {
+	var lists []book.Place
+	byList := map[book.Place][]*book.Order{}
+	for _, o := range orders {
+		if o.ID != "" && !o.IsStop && !o.FeesUnknown {
+			at := book.Place{Slot: book.Slot{Symbol: o.Symbol}, List: o.List}
+			lists, byList[at] = slicesx.AppendNew(lists, at), append(byList[at], o)
+		}
+	}
+	for _, at := range lists {
+		wanted := byList[at]
+		if len(wanted) < manyOrders {
+			continue
+		}
+		oldest := slices.MinFunc(wanted, func(a, b *book.Order) int { return a.Sent.Compare(b.Sent) })
+		history, _ := e.history(ctx, oldest, later(oldest.Sent.Add(-timing.ClockError), e.clock().Add(-timing.History)))
+		for _, state := range history.Ended {
+			if state.Ended && slices.ContainsFunc(wanted, func(o *book.Order) bool { return o.HasID(state.Symbol, state.ID) }) {
+				ended = append(ended, state)
+			}
+		}
+	}
+	return ended
 }
 
 // lookUpWithNext returns the state of a spot order. If that has ended, the second order of its pair follows, or the order that it has placed

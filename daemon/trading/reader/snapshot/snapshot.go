@@ -102,6 +102,8 @@ func (e Exchange) Take(ctx context.Context, request Request) (*book.Snapshot, er
 	g.addCancelled()
 	missing = cmp.Or(missing, g.valueEntries(lists), g.readPositions(lists), g.readLoss(ctx))
 	g.history.Wait()
+	missing = cmp.Or(missing, g.readSinceBackup(ctx))
+	g.readLeftPositions(ctx)
 	g.readCollateral(ctx)
 	if missing == nil {
 		missing = g.readHedgeMode(ctx)

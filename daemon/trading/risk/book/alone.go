@@ -137,7 +137,7 @@ func (b *Book) Merge(sales []LocalSale, now time.Time) {
 		b.Reading.Scope = "" // entries wait for the next reading
 		o, c := s.Order, b.coinsAt(s.Order.Place)
 		if !s.IsCredit && b.Knows(o.Symbol, o.ID) { // a search has given the ID to an equal order, so this one stands for that
-			o.lose(now, o.Others)
+			b.standIn(&o, sales, now)
 		} else if !s.IsCredit && o.State() == Open && s.Unsold.Sign() > 0 { // the exchange has stated its end
 			o.end(s.sold())
 		}
@@ -148,4 +148,19 @@ func (b *Book) Merge(sales []LocalSale, now time.Time) {
 		}
 		c.DoubtPrice = money.Max(money.Max(c.DoubtPrice, s.Price), money.FromUnits(1))
 	}
+}
+
+// standIn makes a local sale stand for the equal order that has got its ID. If no late answer has named that order, a search must find it.
+func (b *Book) standIn(o *Order, local []LocalSale, now time.Time) {
+	at := slices.IndexFunc(b.News.displaced, func(other *Order) bool {
+		isLocal := slices.ContainsFunc(local, func(s LocalSale) bool { return s.Order.Key == other.Key })
+		return !isLocal && other.Slot == o.Slot && other.Qty == o.Qty
+	})
+	if at < 0 {
+		o.lose(now, o.Others)
+		return
+	}
+	key := o.Key
+	*o = *b.News.displaced[at]
+	o.Key, b.News.displaced = key, slices.Delete(b.News.displaced, at, at+1)
 }

@@ -35,6 +35,9 @@ func (b *Book) Settle(a Answer, now time.Time) {
 	if a.IsStored {
 		stored := slicesx.First(b.Orders, func(stored *Order) bool { return stored.Key == o.Key })
 		if stored == nil || stored.ID != "" { // a search has found it
+			if o.ID != "" && !b.Knows(o.Symbol, o.ID) {
+				b.News.displaced = append(b.News.displaced, o)
+			}
 			b.NoteState(a.State, now)
 			return
 		}

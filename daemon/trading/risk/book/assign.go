@@ -19,6 +19,7 @@ func (b *Book) Assign(at Place, qty, price money.Amount, isCredit bool) (before 
 		return before
 	}
 	before = c.Qty
+	b.Restore.Unassigned = where(b.Restore.Unassigned, func(name string) bool { return !IsSamePair(name, at.Symbol) })
 	b.claim(c, qty)
 	value := ValueAt(price, qty)
 	if c.Qty.Sign() > 0 { // at the price with which the loss was last counted

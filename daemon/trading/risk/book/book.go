@@ -29,6 +29,8 @@ type Book struct {
 	Key      Key            `json:"key,omitzero"`
 	Former   *formerAccount `json:"former,omitempty"`
 	Notices  []notice       `json:"notices,omitempty"`
+	Left     []LeftPosition `json:"left,omitempty"` // never changed in place
+	Restore  Restore        `json:"restore,omitzero"`
 	// Nodes are by the random ID of a process, so that a restarted node does not overwrite what it had reserved.
 	Nodes map[string]*Node `json:"nodes,omitempty"`
 
@@ -45,6 +47,9 @@ type News struct {
 	Notices  []string
 	Counts   [][2]loss.Count // each step of the count of the loss
 	Overruns []Overrun
+
+	// displaced are the sales whose late answers name orders that the book lacks, because a search has taken other orders for them.
+	displaced []*Order
 }
 
 // Overrun is an entry that has cost more than its value.

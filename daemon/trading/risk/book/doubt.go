@@ -120,7 +120,10 @@ func (b *Book) addDoubt(at Place, qty money.Amount) {
 func (b *Book) NoteRestore(now time.Time) {
 	b.Reading.Scope = "" // entries wait for the next reading
 	for _, o := range where(b.withDead(), func(o *Order) bool { return o.Kind == trade.Spot }) {
-		b.coinsAt(o.Place) // the bot's first purchase may still have been open
+		b.coinsAt(o.Place)                // the bot's first purchase may still have been open
+		if o.ID == "" && o.isPurchase() { // the book lacks the later orders of other bots, so only its client ID tells it from them
+			o.NeedsProof = true
+		}
 	}
 	for _, c := range b.Coins {
 		mayBuy := func(o *Order) money.Amount { return cmp.Or(o.unfilled(), money.Min(o.Money, money.FromUnits(1))) } // addFills adds the rest

@@ -64,6 +64,10 @@ func (b *Book) Questions(r *Rules) (all []Question) {
 			ask(InDoubt, c.Owner, b.askForCoins(c, remedy.Quantity), "Warder cannot find out how an order of %s for %s has ended, so it counts as a position", c.Owner, c.Symbol)
 		}
 	}
+	for _, name := range b.Restore.Unassigned {
+		problem, advice := b.askForBuyer(name)
+		ask(InDoubt, identity.Principal{}, advice, "%s", problem)
+	}
 	if r.MaxDrawdown.IsZero() && !r.Budget.IsZero() && !b.Total.Drawdown().Less(r.Budget) {
 		ask(LostBudget, identity.Principal{}, fmt.Sprintf(`to stop them, run "%s"`, remedy.SetLimit(b.Credential.String(), "", "--max-drawdown", r.Budget.String())),
 			"the bots have lost their budget of %s since their peak, and no drawdown stops them", r.Budget)
@@ -96,6 +100,10 @@ func (b *Book) describeStop(c *coins) string {
 func (b *Book) Stopped(name string) string {
 	if c := slicesx.First(b.Coins, func(c *coins) bool { return c.Stopped != "" && IsSamePair(c.Symbol, name) }); c != nil {
 		return b.describeStop(c)
+	}
+	if len(b.Restore.Unassigned) > 0 {
+		problem, advice := b.askForBuyer(b.Restore.Unassigned[0])
+		return problem + ": " + advice
 	}
 	return ""
 }

@@ -58,7 +58,8 @@ type names struct {
 	SecondID  string `json:"second_id,omitempty"`
 	// BatchID is an ID from the answer to the order's batch that no order has yet. It may belong to another order of that batch.
 	BatchID string `json:"batch_id,omitempty"`
-	// NeedsProof means that the bot may have provoked a search for the order. The search then accepts only one of the bot's BatchIDs.
+	// NeedsProof means that the bot may have provoked a search for the order. The search then accepts only one of the bot's BatchIDs,
+	// or without one the order's client ID.
 	NeedsProof bool `json:"needs_proof,omitempty"`
 }
 

@@ -73,6 +73,10 @@ type Snapshot struct {
 	EndedFutures []trade.ListedOrder // since the oldest of [Book.UnshownEntries]; the oldest first
 	HasNoHistory bool                // the exchange has no list of these
 
+	LeftPositions    []trade.Position    // in the symbols of Book.Left
+	HasLeftPositions bool                // they were read
+	SinceBackup      []trade.ListedOrder // the ended spot orders since the backup, while Book.Restore needs them
+
 	Prices    map[string]money.Amount // of the bots' coins, by symbol
 	Unpriced  []string                // the symbols of the coins that have left the limits, and of dust without a price
 	Delisted  []string                // the symbols of the dust and the common coins that have lost their price
@@ -101,7 +105,9 @@ func (b *Book) ApplyReading(s *Snapshot, now time.Time) {
 	}
 	if !s.IsPartial {
 		b.applyPositions(s, now)
+		b.findPurchasesSinceBackup(s)
 	}
+	b.followLeft(s)
 	for _, c := range b.Coins {
 		b.concludeDoubt(c)
 	}

@@ -143,8 +143,10 @@ func (b *Book) identify(o *Order, listed []trade.ListedOrder, isComplete bool, n
 		isSameName := o.hasNameOf(&candidate)
 		holder := slicesx.First(b.Orders, func(other *Order) bool { return other.BatchID == candidate.ID })
 		isProved := holder != nil && o.NeedsProof && holder.Owner == o.Owner && holder.Lost.Sub(o.Lost).Abs() < timing.Tick // one batch
-		mayBeOthers := holder != nil || o.NeedsProof || o.isNewerThan(&candidate) ||
-			o.hasOtherNameThan(&candidate) && (!isComplete || len(candidates) > 1)
+		lacksProof := o.NeedsProof && (o.BatchID != "" || !isSameName)
+		isDoubtfullyRenamed := o.hasOtherNameThan(&candidate) && (!isComplete || len(candidates) > 1)
+		mayBeLaterOrder := lacksProof || isDoubtfullyRenamed
+		mayBeOthers := holder != nil || o.isNewerThan(&candidate) || mayBeLaterOrder
 		mayBeUnpublished := b.mayLackEqual(o, now.Sub(candidate.Created), isSameName && len(candidates) == 1)
 		mayBeOwners := !isSameName && o.isPurchase() && o.Qty.IsZero() && (o.Money.IsZero() || candidate.QuoteQty != o.Money)
 		mayBeForgotten := !b.Ended.Forgotten.IsZero() && !candidate.Created.After(b.Ended.Forgotten.Add(timing.ClockError)) &&

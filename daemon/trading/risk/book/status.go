@@ -149,3 +149,11 @@ func (b *Book) OrdersIn(at Place) []*Order {
 	}
 	return b.OrdersOf(at.Owner, at.Symbol)
 }
+
+// HasSoldOut reports whether the bots have had coins of a symbol, and at most a hundredth of a quantity is left.
+func (b *Book) HasSoldOut(name string, qty money.Amount) bool {
+	all := where(b.Coins, func(c *coins) bool { return IsSamePair(c.Symbol, name) })
+	left := sum(all, func(c *coins) money.Amount { return c.Qty.Add(c.unconfirmedQty()) })
+	wasFollowed := slices.ContainsFunc(all, func(c *coins) bool { return !c.Traded.IsZero() })
+	return wasFollowed && isWithinHundredth(left, qty)
+}

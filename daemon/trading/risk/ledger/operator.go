@@ -8,23 +8,27 @@ import (
 
 	"warder/daemon/core/identity"
 	"warder/daemon/core/problem"
+	"warder/daemon/core/upgrade"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/reader/snapshot"
 	"warder/daemon/trading/risk/book"
+	"warder/daemon/trading/risk/timing"
+	"warder/internal/version"
 	"warder/keystore/kv"
 )
 
 // ErrNoSpotSymbol means that coins cannot be assigned, because the exchange has no price for the symbol in a spot market.
 var ErrNoSpotSymbol = problem.Public(problem.InvalidArgument, "cannot assign the coins")
 
+// ErrUnreadOrders means that coins cannot be assigned now, because a fill could count twice.
+var ErrUnreadOrders = problem.Public(problem.IllegalState, "the exchange has not said what the bot's open orders have filled")
+
 // Assignment is the result of [Ledger.Assign].
 type Assignment struct {
 	Coins  book.Coins
 	Before money.Amount // their quantity
-	// HasUnreadOrders means that the exchange has not said what the bot's orders have filled so far. These fills can count again.
-	HasUnreadOrders bool
 }
 
 // Assign sets a bot's own coins of a symbol. The change is neither a gain nor a loss.
@@ -49,9 +53,12 @@ func (l *Ledger) Assign(
 			return done, noSymbol(err)
 		}
 	}
-	wait, cancel := ExitContext(ctx)
+	wait, cancel := context.WithTimeout(ctx, timing.Read)
 	defer cancel()
-	done.HasUnreadOrders = r.followOrdersAt(wait, at) != nil // the operator's quantity includes the fills so far, so they must not count again
+	// The operator's quantity includes the fills so far, so they must not count again.
+	if err := r.followOrdersAt(wait, at); err != nil && len(r.known().OrdersOf(owner, at.Symbol)) > 0 {
+		return done, fmt.Errorf("%w; try again when it answers: %s", ErrUnreadOrders, err.Error())
+	}
 	isCredit := closed == nil && !e.Profile.Account.FollowsSpot()
 	err = r.update(ctx, func(b *book.Book) error {
 		done.Before = b.Assign(at, qty, price, isCredit)
@@ -98,6 +105,10 @@ func BookIn(tx *kv.Tx, of credential.Handle) (*book.Book, error) {
 
 // NoteRestore tells the books of a restored state that they lack the orders since the backup.
 func NoteRestore(tx *kv.Tx, now time.Time) error {
+	canSearch, err := upgrade.Enabled(tx, version.Release090)
+	if err != nil {
+		return err
+	}
 	texts := map[kv.Key][]byte{}
 	for item, err := range tx.Scan(kv.K(prefix)) {
 		if err != nil {
@@ -108,6 +119,9 @@ func NoteRestore(tx *kv.Tx, now time.Time) error {
 			return err
 		}
 		b.NoteRestore(now)
+		if canSearch {
+			b.SearchSinceBackup(now)
+		}
 		if texts[item.Key], err = b.Encode(); err != nil {
 			return err
 		}
@@ -136,4 +150,18 @@ func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) 
 		}
 		return nil
 	})
+}
+
+// Leave notes positions that have left a limit.
+func (l *Ledger) Leave(ctx context.Context, of credential.Handle, positions []book.LeftPosition) error {
+	if len(positions) == 0 {
+		return nil
+	}
+	return l.replica(of).update(ctx, func(b *book.Book) error { b.Leave(positions); return nil })
+}
+
+// LeftPositions returns these positions, as far as they are still open. The caller must not change them.
+func (l *Ledger) LeftPositions(ctx context.Context, of credential.Handle) []book.LeftPosition {
+	_ = l.replica(of).reload(ctx) // otherwise the copy counts
+	return l.Book(of).Left
 }

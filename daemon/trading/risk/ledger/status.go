@@ -17,12 +17,13 @@ import (
 
 // Status is what Warder knows about an account.
 type Status struct {
-	ReadAt      time.Time       // zero if the account was never read
-	Interval    time.Duration   // between readings while bots trade; 0 if the account was never read
-	Unread      error           // why a refresh has failed
-	Positions   []book.Position // of all bots together, sorted
-	OfBots      []book.Position // each bot's part of the spot positions, sorted
-	Coins       []book.Coins    // sorted
+	ReadAt      time.Time           // zero if the account was never read
+	Interval    time.Duration       // between readings while bots trade; 0 if the account was never read
+	Unread      error               // why a refresh has failed
+	Positions   []book.Position     // of all bots together, sorted
+	OfBots      []book.Position     // each bot's part of the spot positions, sorted
+	Coins       []book.Coins        // sorted
+	Left        []book.LeftPosition // that keep their exits outside the limits
 	Loss        money.Amount
 	LossSince   time.Time     // zero without a limit on losses
 	LossHistory []loss.Sample // since LossSince, as far as this node has seen it; the caller must not change it
@@ -51,7 +52,7 @@ func (l *Ledger) Status(ctx context.Context, of credential.Handle, refresh bool)
 	b, samples := r.copy, r.history.Samples
 	r.mu.Unlock()
 	s.ReadAt, s.Interval, s.Notices = b.Reading.Began, b.Reading.Interval, b.Messages(&needs.Rules, l.now())
-	s.Coins, s.Missing, s.Inflow = b.AllCoins(), b.MissingCoins(), b.Day.Inflow
+	s.Coins, s.Left, s.Missing, s.Inflow = b.AllCoins(), b.Left, b.MissingCoins(), b.Day.Inflow
 	s.LacksBalances = b.Reading.Began.Sub(b.Balances.At) > timing.Balances && b.HasCoins()
 	s.Positions = b.Positions(func(slot book.Slot) (book.Slot, bool) { slot.Owner = identity.Principal{}; return slot, true })
 	s.OfBots = b.Positions(func(slot book.Slot) (book.Slot, bool) {

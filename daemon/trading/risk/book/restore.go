@@ -1,0 +1,77 @@
+package book
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/risk/timing"
+	"warder/internal/remedy"
+	"warder/internal/slicesx"
+)
+
+// Restore describes the purchases that a book from a backup may lack. Its lists are never changed in place.
+type Restore struct {
+	// From and Until enclose these purchases. Both are zero once the exchange's history must have shown them.
+	From  time.Time `json:"from,omitzero"`
+	Until time.Time `json:"until,omitzero"`
+	Found []string  `json:"found,omitempty"` // the symbol and ID of each, so that the owner is asked once
+	// Unassigned are the symbols of the purchases whose owner is unknown. Spot entries wait until an operator assigns coins in each.
+	Unassigned []string `json:"unassigned,omitempty"`
+}
+
+// SearchSinceBackup makes the next readings look for the purchases since the book's last reading. Call it for a book from a backup.
+func (b *Book) SearchSinceBackup(now time.Time) {
+	if b.Reading.Began.IsZero() {
+		return
+	}
+	if b.Restore.From.IsZero() {
+		b.Restore.From = b.Reading.Began.Add(-timing.Idle) // a node can have published a purchase after the backup
+	}
+	b.Restore.Until = now
+}
+
+// findPurchasesSinceBackup notes the unknown purchases in a whole snapshot. In a dedicated account, the balances show their coins.
+func (b *Book) findPurchasesSinceBackup(s *Snapshot) {
+	r := &b.Restore
+	if r.From.IsZero() {
+		return
+	}
+	for _, o := range slices.Concat(s.Orders.openSpot(), s.SinceBackup) {
+		name := o.Symbol + " " + o.ID
+		if !s.Rules.IsDedicated && b.lacksPurchase(&o) && !slices.Contains(r.Found, name) {
+			r.Found, r.Unassigned = append(slices.Clip(r.Found), name), slicesx.AppendNew(slices.Clip(r.Unassigned), o.Symbol)
+		}
+	}
+	if s.Began.Sub(r.Until) < s.Orders.Validity+s.Lag {
+		return
+	}
+	if len(s.SinceBackup)+len(b.Coins) > 0 && r.Until.Sub(r.From) > timing.History {
+		b.notify(s.Began, "the restored backup is older than the history of orders, so the bots may have coins that Warder does not count")
+	}
+	*r = Restore{Unassigned: r.Unassigned}
+}
+
+// lacksPurchase reports whether a listed order is a purchase between the backup and its restore that has bought coins, or still can.
+func (b *Book) lacksPurchase(o *trade.ListedOrder) bool {
+	if o.Side != Buy || (o.Ended && o.Filled.IsZero()) {
+		return false
+	}
+	if o.Created.Before(b.Restore.From) || !o.Created.Before(b.Restore.Until) {
+		return false
+	}
+	return !b.Knows(o.Symbol, o.ID)
+}
+
+// askForBuyer returns the problem and the remedy for a symbol of Restore.Unassigned.
+func (b *Book) askForBuyer(name string) (problem, advice string) {
+	bot := "workload:" + b.Credential.String() // as "warder bot add" names it
+	bots := where(b.Coins, func(c *coins) bool { return !c.isCommon() })
+	if len(bots) > 0 {
+		bot = withFirst(bots, func(c *coins) bool { return IsSamePair(c.Symbol, name) })[0].Owner.String()
+	}
+	return fmt.Sprintf("somebody has bought %s since the restored backup, so spot entries wait", name),
+		fmt.Sprintf(`check the account, and run "%s" with what the bot has, and likewise for other bots`,
+			remedy.Assign(b.Credential.String(), bot, name, remedy.Quantity))
+}

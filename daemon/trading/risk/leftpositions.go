@@ -1,0 +1,84 @@
+package risk
+
+import (
+	"context"
+	"slices"
+
+	"warder/daemon/core/kvwrite"
+	"warder/daemon/core/upgrade"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/reader/snapshot"
+	"warder/daemon/trading/risk/book"
+	"warder/internal/version"
+	"warder/keystore/kv"
+)
+
+// A position keeps its exit when its symbol or its market leaves a limit. On spot, the bot's own coins bound that exit. In futures, the
+// book remembers how large the position was.
+
+// LeftPositions returns the futures positions that a previous limit allows, and l does not. It returns none while the cluster cannot
+// store them.
+func (s *LimitStore) LeftPositions(ctx context.Context, l, previous *Limit) (left []book.LeftPosition, err error) {
+	for _, p := range s.accounts.ledger.Known(l.Credential).FuturesPositions(s.accounts.clock()) {
+		if l.takesAway(previous, p.Symbol, p.Kind) {
+			p.Owner = l.Identity
+			left = append(left, p)
+		}
+	}
+	if len(left) == 0 {
+		return nil, nil
+	}
+	canStore, err := kvwrite.View(ctx, s.db, func(tx *kv.Tx) (bool, error) { return upgrade.Enabled(tx, version.Release090) })
+	if !canStore {
+		return nil, err
+	}
+	return left, nil
+}
+
+// takesAway reports whether the limit refuses a symbol in a market, and a previous one has not.
+func (l *Limit) takesAway(previous *Limit, name string, kind trade.MarketKind) bool {
+	return !l.Observe && (previous.Observe || previous.Allows(name, kind)) && !l.Allows(name, kind)
+}
+
+// closesLeftPosition reports whether an order is outside a limit, but only closes what the bot has held since before.
+func (a *admission) closesLeftPosition(ctx context.Context, l *Limit, o *order) bool {
+	if o.Effect == trade.Increases || o.Symbol == "" || l.Allows(o.Symbol, o.Kind) {
+		return false
+	}
+	if o.Kind != trade.Futures {
+		return o.isProvedSale
+	}
+	left := slices.DeleteFunc(slices.Clone(a.accounts.ledger.LeftPositions(ctx, a.request.Credential)), func(p book.LeftPosition) bool {
+		return p.Owner != l.Identity || !book.IsSamePair(p.Symbol, o.Symbol)
+	})
+	if len(left) == 0 || o.Effect == trade.Setting { // bots repeat their settings before each stop
+		return len(left) > 0
+	}
+	account := a.accounts.Reader(a.request.Credential)
+	isFresh := account.RefreshPositions(ctx, o.Symbol, true)
+	for _, side := range snapshot.Sides(trade.OppositeSide(o.Side)) {
+		var held book.LeftPosition
+		if at := slices.IndexFunc(left, func(p book.LeftPosition) bool { return p.Side == side }); at >= 0 {
+			held = left[at]
+		}
+		hasGrown := held.Qty.Less(account.Listed(o.Symbol, side)) // the exit could close the owner's part too
+		if hasGrown || (!isFresh && held.Qty.Less(o.Qty)) {
+			return false
+		}
+	}
+	return true
+}
+
+// isOutsideLimits reports whether an enforced limit does not allow an order's symbol or its market.
+func (a *admission) isOutsideLimits(o *order) bool {
+	return slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.IsEnforced() && !l.Allows(o.Symbol, o.Kind) })
+}
+
+// leewayFor returns the leeway of a sale. Outside the limits, it gets no coins in doubt.
+func (a *admission) leewayFor(sale *order) book.Leeway {
+	leeway := a.leeway()
+	if a.isOutsideLimits(sale) {
+		leeway.Doubt = nil
+	}
+	return leeway
+}

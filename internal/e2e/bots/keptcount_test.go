@@ -1,0 +1,178 @@
+package bots_test
+
+import (
+	"fmt"
+	"math"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/daemon/trading/risk/ledger"
+	"warder/internal/testkit/stubexchange"
+	"warder/internal/testkit/stubexchange/engine"
+	"warder/keystore/kv"
+)
+
+// unclearErrors has, for each market, an error with the status 400 after which the order may exist.
+var unclearErrors = map[string]map[string]any{
+	"okx-spot":     {"code": "50004", "msg": "API endpoint request timeout", "data": []any{}},
+	"binance-spot": {"code": -1006, "msg": "An unexpected response was received from the message bus. Execution status unknown."},
+}
+
+func (b *ordinaryBot) buyWithUnclearAnswer(isExecuted bool) {
+	unclear := &stubexchange.PublishedError{Response: stubexchange.Response{Status: http.StatusBadRequest, Body: unclearErrors[b.title]}}
+	defer b.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Orders, Error: unclear, Executes: isExecuted})()
+	b.bid(900, 1.001)
+}
+
+func TestPurchaseWithAnUnclearAnswerCountsByItsClientID(t *testing.T) {
+	for title := range unclearErrors {
+		t.Run(title, func(t *testing.T) {
+			inEveryRun(t, title, func(b *ordinaryBot) {
+				b.limitLoss(false)
+				b.buyWithUnclearAnswer(true)
+				b.poll(90 * time.Second)
+				b.movePrice(0.7)
+				b.poll(time.Minute)
+				if account, _ := b.ledgerOfBot(); math.Abs(parseNumber(account.GetLoss())-272) > 8 {
+					b.t.Fatalf("want a loss of about 272, got %v", account)
+				}
+				b.wantHalts(1)
+			})
+		})
+	}
+}
+
+func TestUnclearAnswerGivesABotNoPurchaseOfTheOwner(t *testing.T) {
+	inEveryRun(t, "binance-spot", func(b *ordinaryBot) {
+		b.buyWithUnclearAnswer(false)
+		b.tradeByHand(b.instrument, engine.Buy, b.lots(900))
+		b.poll(4 * time.Minute)
+		account, _ := b.ledgerOfBot()
+		for _, coins := range account.GetCoins() {
+			if parseNumber(coins.GetQuantity()) > 0 {
+				b.t.Fatalf("the bot has got %v", coins)
+			}
+		}
+	})
+}
+
+// backUpBook returns a function that restores the account's present record, as "warder operator restore" does.
+func (b *ordinaryBot) backUpBook() (restore func()) {
+	key := kv.K("trading-account", namespace, "bot")
+	var backup []byte
+	must(b.t, b.node.members[0].core.Load().DB.View(b.t.Context(), func(tx *kv.Tx) (err error) {
+		backup, _, err = tx.Get(key)
+		return err
+	}))
+	return func() {
+		must(b.t, b.node.members[0].core.Load().DB.Update(b.t.Context(), func(tx *kv.Tx) error {
+			tx.Put(key, backup)
+			return ledger.NoteRestore(tx, time.Now())
+		}))
+		b.node.stop()
+		b.node.start()
+		time.Sleep(roundTime)
+	}
+}
+
+func (b *ordinaryBot) assign(qty float64) error {
+	_, err := b.node.owner.Risk.AssignCoins(b.t.Context(), &warderv1.AssignCoinsRequest{
+		Namespace: namespace, Name: "bot", Identity: botIdentity(), Symbol: b.Symbols[0], Quantity: fmt.Sprint(qty),
+	})
+	return err
+}
+
+func TestEntriesWaitForTheOwnerOfAPurchaseSinceTheBackup(t *testing.T) {
+	inLimitedMarkets(t, mainMarkets+"spot$", func(b *ordinaryBot) {
+		b.awaitReading()
+		restore := b.backUpBook()
+		b.bid(900, 1.001)
+		b.poll(time.Minute)
+		restore()
+
+		const step = "warder limit assign trading/bot"
+		b.wantRefused(b.send(b.Entry, b.newOrder(engine.Buy, b.lots(900), b.price())), step)
+		b.poll(90 * time.Second)
+		b.wantMessagesWith(1, step)
+		must(b.t, b.assign(b.held(engine.Buy)))
+		b.awaitReading()
+		b.wantNoRoom(engine.Buy, 900)
+		b.submit(exiting, b.MarketExit, engine.Sell, b.held(engine.Buy), 0.99)
+		b.bid(900, 1.001)
+	})
+}
+
+func TestEntriesGoOnAfterARestoreWithoutLaterPurchases(t *testing.T) {
+	longFormOf(t, TestEntriesWaitForTheOwnerOfAPurchaseSinceTheBackup)
+	inLimitedMarkets(t, mainMarkets+"spot$", func(b *ordinaryBot) {
+		b.bid(400, 1.001)
+		b.awaitReading()
+		b.backUpBook()()
+		b.bid(200, 1.001)
+		b.poll(4 * time.Minute)
+		b.bid(200, 1.001)
+	})
+}
+
+func TestAssignmentWaitsForTheFillsOfOpenOrders(t *testing.T) {
+	inLimitedMarkets(t, mainMarkets+"spot$", func(b *ordinaryBot) {
+		failReads := func() (end func()) {
+			return b.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Reads, Failure: stubexchange.Busy})
+		}
+		must(b.t, b.assign(b.lots(100)))
+		end := failReads()
+		must(b.t, b.assign(0)) // the bot has no order
+		end()
+		b.awaitReading()
+
+		b.bid(200, 0.9)
+		end = failReads()
+		if err := b.assign(0); err == nil || !strings.Contains(err.Error(), "try again") {
+			b.t.Fatalf(`got %v, want "try again"`, err)
+		}
+		end()
+		b.awaitReading()
+		must(b.t, b.assign(0))
+	})
+}
+
+func TestGridGoesOnAfterAWickHasFilledAllItsOrders(t *testing.T) {
+	const levels = 40
+	inEveryRun(t, "binance-spot", func(b *ordinaryBot) {
+		b.changeLimit(func(l *warderv1.TradingLimit) { l.MaxPosition = "4000" })
+		placeBids := func() {
+			for i := range levels {
+				b.bid(48, 0.99-0.0005*float64(i))
+			}
+		}
+		b.bid(980, 1.001)
+		b.bid(980, 1.001)
+		placeBids()
+		for i := range levels {
+			b.submit(exiting, b.Exit, engine.Sell, b.lots(48), 1.01+0.0005*float64(i))
+		}
+		b.distance.roundTrip.Store(int64(200 * time.Millisecond))
+		b.poll(30 * time.Second)
+		b.movePrice(0.96)
+		b.movePrice(1.08)
+		b.movePrice(b.usualPrice / b.price())
+		if open := b.open(); len(open) > 0 {
+			b.t.Fatalf("the wick has left %d orders", len(open))
+		}
+		if placeBids(); len(b.refused) > 2 {
+			b.t.Fatalf("%d orders were refused, such as %s", len(b.refused), b.refused[0])
+		}
+		b.wantWaitsUpTo(4 * time.Second) // with ccxt's recvWindow, a longer wait ends with "try again"
+	})
+}
+
+func TestRefusedAmendmentOfABidNamesTheReason(t *testing.T) {
+	inEveryRun(t, "okx-spot", func(b *ordinaryBot) {
+		smaller := b.newOrder(engine.Buy, b.lots(200), 0.98*b.price())
+		smaller.existing = b.bid(400, 0.98)
+		b.wantRefused(b.send(b.Amend, smaller), "cancel the order, and place a new one")
+	})
+}
