@@ -41,12 +41,14 @@ func newHaltCmd(sess *session.Session) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "halt [BOT]",
 		Short: "Stop trading immediately, everywhere or for a bot, credentials, exchanges or symbols",
-		Long: `Stop trading on every node. Without a bot or flags, this stops all trading. BOT is short for --identity workload:BOT, and
+		Long: `Stop trading on every node. Without a bot or flags, this stops all trading; with --namespace, that of one namespace.
+BOT is short for --identity workload:BOT, and
 needs no --reason. With several flags, the command stops the requests that match all of them. Each flag takes a list, and each combination becomes one halt. The command prints what it has matched. If a combination matches
 nothing, the others are still halted, and the exit code is 2.
 
 Bots can still read and cancel orders. All other requests are refused: orders, transfers, withdrawals, and new API keys and tokens.
-So a bot can cancel its stop-loss, but not replace it. With --reduce-only, Warder accepts orders that only reduce a position: those with the
+A bot could not replace the stop of an open position, so Warder refuses a cancellation that names it. If the stop ends otherwise, as by
+"cancel all" or a timer, you get the alert lost-stop. With --reduce-only, Warder accepts orders that only reduce a position: those with the
 exchange's flag for it, such as reduceOnly, and sales of a bot's own coins.
 
 Orders that are already at the exchange stay there. With --cancel-open, a node then cancels all orders that the credentials in the halt's
@@ -73,13 +75,10 @@ With --format json, each halt and each result of --cancel-open is one JSON value
 			if err != nil {
 				return err
 			}
-			selection, err := flags.parse(c.Settings.Namespace, c.Flags.Namespace != "")
+			selection, err := flags.parse(c)
 			failures := []error{err}
 			for _, empty := range selection.empty {
 				c.LogWarnings([]string{empty + "; it is ignored, so check below what is halted"})
-			}
-			if flags.ignoresNamespace(c.Cmd, selection) {
-				c.LogWarnings([]string{"--namespace does not narrow a halt, so this one is for all namespaces; for one, write --credential '" + c.Settings.Namespace + "/*'"})
 			}
 			reason = strings.ToValidUTF8(reason[:min(len(reason), maxSentReason)], "?")
 			var halted []*warderv1.HaltScope
@@ -178,7 +177,8 @@ func showHalt(c *session.Client, h haltAttempt) error {
 		t.RowIfSet("symbols", strings.Join(h.reply.GetSymbols(), " "))
 		t.Row("still allowed", allowedDuringHalt(h.reply.GetHalt()))
 		if !h.reply.GetHalt().GetReduceOnly() {
-			t.Row("note", "bots can cancel their stops, but not replace them or close positions; --reduce-only allows both")
+			t.Row("stops", `stay, unless "cancel all", a timer or a request that Warder cannot match ends them; that raises lost-stop`)
+			t.Row("note", "bots can neither move their stops nor close positions; --reduce-only allows both")
 		}
 	})
 }

@@ -46,8 +46,12 @@ type haltSelection struct {
 var spacedPair = lazy.Regexp(`(?i)^\s*(\w{1,5})\s+(USD\w?|EUR|\w)\s*$`)
 
 // parse returns all combinations of the flags' values. With an error about one value, it still returns the combinations of the others.
-// namespace completes names. If isNamespaceStated, it also completes *.
-func (f *haltScopeFlags) parse(namespace string, isNamespaceStated bool) (s haltSelection, err error) {
+// The namespace completes names. If --namespace states it, it also narrows what would otherwise cover all namespaces.
+func (f *haltScopeFlags) parse(c *session.Client) (s haltSelection, err error) {
+	namespace, isNamespaceStated := c.Settings.Namespace, c.Flags.Namespace != ""
+	if c.Cmd.Flags().Changed("namespace") && !isNamespaceStated {
+		s.empty = append(s.empty, "--namespace has an empty value")
+	}
 	symbols := slices.Clone(f.symbols)
 	for i := range symbols {
 		symbols[i] = spacedPair().ReplaceAllString(symbols[i], "$1/$2")
@@ -81,21 +85,18 @@ func (f *haltScopeFlags) parse(namespace string, isNamespaceStated bool) (s halt
 		for _, broker := range brokers {
 			for _, symbol := range symbols {
 				for _, principal := range principals {
-					s.scopes = append(s.scopes, &warderv1.HaltScope{
+					scope := &warderv1.HaltScope{
 						Namespace: space, Credential: emptyIfAny(name), Broker: emptyIfAny(broker), Symbol: emptyIfAny(symbol), Identity: principal,
-					})
+					}
+					if isNamespaceStated && text == "" && principal == nil {
+						scope.Namespace = namespace
+					}
+					s.scopes = append(s.scopes, scope)
 				}
 			}
 		}
 	}
 	return s, err
-}
-
-// ignoresNamespace reports whether the command has --namespace, but nothing in which it could complete a name. The selection then covers
-// all namespaces.
-func (f *haltScopeFlags) ignoresNamespace(cmd *cobra.Command, s haltSelection) bool {
-	hasNoIdentity := func(scope *warderv1.HaltScope) bool { return scope.GetIdentity() == nil }
-	return cmd.Flags().Changed("namespace") && len(f.credentials) == 0 && slices.ContainsFunc(s.scopes, hasNoIdentity)
 }
 
 // values returns the different items of a flag, and notes empty ones. Without items, it returns one empty text, which selects everything.

@@ -29,7 +29,7 @@ func newResumeCmd(sess *session.Session) *cobra.Command {
 		Short: "End a halt of trading",
 		Long: `End the halt that has exactly these flags. With lists, the command ends the halt of each combination. It refuses empty values.
 With BOT, it ends the halts of "warder halt BOT" and "warder close BOT".
---namespace only completes names. For the halt of a namespace, write --credential 'NAMESPACE/*'.
+With --namespace alone, it ends the halt of that namespace.
 
 "warder halt list" shows all halts. If several halts apply to an order, all of them must end before the order can pass. The command
 names those that still apply. After a halt by the daily loss limit or the drawdown, the day's loss is counted from 0 again.
@@ -55,16 +55,12 @@ With --exits-only, a full halt becomes reduce-only instead, without a moment in 
 				if err != nil {
 					return err
 				}
-				selection, err := flags.parse(c.Settings.Namespace, c.Flags.Namespace != "")
+				selection, err := flags.parse(c)
 				if err != nil {
 					return err
 				}
 				if len(selection.empty) > 0 {
 					return failure.New("name what to resume; warder halt list shows the halts", "nothing was resumed, because %s", selection.empty[0])
-				}
-				if flags.ignoresNamespace(c.Cmd, selection) {
-					return failure.New("for that namespace's halt, write --credential '"+c.Settings.Namespace+"/*'; for a halt of all namespaces, leave out --namespace",
-						"nothing was resumed, because --namespace without --credential does not say which halt to end")
 				}
 				if bot.name != "" && len(flags.credentials) == 0 {
 					selection.scopes = withAnyCredential(c.Context(), c, selection.scopes)
