@@ -1,6 +1,7 @@
 package simulation_test
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -47,7 +48,7 @@ func (w *world) checkLoss(n *node, o *order) {
 func (w *world) checkReading(d *loss.Day) {
 	t, now, stated := w.truth, sinceReading(w.truth.read), d.Loss.Float64()
 	least, most := t.dayRange(now)
-	if stated < least || stated > most {
+	if w.isWrongLoss(stated, least, most) {
 		w.violate("3 reading", "the book has a loss of %.2f, and the true one is from %.2f to %.2f", stated, least, most)
 	}
 	if most-least < 1 && !w.exchange.isFutures() || t.wrongEquity(now) > 0 {
@@ -128,9 +129,18 @@ func (w *world) checkHaltIsDue() {
 	if isDone || hasTransfer && w.isHaltedForLoss() || latest(t.limitSet, t.start.until).After(since) || !isSameDay(t.read, time.Now()) {
 		return
 	}
-	if breach := t.certainBreach(anyReadingSince(since)); breach != "" {
-		w.violate(kind, "nothing has followed %v with %s", time.Since(since), breach)
+	breach := t.certainBreach(anyReadingSince(since))
+	if breach == "" {
+		t.saleDue = time.Time{}
+		return
 	}
+	if w.isHaltedForLoss() && t.wasDisturbed(recovery) {
+		t.saleDue = cmp.Or(t.saleDue, time.Now())
+		if w.accepts(delayedSale, time.Since(t.saleDue).Seconds()) {
+			return
+		}
+	}
+	w.violate(kind, "nothing has followed %v with %s", time.Since(since), breach)
 }
 
 // unexplainedFor is how long a fall of the equity must last before Warder sells, if trading does not explain it.

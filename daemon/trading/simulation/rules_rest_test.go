@@ -79,11 +79,11 @@ func (w *world) compareLosses(status *ledger.Status) {
 	if most-least < w.promised.DailyLoss.Float64() {
 		w.reach(comparisons)
 	}
-	if loss := status.Loss.Float64(); loss < least || loss > most {
+	if loss := status.Loss.Float64(); w.isWrongLoss(loss, least, most) {
 		w.violate("5 loss", "the book has a loss of %.2f, and the true one is from %.2f to %.2f", loss, least, most)
 	}
 	least, most = w.truth.drawdownRange(now)
-	if drawdown := status.Drawdown.Float64(); drawdown < least || drawdown > most {
+	if drawdown := status.Drawdown.Float64(); w.isWrongLoss(drawdown, least, most) {
 		w.violate("5 drawdown", "the book has a drawdown of %.2f, and the true one is from %.2f to %.2f", drawdown, least, most)
 	}
 	if w.promised.Drawdown.IsZero() && least >= w.promised.Position.Float64() && !hasNotice(status, lostBudget) {

@@ -166,6 +166,7 @@ func (w *world) checkPosition(o *order) {
 		w.reach("state: a position is within the tolerance")
 	case t.doubtsFor(restoredBackup) && w.excuse(restoredBackup):
 	case time.Since(t.misled) < t.freshness()+2*t.lagBefore(time.Now()) && w.excuse(wrongPositions):
+	case time.Since(t.stalled.until) < recovery && w.accepts(marginBeyond, 100*(held-room-t.tolerance())/o.estimate):
 	default:
 		w.violate("1 position", "an entry of %.2f has passed beside a position of at least %.2f; the limit is %v", o.estimate, held, w.promised.Position)
 	}

@@ -126,6 +126,7 @@ func TestSimulation(t *testing.T) {
 	}
 	isEnough := total.done >= usualHistories && *without+*onlyAccount == ""
 	checkJudge(t, total, isEnough)
+	checkAccepted(t, total)
 	wanted := slices.Clone(mustReach)
 	for _, e := range slices.Concat(commonEndings, spotEndings, futuresEndings) {
 		wanted = append(wanted, "ending: "+e.name)

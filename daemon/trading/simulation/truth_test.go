@@ -77,6 +77,8 @@ func (p period) has(at time.Time) bool { return !at.Before(p.from) && !at.After(
 
 // truth follows whose the account's coins are, and what the bots have gained and lost. It also knows since when Warder's knowledge may be stale.
 type truth struct {
+	saleDue time.Time // since when a sale for the loss is overdue
+
 	*world
 	holdings [botCount][symbolCount]holding
 	admitted []*order
