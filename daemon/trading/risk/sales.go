@@ -36,7 +36,8 @@ func (a *admission) proveSale(ctx context.Context, current *rules, o *order) (er
 		if err := current.checkHalts(&a.request, exit); err != nil { // before the coins are reserved
 			return err
 		}
-		ticket, err = a.storeSale(ctx, ledger.Sale{Order: a.ledgerOrder(o, o.Side), Leeway: a.leewayFor(o), IsOnCredit: !o.canFollow(p), IsDedicated: isDedicated})
+		sale := ledger.Sale{Order: a.ledgerOrder(o, o.Side), Leeway: a.leewayFor(o), IsOnCredit: !o.canFollow(p), IsDedicated: isDedicated}
+		ticket, err = a.storeSale(ctx, sale)
 		if errors.As(err, &o.notOwn) {
 			return nil
 		} else if err != nil || ticket == nil {
