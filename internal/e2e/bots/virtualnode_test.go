@@ -221,7 +221,7 @@ func (v *virtualNode) startFirst(count int) {
 		for i, m := range v.members[:count] {
 			switch core := m.core.Load(); {
 			case core == nil || !core.Cluster.IsLeader():
-			case i == 0:
+			case i == 0, v.clockError.Load() != 0: // no leader hands over to a node with a wrong clock
 				return nil
 			default:
 				return errors.Join(fmt.Errorf("%s leads", m.Config.Node), core.Cluster.StepDown(v.t.Context()))
