@@ -13153,6 +13153,7 @@ components:
           type: array
           items:
             type: string
+            maxLength: 32
             maxItems: 4
             enum:
               - without_quorum

@@ -3109,13 +3109,13 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1a.warder.v1.TradingRateKindB\n" +
 	"\xbaH\a\x82\x01\x04\x10\x01 \x00R\x04kind\x12\x1d\n" +
 	"\x05limit\x18\x02 \x01(\tB\a\xbaH\x04r\x02( R\x05limit\x12\x1b\n" +
-	"\x04used\x18\x03 \x01(\tB\a\xbaH\x04r\x02( R\x04used\"\x9e\x02\n" +
+	"\x04used\x18\x03 \x01(\tB\a\xbaH\x04r\x02( R\x04used\"\xa0\x02\n" +
 	"\x0fSetLimitRequest\x125\n" +
 	"\x05limit\x18\x01 \x01(\v2\x17.warder.v1.TradingLimitB\x06\xbaH\x03\xc8\x01\x01R\x05limit\x120\n" +
 	"\x11expected_revision\x18\x02 \x01(\x04H\x00R\x10expectedRevision\x88\x01\x01\x12\x1d\n" +
 	"\n" +
-	"keep_exits\x18\x03 \x01(\bR\tkeepExits\x12m\n" +
-	"\bdefaults\x18\x04 \x03(\tBQ\xbaHN\x92\x01K\x10\x04\"GrER\x0ewithout_quorumR\rsell_in_doubtR\x0eallow_slippageR\x14bound_market_entriesR\bdefaultsB\x14\n" +
+	"keep_exits\x18\x03 \x01(\bR\tkeepExits\x12o\n" +
+	"\bdefaults\x18\x04 \x03(\tBS\xbaHP\x92\x01M\x10\x04\"IrG\x18 R\x0ewithout_quorumR\rsell_in_doubtR\x0eallow_slippageR\x14bound_market_entriesR\bdefaultsB\x14\n" +
 	"\x12_expected_revision\"~\n" +
 	"\x10SetLimitResponse\x12-\n" +
 	"\x05limit\x18\x01 \x01(\v2\x17.warder.v1.TradingLimitR\x05limit\x12\x1a\n" +
