@@ -109,6 +109,7 @@ func TestExportAppliesToANewCluster(t *testing.T) {
 		editConfig(old,
 			"shop/workloads/_con.yaml", "# ours\r\ngroups: [web, 007]\r\nstate: active\r\n", "README.md", "text", ".git/config", "text",
 			"shop/limits/main.yaml", `{symbols: [BTC/USDT, ETHUSDT], max_position: 1000.500, without_quorum: 60m, dead_man: 0s, observe: false,
+  sell_in_doubt: true, bound_market_entries: true,
   rates: [{kind: value-per-day, limit: 5000.0}], symbol_limits: [{symbol: ETHUSDT, min_price: 1, max_price: 2}]}`,
 			"shop/issuers/ci.yaml", strings.Replace(files["shop/issuers/ci.yaml"], "keys_url: "+stub.KeysURL, "ttl: 15m\nsingle_use: true", 1))
 		old.Warder("apply $DIR/config --check")
