@@ -222,6 +222,12 @@ func TestRestoreReadmitsAnIntrudersVictims(t *testing.T) {
 		f.wantReadings(victim, 1, "after the restore")
 		f.Check(victim.renewOverEST(""))
 		f.refusesRenewal("revoked", stolen)
+
+		t.Log("The readmission outlasts the next restore, which finds Mallory's revocation again.")
+		passTime(f.Fixture, time.Minute)
+		f.Restore(f.BackUp("", "full"))
+		f.Check(victim.renewOverEST(""))
+		f.refusesRenewal("revoked", stolen)
 	})
 }
 

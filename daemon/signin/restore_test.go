@@ -133,3 +133,22 @@ func TestRestoreKeepsLaterPeopleOut(t *testing.T) {
 		}
 	})
 }
+
+func TestRestoreNamesWhoLosesAccess(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewBackupFixture(t)
+		f.Warder("identity create workload:shop/bot")
+		f.Warder("identity disable workload:shop/bot --yes")
+		backup := f.BackUp("", "full")
+		f.Warder("identity enable workload:shop/bot")
+		f.Warder("identity create operator:system/zoe --group admins --out $DIR/zoe")
+		f.Warder("identity create operator:system/auditor --out $DIR/auditor")
+		f.BackUp("", "incremental")
+
+		f.LoseDisk()
+		f.Warder(planRestore(backup)+" --undo-revocations", "undoes +identity workload:shop/bot was enabled",
+			"no key +operator:system/zoe: .* run warder operator certificate zoe --out zoe", "!auditor")
+		f.Retry("operator certificate zoe --socket $SOCKET --out $DIR/second")
+		f.Warder("identity list" + contextOf("second"))
+	})
+}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"warder/daemon/core/identity"
 	"warder/keystore"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -18,6 +19,10 @@ import (
 type fork struct {
 	Plan string    `json:"plan"`
 	From time.Time `json:"from"` // the time of the restored state
+	// A later restore repeats these readmissions, as far as it compares the backups up to LastCompared again.
+	LastCompared    string               `json:"last_compared,omitempty"`
+	Readmitted      []identity.Principal `json:"readmitted,omitempty"`
+	ReadmitsDevices bool                 `json:"readmits_devices,omitempty"`
 }
 
 func forksKey() kv.Key { return kv.K("backup", "restores") }
@@ -34,6 +39,27 @@ func beginHistory(tx *kv.Tx, next fork) error {
 		return err
 	}
 	return kvjson.Put(tx, forksKey(), append(forks, next))
+}
+
+func (f *fork) addComparison(backupID string, readmitted map[identity.Principal]bool) {
+	f.LastCompared = max(f.LastCompared, backupID)
+	for who := range readmitted {
+		if !slices.Contains(f.Readmitted, who) {
+			f.Readmitted = append(f.Readmitted, who)
+		}
+	}
+}
+
+// readmissionsOver joins the readmissions with which the restores of a state have overruled a backup.
+func readmissionsOver(state *kv.Tx, backupID string) (all fork, _ error) {
+	forks, err := readForks(state)
+	for _, f := range forks {
+		if backupID <= f.LastCompared {
+			all.Readmitted = append(all.Readmitted, f.Readmitted...)
+			all.ReadmitsDevices = all.ReadmitsDevices || f.ReadmitsDevices
+		}
+	}
+	return all, err
 }
 
 // isDescendant reports whether another state has grown from the restored one, which is from the time at.

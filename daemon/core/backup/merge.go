@@ -59,6 +59,7 @@ type comparison struct {
 	readmission readmission
 	versions    knownVersions
 	keyless     map[identity.Principal]bool // those that are reported
+	fork        fork                        // of this restore
 }
 
 // run compares all backups of the request, and completes the plan.
@@ -71,6 +72,7 @@ func (c *comparison) run(ctx context.Context, opening keys) (err error) {
 		c.warn("cannot read the version numbers of all keys and secrets: %v", err)
 	}
 	c.plan.ComparedUntil = c.plan.GetTime()
+	c.fork = fork{Plan: c.plan.GetId(), From: c.plan.GetTime().AsTime(), ReadmitsDevices: c.request.GetReadmitDevices()}
 	for _, id := range append([]string{c.request.GetLaterBackupId()}, c.request.GetOtherBackupIds()...) {
 		if id == "" {
 			continue
@@ -87,7 +89,7 @@ func (c *comparison) run(ctx context.Context, opening keys) (err error) {
 		if err := keystore.SetLowestNumber(tx, c.plan.GetNextVersion()); err != nil {
 			return err
 		}
-		return beginHistory(tx, fork{Plan: c.plan.GetId(), From: c.plan.GetTime().AsTime()})
+		return beginHistory(tx, c.fork)
 	})
 }
 
@@ -125,7 +127,7 @@ func (c *comparison) compareState(ctx context.Context, from source) (err error) 
 	defer other.store.Close()
 	c.job.begin("looking for later revocations", 0, recordsUnit)
 	return other.db.View(ctx, func(tx *kv.Tx) error {
-		err := errors.Join(c.versions.add(tx, from.backup.Time, c.cfg.Clock()), c.keepRevocations(ctx, tx, from.backup.ID >= c.backup.ID))
+		err := errors.Join(c.versions.add(tx, from.backup.Time, c.cfg.Clock()), c.keepRevocations(ctx, tx, from.backup.ID))
 		if from.backup.ID != c.request.GetLaterBackupId() {
 			return err
 		}
@@ -133,7 +135,8 @@ func (c *comparison) compareState(ctx context.Context, from source) (err error) 
 	})
 }
 
-func (c *comparison) keepRevocations(ctx context.Context, other *kv.Tx, isLater bool) error {
+func (c *comparison) keepRevocations(ctx context.Context, other *kv.Tx, otherID string) error {
+	isLater, readmitsDevices := otherID >= c.backup.ID, c.request.GetReadmitDevices()
 	m := Merge{
 		Restored: c.restored.db, Other: other, IsLater: isLater, Now: c.cfg.Clock(), Report: c.reportKept, ReportKeyless: c.reportKeyless,
 	}
@@ -141,14 +144,22 @@ func (c *comparison) keepRevocations(ctx context.Context, other *kv.Tx, isLater 
 		if m.IsDescendant, err = isDescendant(restored, c.plan.GetTime().AsTime(), other, isLater); err != nil {
 			return err
 		}
-		m.Readmitted, err = c.readmission.resolve(c.cfg.Identities, restored, other)
+		if m.Readmitted, err = c.readmission.resolve(c.cfg.Identities, restored, other); err != nil {
+			return err
+		}
+		c.fork.addComparison(otherID, m.Readmitted)
+		earlier, err := readmissionsOver(restored, otherID)
+		for _, who := range earlier.Readmitted {
+			m.Readmitted[who] = true
+		}
+		readmitsDevices = readmitsDevices || earlier.ReadmitsDevices
 		return err
 	})
 	if err != nil {
 		return err
 	}
 	keepers := c.cfg.Keep
-	if !c.request.GetReadmitDevices() {
+	if !readmitsDevices {
 		keepers = slices.Concat(keepers, c.cfg.KeepForDevices)
 	}
 	for _, keep := range keepers {

@@ -51,7 +51,7 @@ func (c *comparison) parseReadmission(ctx context.Context) (r readmission, err e
 // resolve returns the identities whose revocations in another state the restore undoes.
 func (r *readmission) resolve(identities Identities, restored, other *kv.Tx) (map[identity.Principal]bool, error) {
 	if r.revokedBy == (identity.Principal{}) {
-		return r.named, nil
+		return maps.Clone(r.named), nil
 	}
 	victims, err := identities.EndedOnlyBy(restored, other, r.revokedBy)
 	all := maps.Clone(r.named)

@@ -45,6 +45,7 @@ func KeepRevocations(ctx context.Context, m backup.Merge) error {
 		own, err := GetTx(tx, other.Principal)
 		switch {
 		case errors.Is(err, ErrNotFound):
+			reportLostAdministrator(m, other)
 			return keepDisabledNewcomer(tx, m, other)
 		case err != nil:
 			return err
@@ -60,6 +61,15 @@ func KeepRevocations(ctx context.Context, m backup.Merge) error {
 		}
 		return put(tx, merged)
 	})
+}
+
+// reportLostAdministrator names an administrator who is newer than the backup, because she may have disabled all earlier ones.
+func reportLostAdministrator(m backup.Merge, other Identity) {
+	isActive := other.State == Enabled && other.countValidKeys(m.Now) > 0
+	isAdministrator := isSystemOperator(other.Principal) && slices.ContainsFunc(other.Groups, isAdminGroup)
+	if m.IsDescendant && isActive && isAdministrator {
+		m.ReportKeyless(other.Principal, issueCommand(other.Principal))
+	}
 }
 
 // keepDisabledNewcomer registers a disabled identity that is newer than the backup, without any right. Otherwise a sign-in or a plan would
@@ -138,8 +148,15 @@ func reportKeyless(m backup.Merge, before, after, other Identity) {
 
 // issueCommand returns the command that issues a certificate. That for an administrator needs no other administrator.
 func issueCommand(p identity.Principal) string {
-	if p.Kind == identity.Operator && p.Namespace == LocalSocketPrincipal().Namespace {
+	if isSystemOperator(p) {
 		return fmt.Sprintf("warder operator certificate %[1]s --out %[1]s", p.Name)
 	}
 	return fmt.Sprintf("warder identity issue %s --out %s", p, p.Name)
 }
+
+func isSystemOperator(p identity.Principal) bool {
+	return p.Kind == identity.Operator && p.Namespace == LocalSocketPrincipal().Namespace
+}
+
+// isAdminGroup names policy.AdminGroup, whose package imports this one.
+func isAdminGroup(group identity.Name) bool { return group.String() == "admins" }

@@ -7,8 +7,8 @@ import (
 	"warder/keystore/kv"
 )
 
-// FindRevocations reports the identities that were revoked, were disabled or changed their groups between two states. A new group
-// counts too, because a policy may forbid something to it.
+// FindRevocations reports the identities that were revoked, disabled or enabled, or changed their groups between two states. A new
+// group counts too, because a policy may forbid something to it.
 func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) error {
 	return earlier.EachChanged(recordPrefix(), later, func(item kv.Item, laterValue []byte) error {
 		before, err := decode(item.Value, 0)
@@ -31,6 +31,9 @@ func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) 
 			report(object, "was revoked")
 		}
 		isNew := !before.Created.Equal(after.Created) // the restore itself has registered it
+		if before.State == Disabled && after.State == Enabled { // it would stop without a word
+			report(object, "was enabled or resumed")
+		}
 		if !isNew && !slices.Equal(after.Groups, before.Groups) {
 			report(object, fmt.Sprintf("changed its groups from %v to %v", before.Groups, after.Groups))
 		}
