@@ -161,6 +161,9 @@ func (s consumerService) ForgetConsumers(
 	if err == nil && len(entries) == 0 && !isState {
 		err = fmt.Errorf("%w: %s has no consumer %q", consumer.ErrNothingToForget, secret, which)
 	}
+	if err == nil && len(entries) > 0 {
+		err = s.sources.store.RenewPatience(ctx, secret)
+	}
 	response, caller := &warderv1.ForgetConsumersResponse{}, rpc.CallerOf(ctx)
 	for _, e := range entries {
 		response.Forgotten++

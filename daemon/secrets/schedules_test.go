@@ -209,6 +209,35 @@ func TestScheduleGoesOnPastSilentConsumers(t *testing.T) {
 	})
 }
 
+func TestWaitThatOutlastsItsRemedyIsAnnouncedAgain(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		notified := newNotifiedFixture(t)
+		f := newSourceFixture(notified.Fixture).serve()
+		machine := holding("shop/app")
+		machine.Consumer = &client.ConsumerConfig{Program: "machine", Confirms: true, Destination: "files"}
+		f.startGo("web", machine).kill()
+		f.startStuck()
+		f.Warder("rotation start shop/app --no-wait")
+		f.Await(showRotation, "waits for +stuck")
+		wantMessages := func(count int) {
+			t.Helper()
+			time.Sleep(time.Minute)
+			if messages := notified.Receivers.Messages("slack", "has waited for more than a day"); len(messages) != count {
+				t.Fatalf("want %d messages, got %v", count, messages)
+			}
+		}
+		f.passTime(23 * time.Hour)
+		f.passTime(2 * time.Hour)
+		wantMessages(1)
+
+		f.Warder("rotation forget shop/app silent --yes", "forgotten +1")
+		wantMessages(1)
+		f.passTime(23 * time.Hour)
+		f.passTime(2 * time.Hour)
+		wantMessages(2)
+	})
+}
+
 func TestDeadlineForSilenceOverridesNothingElse(t *testing.T) {
 	leaveFiles := func(f *sourceFixture) {
 		f.start("agent secrets --once --reload true --file $DIR/password=app:password").expectEnd(0, "")

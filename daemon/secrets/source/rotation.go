@@ -3,6 +3,7 @@ package source
 import (
 	"cmp"
 	"context"
+	"errors"
 	"crypto/rand"
 	"fmt"
 	"maps"
@@ -171,6 +172,21 @@ func (s *Store) Finish(ctx context.Context, h credential.Handle) (*Record, error
 		r.CopiedTo, _ = r.findCopies(tx) // they are only named, so nothing may stop the revocation
 		return refuseUnless(r.Finish(now), "no rotation waits for consumers")
 	})
+}
+
+// RenewPatience gives a waiting rotation another day before it asks for a person again. Call it when a person has taken a step.
+func (s *Store) RenewPatience(ctx context.Context, h credential.Handle) error {
+	_, err := s.update(ctx, h, func(_ *kv.Tx, r *Record, now time.Time) error {
+		if !r.IsWaiting() {
+			return errMovedOn
+		}
+		r.Expected = later(r.Expected, now)
+		return nil
+	})
+	if errors.Is(err, errNoSource) || errors.Is(err, errMovedOn) {
+		return nil
+	}
+	return err
 }
 
 // Cancel makes the old value active again. The new one is revoked when its consumers have switched back.

@@ -84,7 +84,7 @@ type Record struct {
 	Ignored []string `json:"ignored,omitempty"`
 	// Unasked names the consumers with a probe that were silent when the last rotation ended its wait.
 	Unasked string `json:"unasked,omitempty"`
-	// Expected is until when the last wait needed no person, because all its blockers would end by themselves.
+	// Expected is until when the last wait needed no person: all its blockers would end by themselves, or a person had just taken a step.
 	Expected time.Time `json:"expected,omitzero"`
 	// LockedLogin is the name of the other login while a lock test may have locked it.
 	LockedLogin string `json:"locked_login,omitempty"`
