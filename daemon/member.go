@@ -18,6 +18,7 @@ import (
 	"warder/cluster"
 	"warder/daemon/core"
 	"warder/daemon/core/attention"
+	"warder/daemon/core/backup"
 	"warder/daemon/core/config"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/inventory"
@@ -92,7 +93,7 @@ func openMember(env *environment, saved seal.NodeIdentity, bootstrap bool) (*mem
 	m.keeper = seal.NewKeeper(seal.Config{
 		NodeIdentity: saved, Store: m.store, DB: m.db, Holder: m.holder, Cluster: voterLister{m.raft}, OpenToken: m.hsm.takeOwnership, Clock: m.program.Clock, Logger: m.logger,
 		AuditRotation: m.auditDataKeyRotation, CheckInterval: m.cfg.HSM.CheckInterval, MaintenanceInterval: m.program.MaintenanceInterval,
-		Endorse: prover.endorse, Inputs: m.maintenanceInputs, SteadyClock: m.steady.Now,
+		Endorse: prover.endorse, Inputs: m.maintenanceInputs, SteadyClock: m.steady.Now, RequestBackup: backup.Request,
 	})
 	if err = m.wire(saved); err == nil {
 		err = m.registerParts()

@@ -45,6 +45,11 @@ func (s clusterService) RotateRoot(ctx context.Context, request *warderv1.Rotate
 				"until then, whoever may cancel that can open earlier backups and copies of a disk", node.ID))
 		}
 	}
+	former, _ := s.keeper.NodesWithLeftRootKeys(ctx) // a token that fails here holds up the rotation, whose status says so
+	for _, node := range former {
+		response.Warnings = append(response.Warnings, fmt.Sprintf("the HSM keeps the earlier root keys of %s, which open earlier backups; "+
+			"unless another cluster uses them, list them with warder hsm keys %[1]s, and destroy them", node))
+	}
 	if _, err := s.keeper.StartRootRotation(ctx, request.GetNodeId(), request.GetAcceptWeakerKey()); err != nil {
 		return nil, err
 	}

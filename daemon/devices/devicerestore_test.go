@@ -266,11 +266,12 @@ func TestNewKeysAndRevocationsAreBackedUpAtOnce(t *testing.T) {
 			t.Error("a backup follows a routine change")
 		}
 		commands := []string{
-			"device ca create plant/second", "device revoke plant/a --yes", "device ca rotate plant/devices --to second --yes",
+			"device ca create plant/second", "device revoke plant/a --yes", "operator rotate root --yes",
+			"device ca rotate plant/devices --to second --yes",
 			"key create boot" + bootKeyFlags, "key rotate boot --yes", "signer put plant/servers --ssh",
 			"identity revoke workload:plant/build --yes", "identity disable workload:plant/build --yes",
 		}
-		for _, command := range commands[:seedtest.Size(2, len(commands))] {
+		for _, command := range commands[:seedtest.Size(3, len(commands))] {
 			if !causesBackup(command) {
 				t.Errorf("no backup follows warder %s", command)
 			}

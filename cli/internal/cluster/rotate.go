@@ -33,7 +33,9 @@ func newOperatorRotateRootCmd(sess *session.Session) *cobra.Command {
 		Use:   "root",
 		Short: "Replace the root keys, which encrypt the data keys, in the nodes' HSMs",
 		Long: `Replace the root keys, which encrypt the data keys. Each node then destroys its old key. AWS KMS disables that key at once, but
-deletes it only after 7 days, and an administrator of the account can cancel that.`,
+deletes it only after 7 days, and an administrator of the account can cancel that.
+
+The keys that a node had before its removal or a restore stay in the HSM: see "warder hsm keys".`,
 		Example: `  warder operator rotate root
   warder operator rotate root --node n2`,
 		PreRunE: func(*cobra.Command, []string) error {

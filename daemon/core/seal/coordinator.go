@@ -90,6 +90,9 @@ func (k *Keeper) startNextPhase(tx *kv.Tx, rotation *Rotation) error {
 		return kvjson.Put(tx, rotationKey(), *rotation)
 	case PhaseDrop:
 		rotation.Phase, rotation.Finished = PhaseDone, k.cfg.Clock().UTC()
+		if rotation.Kind == RotateRoot && k.cfg.RequestBackup != nil {
+			k.cfg.RequestBackup(tx)
+		}
 		if err := errors.Join(k.recordErasure(tx, *rotation), advanceRemovalsAfter(tx, *rotation)); err != nil {
 			return err
 		}

@@ -55,6 +55,9 @@ type Config struct {
 	EncryptionLimit int64
 	// AuditRotation is called before the keeper rotates a data key that has reached the limit. If it fails, the rotation waits.
 	AuditRotation func(ctx context.Context) error
+	// RequestBackup is called in the transaction that ends a rotation of root keys, because the new keys open no earlier backup.
+	// It may be nil.
+	RequestBackup func(*kv.Tx)
 	// Endorse is called with the open HSM before each attempt to open the keyring, see package peerproof. It may be nil.
 	Endorse func(ctx context.Context, token hsm.Token)
 }

@@ -222,6 +222,36 @@ func (t tokenKeys) lookFor(ctx context.Context, token hsm.SharedToken, wanted []
 	return nil
 }
 
+// NodesWithLeftRootKeys returns the sorted names of the removed nodes that still have a root key in this node's token. No rotation
+// destroys such a key: after a restore, it may belong to the original cluster, which can still be running.
+func (k *Keeper) NodesWithLeftRootKeys(ctx context.Context) (names []string, _ error) {
+	token, err := k.Token()
+	shared, canShare := token.(hsm.SharedToken)
+	if !canShare {
+		return nil, err
+	}
+	stored, err := shared.Keys(ctx)
+	if err != nil {
+		return nil, err
+	}
+	err = k.cfg.DB.View(ctx, func(tx *kv.Tx) error {
+		members, membersErr := Members(tx)
+		removed, removedErr := ListRemovedKeys(tx)
+		inUse := otherNodes{members: members}.keys()
+		unused := slices.DeleteFunc(stored, func(key hsm.StoredKey) bool {
+			return key.Kind != hsm.KindRoot || slices.Contains(inUse, key.Fingerprint.String())
+		})
+		for _, node := range removed {
+			if slices.ContainsFunc(unused, func(key hsm.StoredKey) bool { return slices.Contains(node.Keys, key.Fingerprint.String()) }) {
+				names = append(names, node.Node)
+			}
+		}
+		return errors.Join(membersErr, removedErr)
+	})
+	slices.Sort(names)
+	return names, err
+}
+
 // NodesWithOneNodeKey returns the sorted names of the members whose node key another member has too.
 func NodesWithOneNodeKey(tx *kv.Tx) (names []string, _ error) {
 	members, err := Members(tx)

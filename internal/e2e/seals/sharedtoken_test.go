@@ -183,6 +183,7 @@ func TestNodesShareAToken(t *testing.T) {
 			f.empty(f.Nodes[1])
 			f.Join(t, f.Nodes[1])
 			f.serve(f.Nodes...)
+			f.run("operator rotate root --yes", "earlier root keys of n1.* open earlier backups", "warder hsm keys n1")
 			f.rotate()
 			f.wantOwnKeys()
 		})

@@ -30,7 +30,7 @@ func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) 
 		if after.Epoch > before.Epoch {
 			report(object, "was revoked")
 		}
-		isNew := !before.Created.Equal(after.Created) // the restore itself has registered it
+		isNew := !before.Created.Equal(after.Created)           // the restore itself has registered it
 		if before.State == Disabled && after.State == Enabled { // it would stop without a word
 			report(object, "was enabled or resumed")
 		}
