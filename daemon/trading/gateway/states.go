@@ -18,6 +18,7 @@ func (o *order) readAnswer(ctx context.Context, response *Response, sent time.Ti
 		s.Placement = o.signed.Placement(status, body)
 		s.OrderID = cmp.Or(s.OrderID, o.profile.OrderIDInHeader(status, response.Header))
 		s.BatchIDs, s.Stated = o.call.BatchIDs(body), o.call.States(status, body)
+		s.IsBatch = len(o.call.Orders()) > 1
 		// Profiles derive the status of a message from codes that a bot can provoke, such as Kraken's for a deadline that has passed.
 		s.IsAnswered = o.request.Message != nil || status < http.StatusInternalServerError && status != http.StatusRequestTimeout
 	case broker.ClassCancel:

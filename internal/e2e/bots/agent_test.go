@@ -2,6 +2,7 @@ package bots_test
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/x509"
 	"encoding/binary"
@@ -165,6 +166,9 @@ func unmask(frames []byte) string {
 
 var possibleSecret = regexp.MustCompile(`[A-Za-z0-9]{20,}`)
 
+// addedClientID matches the name that Warder gives to a purchase without one. The exchange's answers repeat it.
+var addedClientID = regexp.MustCompile(`^[0-9a-f]{24}$`)
+
 // checkCanaries makes the exchange repeat all that it has got on its open WebSockets. Then it checks that the bots have got no part of the key,
 // and no long word that the node has added to a request: those are the signatures and tokens.
 func (s *session) checkCanaries(a *recordingAgent) {
@@ -182,7 +186,8 @@ func (s *session) checkCanaries(a *recordingAgent) {
 		header.Del("Sec-Websocket-Key")
 		query, _ := url.QueryUnescape(r.Query)
 		for _, word := range possibleSecret.FindAllString(strings.Join([]string{r.Path, query, r.Body, toJSON(header)}, " "), -1) {
-			if strings.ContainsAny(word, "0123456789") && !strings.Contains(sent, word) {
+			isAddedClientID := addedClientID.MatchString(word) && word == cmp.Or(r.Param("newClientOrderId"), r.Param("orderLinkId"))
+			if strings.ContainsAny(word, "0123456789") && !strings.Contains(sent, word) && !isAddedClientID {
 				canaries = append(canaries, word)
 			}
 		}

@@ -129,6 +129,8 @@ type Settlement struct {
 	trade.Placement
 	// BatchIDs is from [broker.Call.BatchIDs]. Each ticket gets one of them.
 	BatchIDs []string
+	// IsBatch means that the answer is for several orders. Warder recognizes no rejection in it.
+	IsBatch bool
 	// IsAnswered means that the exchange has answered, and not with an error of its server. IsCutShort means that the node has given up on
 	// the answer. In both cases, the bot may have made the outcome unknown on purpose.
 	IsAnswered, IsCutShort bool
@@ -148,6 +150,9 @@ func (t *Ticket) Settle(result Settlement) {
 	isSpotSale := o.Kind == trade.Spot && o.Side != book.Buy
 	isUnclearAnswer := result.IsAnswered && !isSpotSale
 	needsProof := len(result.BatchIDs) > 0 || result.IsCutShort || isUnclearAnswer
+	if isUnclearAnswer && result.IsBatch && len(result.BatchIDs) == 0 {
+		o.ClientID = "" // the exchange has probably rejected them all, so an order with this name is more likely the owner's
+	}
 	o.TakeAnswer(book.Reply{ID: result.OrderID, SecondID: result.SecondOrderID, BatchID: cmp.Or(result.BatchIDs...), NeedsProof: needsProof}, now)
 	a.IsVoid = !result.IsSent || result.Rejected
 	if o.ID == result.OrderID {
