@@ -42,7 +42,7 @@ func TestHaltCommandStopsAllThatItNames(t *testing.T) {
 	})
 }
 
-func TestLimitCommandWarnsOfALostExit(t *testing.T) {
+func TestLimitCommandSaysWhatAChangeLeaves(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n, _ := testnode.StartTrading(t)
 		n.Workload(t, "default", "bot")
@@ -56,7 +56,7 @@ func TestLimitCommandWarnsOfALostExit(t *testing.T) {
 		run("limit assign default/binance --identity workload:bot BTC/USDT=0.25", "has 0.25 of BTCUSDT")
 		run("limit show default/binance", "USDT", "workload:default/bot has 0.25 of BTCUSDT")
 		run("limit set default/binance --max-position eth-usdt=none", "removed the bound max position of ETHUSDT, which was 1000")
-		run("limit set default/binance --symbols ETHUSDT --yes", "refuses the exit and the stops of the open position in BTCUSDT")
+		run("limit set default/binance --symbols ETHUSDT", "no longer allows BTCUSDT; bots can close only their own coins")
 	})
 }
 

@@ -16,8 +16,8 @@ const Quantity = "QUANTITY"
 // BotGroup is the group of the workloads that "warder bot add" creates.
 const BotGroup = "warder-bots"
 
-// BotPolicy returns the name of the policy that "warder bot add" stores for a bot.
-func BotPolicy(bot string) string { return "bot-" + bot }
+// BotPolicyPrefix and a bot's name are the name of the policy that "warder bot add" stores for it.
+const BotPolicyPrefix = "bot-"
 
 // ModelGroup is the group of the bots that a language model drives. Their own refusals name no command, because a model may run it.
 const ModelGroup = "warder-models"

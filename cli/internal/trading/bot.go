@@ -19,7 +19,7 @@ import (
 )
 
 // maxBotName leaves room for the prefix in the name of the bot's policy.
-var maxBotName = 63 - len(remedy.BotPolicy(""))
+var maxBotName = 63 - len(remedy.BotPolicyPrefix)
 
 var botNamePattern = lazy.Regexp(`^[a-z0-9]+(-[a-z0-9]+)*$`)
 
@@ -53,7 +53,7 @@ func parseBotName(text, namespace string) (tradingBot, error) {
 
 func (b tradingBot) String() string { return output.FullName(b.namespace, b.name) }
 
-func (b tradingBot) policy() string { return remedy.BotPolicy(b.name) }
+func (b tradingBot) policy() string { return remedy.BotPolicyPrefix + b.name }
 
 func (b tradingBot) fullCredential() string { return output.FullName(b.namespace, b.credential) }
 

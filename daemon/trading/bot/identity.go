@@ -28,7 +28,7 @@ func Find(who *registry.Identity, policies *policy.Set) (Added, bool) {
 	if p.Kind != identity.Workload {
 		return Added{}, false
 	}
-	name, _ := identity.ParseName(remedy.BotPolicy(p.Name.String())) // no policy has a name that is too long
+	name, _ := identity.ParseName(remedy.BotPolicyPrefix + p.Name.String()) // no policy has a name that is too long
 	if used, ok := policies.CredentialGrantedBy(name, p); ok {
 		return Added{Principal: p, Credential: credential.Handle{Namespace: used.Namespace, Name: used.Name}, Policy: name}, true
 	}

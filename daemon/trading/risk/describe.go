@@ -73,11 +73,7 @@ func (l *Limit) LostExits(previous *Limit, account ledger.Status) (warnings []st
 			continue
 		}
 		scope := remedy.ScopeOf(l.Credential.String(), nameOf(l.Identity)).In(p.Symbol)
-		advice := fmt.Sprintf(`close it with "%s", or allow it and use "%s"`, remedy.Close(scope), remedy.HaltEntries(scope))
-		if !l.allowsMarket(p.Kind) { // "warder close" keeps to the limit's markets
-			advice = fmt.Sprintf(`close it at the exchange, or allow the market again and use "%s" or "%s"`,
-				remedy.Close(scope), remedy.HaltEntries(scope))
-		}
+		advice := fmt.Sprintf(`close it at the exchange, or allow it and use "%s" or "%s"`, remedy.Close(scope), remedy.HaltEntries(scope))
 		warnings = append(warnings,
 			fmt.Sprintf("this limit refuses the exit and the stops of the open position in %s (%s); %s", p.Symbol, p.Kind, advice))
 	}

@@ -50,10 +50,8 @@ func TestLimitNamesSettingsWithoutEffect(t *testing.T) {
 func TestLimitSaysHowToCloseWhatItNoLongerAllows(t *testing.T) {
 	account := ledger.Status{Positions: []book.Position{{}}}
 	account.Positions[0].Symbol, account.Positions[0].Kind = "BTCUSDT", trade.Futures
-	for want, l := range map[string]risk.Limit{
-		`close it with "warder close --symbol BTCUSDT"`:                  {Symbols: []string{"ETHUSDT"}},
-		`allow the market again and use "warder close --symbol BTCUSDT"`: {Markets: []trade.MarketKind{trade.Spot}},
-	} {
+	const want = `allow it and use "warder close --symbol BTCUSDT"`
+	for _, l := range []risk.Limit{{Symbols: []string{"ETHUSDT"}}, {Markets: []trade.MarketKind{trade.Spot}}} {
 		if got := strings.Join(l.ChangeWarnings(&risk.Limit{}, account), "\n"); !strings.Contains(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}

@@ -436,8 +436,8 @@ func TestAModelIsToldNoCommand(t *testing.T) {
 			exit := &call{At: "POST /fapi/v1/order", Params: map[string]any{"symbol": "BTCUSDT", "side": "SELL", "type": "MARKET", "quantity": "1", "reduceOnly": "true"}}
 			return []string{unlisted.body, b.send(exit, b.orderFor(engine.Buy, 50)).body}
 		}
-		for _, body := range refusals() {
-			wantTexts(b.t, body, "warder ")
+		for i, body := range refusals() {
+			wantTexts(b.t, body, []string{"warder ", "--markets"}[i])
 		}
 		_, err := b.node.Client.Identities.SetIdentityGroups(b.t.Context(), &warderv1.SetIdentityGroupsRequest{
 			Principal: botIdentity(), Groups: []string{remedy.ModelGroup},

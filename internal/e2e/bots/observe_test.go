@@ -61,11 +61,15 @@ func TestFromAnObservingLimitToAnEnforcedOne(t *testing.T) {
 			t.Errorf("got %+v", suggested)
 		}
 		enforce := strings.TrimPrefix(suggested.Command, "warder ")
-		u.refuse(enforce, "without its exit", "--yes")
-		u.run(enforce+" --yes", "!not enforced", "!only observes", "the open position in ETHBTC")
+		u.run(enforce, "!not enforced", "!only observes")
 		u.run("status", "!is not enforced")
 		if passes(engine.Buy, 900) || !passes(engine.Sell, 430) || !passes(engine.Buy, 150) {
 			t.Errorf("after %q, a large entry has passed, or the exit or a usual entry has not", suggested.Command)
+		}
+		dropped, err := f.stubs["binance"].Account("binance").Instrument("spot", "ETHBTC")
+		must(t, err)
+		if a := s.send(s.plainRequest(dropped, engine.Sell, 0.0009, -0.001)); !a.isAdmitted() {
+			t.Errorf("the exit from a pair that the limit has dropped got %+v", a)
 		}
 	})
 }

@@ -27,7 +27,7 @@ func TestRemedies(t *testing.T) {
 	var passed atomic.Int64
 	cases, markets := remedyCases(), loadTwinMarkets(t)
 	if testing.Short() { // other cases have the same commands
-		variants := []string{"two full halts", "coins from before Warder", "a limit without the contract of a trade"}
+		variants := []string{"two full halts", "coins from before Warder"}
 		cases = slices.DeleteFunc(cases, func(c remedyCase) bool { return slices.Contains(variants, c.name) })
 	}
 	t.Run("of", func(t *testing.T) {
@@ -307,19 +307,12 @@ func remedyCases() []remedyCase {
 			b.trade(enter)
 			b.state("trading")
 		}},
-		{"a limit without the pair of a trade", spot, loseThePair},
-		{"a limit without the contract of a trade", futures, loseThePair},
+		{"a limit without the pair of coins that no bot has bought", spot, loseThePair},
 		{"a limit that observes", spot, func(b *troubledBot) {
 			warning := b.owner.types("warder limit set trading/bot --observe --symbols ETH/USDT")
 			coins := b.buys(200)
-			question, code := b.owner.try("warder limit set trading/bot --observe=false", "Type yes", "no")
-			if b.owner.expect(question, "BTCUSDT"); code == 0 {
-				b.t.Fatal("the limit was enforced")
-			}
-			b.owner.types("warder limit set trading/bot --symbols ETH/USDT,BTC/USDT")
-			b.owner.follow(question, "warder halt trading/bot --symbol BTCUSDT --reduce-only")
 			b.owner.follow(warning, "warder limit set trading/bot --observe=false")
-			b.mustBeRefused(engine.Buy, b.quantityFor(50), "halted")
+			b.mustBeRefused(engine.Buy, b.quantityFor(50), "is not allowed")
 			b.mustTrade(engine.Sell, coins)
 		}},
 		{"a silent bot", spot, func(b *troubledBot) {
@@ -347,26 +340,22 @@ func remedyCases() []remedyCase {
 }
 
 func loseThePair(b *troubledBot) {
-	b.trade(enter)
-	time.Sleep(roundTime)
-	const narrow = "warder limit set trading/bot --symbols ETH/USDT"
-	closeIt := "warder close trading/bot --symbol BTCUSDT"
-	if b.isFutures() { // the position is the account's
-		closeIt = "warder close --credential trading/bot --symbol BTCUSDT"
-	}
+	b.owners = 0
+	b.account.SetBalance(b.instrument.Wallet, b.instrument.Base, 0.01)
+	b.owner.types("warder limit set trading/bot --dedicated-account")
+	time.Sleep(time.Minute)
+	const narrow, closeIt = "warder limit set trading/bot --symbols ETH/USDT", "warder close --credential trading/bot --symbol BTCUSDT"
 	question, code := b.owner.try(narrow, "Type yes", "no")
 	if b.owner.isSuggestedBy(question, closeIt); code == 0 {
 		b.t.Fatal("the limit was changed without consent")
 	}
-	if b.isFutures() {
-		b.owner.follow(question, "warder halt --credential trading/bot --symbol BTCUSDT --reduce-only --reason 'only exits'")
-	}
-	b.mustTrade(engine.Sell, b.amount/2)
+	b.owner.follow(question, "warder halt --credential trading/bot --symbol BTCUSDT --reduce-only --reason 'only exits'")
+	b.mustTrade(engine.Sell, 0.004)
 	warning := b.owner.types(narrow, "Type yes", "yes")
-	b.mustBeRefused(engine.Sell, b.amount/4, "is not allowed")
-	b.owner.isSuggestedBy(b.alert("refused-exit"), "warder close trading/bot --symbol BTCUSDT")
-	b.closes(warning, closeIt)
+	b.mustBeRefused(engine.Sell, 0.004, "only its own coins")
 	b.owner.types("warder limit set trading/bot --symbols BTC/USDT") // it asks nothing, because ETH has no trade
+	time.Sleep(time.Minute)
+	b.closes(warning, closeIt)
 }
 
 func followRemediesOfSetUp(t *testing.T, f *fixture, followed *followedCommands) {

@@ -40,8 +40,9 @@ func checkAllRemediesAreFollowed(t *testing.T, followed []string) {
 	scope := remedy.ScopeOf(credential, bot)
 	samples := map[string]string{
 		"Resume": remedy.Resume(scope), "AllowExits": remedy.AllowExits(scope), "ResetPeak": remedy.ResetPeak(credential), "Close": remedy.Close(scope),
-		"HaltEntries": remedy.HaltEntries(scope.In("BTCUSDT")), "Assign": remedy.Assign(credential, bot, "BTCUSDT", remedy.Quantity),
-		"ShowLimit": remedy.ShowLimit(credential, ""), "SetLimit": remedy.SetLimit(credential, "", "--max-leverage", "5"),
+		"HaltEntries": remedy.HaltEntries(remedy.ScopeOf(credential, "").In("BTCUSDT")),
+		"Assign":      remedy.Assign(credential, bot, "BTCUSDT", remedy.Quantity),
+		"ShowLimit":   remedy.ShowLimit(credential, ""), "SetLimit": remedy.SetLimit(credential, "", "--max-leverage", "5"),
 	}
 	inspectSource(t, "internal/remedy", func(place string, node ast.Node) {
 		if f, ok := node.(*ast.FuncDecl); ok && f.Recv == nil && f.Name.IsExported() && f.Name.Name != "ScopeOf" && !slices.Contains(followed, samples[f.Name.Name]) {
