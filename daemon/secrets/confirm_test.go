@@ -90,7 +90,7 @@ var askingCalls = []askingCall{
 	{call: "approval break-glass --reason test", setUp: withPendingRequest(""), then: "reason"},
 	{call: "apply $DIR/config", setUp: withChangedFolder},
 	{call: "export $DIR/config shop", setUp: withChangedFolder},
-	{call: "limit set trading/bot --symbols ETHUSDT", setUp: withOpenTrade},
+	{call: "limit set trading/bot --symbols ETHUSDT", setUp: withCoinsThatNoBotHasBought},
 	{call: "close --credential trading/bot", setUp: withOpenTrade},
 	{call: "bot remove trading/bot", setUp: withOpenTrade},
 	{call: "recovery setup", setUp: withRecoveryKey},
@@ -140,6 +140,14 @@ func withChangedFolder(t *testing.T) (*testnode.Fixture, string) {
 func withOpenTrade(t *testing.T) (*testnode.Fixture, string) {
 	f, _ := testnode.NewRotationFixture(t)
 	f.Warder("bot add trading/bot --exchange binance --symbols BTC/USDT,ETH/USDT --budget 1000 --adopt BTC/USDT=0.006 " +
+		"--field api_key=@$DIR/key --field secret=@$DIR/secret --out $DIR/bot")
+	return f, ""
+}
+
+func withCoinsThatNoBotHasBought(t *testing.T) (*testnode.Fixture, string) {
+	f, stub := testnode.NewRotationFixture(t)
+	stub.Account("binance").SetBalance("spot", "BTC", 0.006)
+	f.Warder("bot add trading/bot --exchange binance --symbols BTC/USDT,ETH/USDT --budget 1000 --dedicated-account " +
 		"--field api_key=@$DIR/key --field secret=@$DIR/secret --out $DIR/bot")
 	return f, ""
 }
