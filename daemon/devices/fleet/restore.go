@@ -140,7 +140,8 @@ func (m merge) keepDevice(tx *kv.Tx, p identity.Principal) error {
 		return err
 	}
 	before, object := r, fmt.Sprintf("device %s/%s", p.Namespace, p.Name)
-	r.Suspended = before.isSuspended() || m.IsLater && o.isSuspended()
+	isSuspendedLater := m.IsLater && o.isSuspended()
+	r.Suspended = before.isSuspended() || isSuspendedLater
 	hasEnded := o.known.Epoch > r.known.Epoch // without entries, only the epoch shows a revocation
 	if o.listed {
 		if hasEnded, err = m.followCertificates(tx, &r, o); err != nil {

@@ -150,7 +150,8 @@ func KeepRevocations(ctx context.Context, m backup.Merge) error {
 		for _, k := range slices.Clone(s.Keys) {
 			isNoted, readErr := kvjson.Find(m.Other, droppedKey(k), new(bool))
 			err = cmp.Or(err, readErr)
-			if err == nil && !theirs.hasKey(k) && (isNoted || isSuccessor) {
+			wasDropped := !theirs.hasKey(k) && (isNoted || isSuccessor)
+			if err == nil && wasDropped {
 				m.Report("key "+k.ID+" of signer "+s.String(), "was dropped")
 				dropped, err = append(dropped, k), s.Drop(k.ID)
 			}
