@@ -169,8 +169,8 @@ REPETITIVE := FailoverTakesLessThanASecond|NodeWithAWrongClock|CrashBeforeEachDi
 
 # Run the race detector on replication, the audit log and the path of an order.
 race: deps-test
-	$(RACE) -skip '$(REPETITIVE)' ./cluster ./cluster/transport ./daemon/core/audit \
-		./daemon/trading/gateway/... ./daemon/trading/risk/deadman ./daemon/trading/lease ./daemon/core/ratelimit ./cli/agent
+	$(RACE) -skip '$(REPETITIVE)' ./cluster ./cluster/transport ./daemon/core/requests/audit \
+		./daemon/trading/gateway/... ./daemon/trading/risk/deadman ./daemon/trading/lease ./daemon/core/requests/ratelimit ./cli/agent
 	$(RACE) -run '$(CONCURRENT_RISK)' ./daemon/trading/risk
 
 # These tests send requests at the same time, or let them wait for each other.
@@ -179,7 +179,7 @@ SIMULTANEOUS := Concurrent|Parallel|TestLinearizable|TestOverTLS|WhileWriting|No
 .PHONY: race-short
 # Run the part of `make race` that fits into the gate.
 race-short: deps-test
-	$(RACE) -run '$(SIMULTANEOUS)|$(CONCURRENT_RISK)' ./cluster ./daemon/core/audit $(addprefix ./daemon/trading/,gateway gateway/fix risk)
+	$(RACE) -run '$(SIMULTANEOUS)|$(CONCURRENT_RISK)' ./cluster ./daemon/core/requests/audit $(addprefix ./daemon/trading/,gateway gateway/fix risk)
 	$(RACE) ./cluster/transport ./daemon/trading/gateway/websocket
 
 # Run the race detector on all packages with concurrency.

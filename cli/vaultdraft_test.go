@@ -9,8 +9,8 @@ import (
 
 	"warder/cli/internal/vaultdraft"
 	"warder/cli/internal/vaultsource"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/policy"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/policy"
 )
 
 // draft translates policies, which get the names p0, p1 and so on. Package internal/e2e/workloads compares drafts with a real Vault.

@@ -20,7 +20,7 @@ const (
 	testPackages    = `.*test|internal/(e2e|testkit)(/.*)?|hsm/wycheproof`
 	programPackages = `cli/(warder|manpages)(/.*)?` // they put the parts together
 	productPackages = `daemon/[a-z]+`               // they have the constructors and the services
-	frontEnds       = `daemon/(core/(rpc|feature)|signin/oauth|trading/gateway/(rest|websocket|fix))`
+	frontEnds       = `daemon/(core/(requests/rpc|feature)|signin/oauth|trading/gateway/(rest|websocket|fix))`
 )
 
 // products are the folders of daemon. Each imports only those before it.
@@ -50,9 +50,9 @@ var layeringRules = []struct{ rule, from, exceptFrom, to, exceptTo string }{
 	{rule: "trading imports neither devices nor alerts", from: within("trading"), to: within("devices|alerts")},
 	{rule: "devices imports neither exchange, trading nor alerts", from: within("devices"), to: within("exchange|trading|alerts")},
 	{rule: "the logic of a product knows no product's services", from: `daemon/[a-z]+/.*`, to: productPackages},
-	{rule: "the logic of a product imports no front end", from: `daemon/[a-z]+/.*`, exceptFrom: `daemon/core/(feature|rpc/rpctest)`, to: frontEnds},
-	{rule: "only core uses the seal", from: within(products), exceptFrom: within("core"), to: `daemon/core/seal`},
-	{rule: "rpc is a framework, and has no service", from: `daemon/core/rpc`, to: `api/warder/v1/warderv1connect`},
+	{rule: "the logic of a product imports no front end", from: `daemon/[a-z]+/.*`, exceptFrom: `daemon/core/(feature|requests/rpc/rpctest)`, to: frontEnds},
+	{rule: "only core uses the seal", from: within(products), exceptFrom: within("core"), to: `daemon/core/custody/seal`},
+	{rule: "rpc is a framework, and has no service", from: `daemon/core/requests/rpc`, to: `api/warder/v1/warderv1connect`},
 	{rule: "nothing imports the tools", from: `.*`, exceptFrom: `internal/tools/.*`, to: `internal/tools/.*`},
 	{rule: "production code imports no test package", from: `.*`, exceptFrom: testPackages, to: testPackages},
 }
@@ -105,12 +105,12 @@ func TestLayeringRulesRefuseWrongImports(t *testing.T) {
 	for _, wrong := range [][2]string{
 		{"hsm/pkcs11", "keystore"}, {"keystore/kv", "cluster"}, {"cluster", "api/reason"}, {"api/client", "hsm"},
 		{"internal/durable", "keystore/kv"}, {"cli/agent", "daemon/exchange/broker"}, {"cli", "keystore"}, {"daemon", "cli"},
-		{"daemon/trading/risk", "daemon"}, {"daemon/trading/risk", "daemon/core/rpc"}, {"daemon/core/rpc", "daemon/core"}, {"daemon/signin/oauth", "daemon/trading/gateway/rest"},
-		{"daemon/trading/risk", "daemon/secrets"}, {"daemon/core/rpc", "api/warder/v1/warderv1connect"}, {"daemon/devices/ca", "daemon/trading/risk"},
+		{"daemon/trading/risk", "daemon"}, {"daemon/trading/risk", "daemon/core/requests/rpc"}, {"daemon/core/requests/rpc", "daemon/core"}, {"daemon/signin/oauth", "daemon/trading/gateway/rest"},
+		{"daemon/trading/risk", "daemon/secrets"}, {"daemon/core/requests/rpc", "api/warder/v1/warderv1connect"}, {"daemon/devices/ca", "daemon/trading/risk"},
 		{"daemon/exchange/expr", "daemon/exchange/broker"}, {"daemon/exchange/wire", "daemon/exchange/expr"}, {"daemon/exchange/broker", "daemon/exchange/catalog"},
-		{"cli", "internal/tools/stall"}, {"daemon/secrets", "daemon/core/seal"}, {"daemon/secrets/credential", "daemon/exchange/broker"},
+		{"cli", "internal/tools/stall"}, {"daemon/secrets", "daemon/core/custody/seal"}, {"daemon/secrets/credential", "daemon/exchange/broker"},
 		{"daemon", "hsm/hsmtest"}, // its RSA keys are public
-		{"cli/warder", "internal/testkit/stubexchange"}, {"daemon/core/token", "internal/testkit/virtualtime"},
+		{"cli/warder", "internal/testkit/stubexchange"}, {"daemon/core/authorization/token", "internal/testkit/virtualtime"},
 	} {
 		if len(brokenRules(wrong[0], wrong[1])) == 0 {
 			t.Errorf("no rule forbids that %s imports %s", wrong[0], wrong[1])

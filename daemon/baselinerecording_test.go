@@ -17,9 +17,9 @@ import (
 
 	"warder/api/gateway"
 	"warder/daemon"
-	"warder/daemon/core/backup"
+	"warder/daemon/core/custody/backup"
+	"warder/daemon/core/custody/inventory"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/inventory"
 	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/testnode"

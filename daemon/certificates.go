@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/attention"
-	"warder/daemon/core/pki"
-	"warder/daemon/core/seal"
+	"warder/daemon/core/custody/pki"
+	"warder/daemon/core/custody/seal"
+	"warder/daemon/core/lifecycle/attention"
 	"warder/internal/wait"
 )
 

@@ -2,7 +2,7 @@ package daemon
 
 import (
 	"warder/daemon/core"
-	"warder/daemon/core/upgrade"
+	"warder/daemon/core/lifecycle/upgrade"
 	"warder/daemon/trading/outage"
 	"warder/internal/version"
 )

@@ -17,8 +17,8 @@ import (
 	"syscall"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/config"
-	"warder/daemon/core/policy"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/lifecycle/config"
 )
 
 // devDomain is the trust domain of development nodes. devListen is the default of --listen.

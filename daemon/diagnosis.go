@@ -9,12 +9,12 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core"
-	"warder/daemon/core/attention"
-	"warder/daemon/core/diagnose"
-	"warder/daemon/core/identity/registry"
-	"warder/daemon/core/kvread"
-	"warder/daemon/core/rpc"
-	"warder/daemon/core/seal"
+	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/custody/seal"
+	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/lifecycle/diagnose"
+	"warder/daemon/core/requests/rpc"
+	"warder/daemon/core/storage/kvread"
 	"warder/internal/roca"
 )
 

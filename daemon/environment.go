@@ -11,9 +11,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"warder/daemon/core/config"
-	"warder/daemon/core/diagnose"
-	"warder/daemon/core/peerproof"
+	"warder/daemon/core/custody/peerproof"
+	"warder/daemon/core/lifecycle/config"
+	"warder/daemon/core/lifecycle/diagnose"
 )
 
 // environment contains the configuration, the logger and the HSM, which a node needs in every state.

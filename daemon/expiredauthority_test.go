@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"warder/api/warder/v1/warderv1connect"
-	"warder/daemon/core/pki"
+	"warder/daemon/core/custody/pki"
 	"warder/internal/testkit/testnode"
 )
 

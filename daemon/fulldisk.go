@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"time"
 
-	"warder/daemon/core/attention"
+	"warder/daemon/core/lifecycle/attention"
 	"warder/internal/wait"
 	"warder/keystore/kv"
 )

@@ -12,11 +12,11 @@ import (
 
 	"warder/cluster"
 	"warder/daemon/core"
-	"warder/daemon/core/attention"
+	"warder/daemon/core/custody/seal"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/kvread"
-	"warder/daemon/core/ratelimit"
-	"warder/daemon/core/seal"
+	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/requests/ratelimit"
+	"warder/daemon/core/storage/kvread"
 )
 
 // checkHealth returns the problems for the node's status, and the error that /readyz shows. That endpoint is unauthenticated, so the

@@ -15,7 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"warder/daemon/core/seal"
+	"warder/daemon/core/custody/seal"
 )
 
 // identityFile is a member's node.json, with the certificate and the trusted roots that new connections use.

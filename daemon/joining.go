@@ -16,9 +16,9 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core"
-	"warder/daemon/core/pki"
-	"warder/daemon/core/rpc"
-	"warder/daemon/core/seal"
+	"warder/daemon/core/custody/pki"
+	"warder/daemon/core/custody/seal"
+	"warder/daemon/core/requests/rpc"
 	"warder/internal/version"
 )
 

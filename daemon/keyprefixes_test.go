@@ -42,7 +42,7 @@ func sourcesThatStore(t *testing.T) map[string]string {
 	sources := map[string]string{}
 	for _, root := range []string{"../daemon", "../keystore"} {
 		testnode.FailOn(t, filepath.WalkDir(root, func(path string, _ fs.DirEntry, err error) error {
-			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || strings.HasPrefix(path, "../daemon/core/migrate/") {
+			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || strings.HasPrefix(path, "../daemon/core/lifecycle/migrate/") {
 				return err
 			}
 			text, err := os.ReadFile(path)

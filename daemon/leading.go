@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/attention"
-	"warder/daemon/core/upgrade"
+	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/lifecycle/upgrade"
 	"warder/internal/wait"
 )
 

@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"warder/daemon"
-	"warder/daemon/core/access"
-	"warder/daemon/core/backup"
+	"warder/daemon/core/custody/backup"
+	"warder/daemon/core/custody/inventory"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/inventory"
+	"warder/daemon/core/requests/access"
 	"warder/internal/testkit/stubreceiver"
 	"warder/internal/testkit/testnode"
 )

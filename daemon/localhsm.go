@@ -12,9 +12,9 @@ import (
 	"strings"
 	"sync"
 
-	"warder/daemon/core/config"
-	"warder/daemon/core/pki"
-	"warder/daemon/core/seal"
+	"warder/daemon/core/custody/pki"
+	"warder/daemon/core/custody/seal"
+	"warder/daemon/core/lifecycle/config"
 	"warder/hsm"
 	"warder/hsm/pkcs11"
 	"warder/hsm/softtoken"

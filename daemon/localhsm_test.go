@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"warder/daemon"
-	"warder/daemon/core/config"
-	"warder/daemon/core/seal"
+	"warder/daemon/core/custody/seal"
+	"warder/daemon/core/lifecycle/config"
 	"warder/hsm"
 	"warder/hsm/pkcs11"
 	"warder/internal/testkit/virtualtime"

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/policy"
+	"warder/daemon/core/authorization/policy"
 	"warder/internal/testkit/testnode"
 )
 

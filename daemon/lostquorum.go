@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"warder/daemon/core/seal"
+	"warder/daemon/core/custody/seal"
 	"warder/daemon/devices/ca"
 	"warder/internal/wait"
 	"warder/keystore/kv"

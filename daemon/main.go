@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"warder/daemon/core/config"
+	"warder/daemon/core/lifecycle/config"
 )
 
 const usage = `Run a node of a Warder cluster until it is told to stop.

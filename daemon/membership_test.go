@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/seal"
+	"warder/daemon/core/custody/seal"
 	"warder/internal/testkit/testnode"
 )
 

@@ -14,10 +14,10 @@ import (
 	"time"
 
 	"warder/daemon"
-	"warder/daemon/core/backup"
+	"warder/daemon/core/custody/backup"
+	"warder/daemon/core/custody/inventory"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/inventory"
-	"warder/daemon/core/upgrade"
+	"warder/daemon/core/lifecycle/upgrade"
 	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/testnode"
 	"warder/internal/version"

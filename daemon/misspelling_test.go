@@ -5,7 +5,7 @@ import (
 	"os"
 	"testing"
 
-	"warder/daemon/core/policy"
+	"warder/daemon/core/authorization/policy"
 	"warder/internal/testkit/testnode"
 )
 

@@ -17,7 +17,7 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/cluster"
-	"warder/daemon/core/config"
+	"warder/daemon/core/lifecycle/config"
 	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/testnode"
 )

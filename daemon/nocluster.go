@@ -12,9 +12,9 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core"
-	"warder/daemon/core/backup"
-	"warder/daemon/core/listener"
-	"warder/daemon/core/seal"
+	"warder/daemon/core/custody/backup"
+	"warder/daemon/core/custody/seal"
+	"warder/daemon/core/requests/listener"
 	"warder/hsm"
 	"warder/keystore/keyring"
 )

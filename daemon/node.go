@@ -11,11 +11,11 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"warder/daemon/core/config"
-	"warder/daemon/core/listener"
-	"warder/daemon/core/migrate"
-	"warder/daemon/core/rpc"
-	"warder/daemon/core/seal"
+	"warder/daemon/core/custody/seal"
+	"warder/daemon/core/lifecycle/config"
+	"warder/daemon/core/lifecycle/migrate"
+	"warder/daemon/core/requests/listener"
+	"warder/daemon/core/requests/rpc"
 	"warder/hsm/pkcs11"
 )
 

@@ -11,7 +11,7 @@ import (
 	"fmt"
 	"time"
 
-	"warder/daemon/core/seal"
+	"warder/daemon/core/custody/seal"
 	"warder/hsm"
 )
 

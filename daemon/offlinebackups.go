@@ -8,7 +8,7 @@ import (
 	"warder/api/recovery"
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core"
-	"warder/daemon/core/backup"
+	"warder/daemon/core/custody/backup"
 )
 
 // OfflineBackups reads backups with the recovery key, for commands that work without a cluster.

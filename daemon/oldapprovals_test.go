@@ -15,11 +15,11 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon"
-	"warder/daemon/core/access"
-	"warder/daemon/core/backup"
+	"warder/daemon/core/custody/backup"
+	"warder/daemon/core/custody/inventory"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/inventory"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/rpc"
 	"warder/internal/testkit/stubissuer"
 	"warder/internal/testkit/testnode"
 )

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/config"
+	"warder/daemon/core/lifecycle/config"
 	"warder/internal/testkit/testnode"
 )
 

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"warder/daemon/core/attention"
-	"warder/daemon/core/peerproof"
-	"warder/daemon/core/pki"
+	"warder/daemon/core/custody/peerproof"
+	"warder/daemon/core/custody/pki"
+	"warder/daemon/core/lifecycle/attention"
 	"warder/hsm"
 )
 

@@ -21,9 +21,9 @@ import (
 
 	"warder/cluster/transport"
 	"warder/daemon"
-	"warder/daemon/core/peerproof"
-	"warder/daemon/core/pki"
-	"warder/daemon/core/seal"
+	"warder/daemon/core/custody/peerproof"
+	"warder/daemon/core/custody/pki"
+	"warder/daemon/core/custody/seal"
 	"warder/hsm"
 	"warder/hsm/softtoken"
 	"warder/internal/testkit/memnet"

@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"warder/cluster/transport"
-	"warder/daemon/core/backup"
-	"warder/daemon/core/kvread"
-	"warder/daemon/core/pki"
-	"warder/daemon/core/seal"
-	"warder/daemon/core/upgrade"
+	"warder/daemon/core/custody/backup"
+	"warder/daemon/core/custody/pki"
+	"warder/daemon/core/custody/seal"
+	"warder/daemon/core/lifecycle/upgrade"
+	"warder/daemon/core/storage/kvread"
 	"warder/internal/wait"
 )
 

@@ -11,10 +11,10 @@ import (
 
 	archivestorage "warder/api/archive/storage"
 	"warder/cluster"
-	"warder/daemon/core/backup"
-	"warder/daemon/core/config"
+	"warder/daemon/core/custody/backup"
+	"warder/daemon/core/custody/inventory"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/inventory"
+	"warder/daemon/core/lifecycle/config"
 	"warder/hsm"
 	"warder/internal/sockets"
 	"warder/keystore/kv"

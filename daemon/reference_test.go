@@ -17,7 +17,7 @@ import (
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
 
-	"warder/daemon/core/policy"
+	"warder/daemon/core/authorization/policy"
 	"warder/internal/testkit/testnode"
 )
 
@@ -39,7 +39,7 @@ func checkReference(t *testing.T, name, text string) {
 }
 
 func TestReferenceOfConfiguration(t *testing.T) {
-	file, err := parser.ParseFile(token.NewFileSet(), "core/config/config.go", nil, parser.ParseComments)
+	file, err := parser.ParseFile(token.NewFileSet(), "core/lifecycle/config/config.go", nil, parser.ParseComments)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,7 +4,7 @@ import (
 	"context"
 	"strings"
 
-	"warder/daemon/core/config"
+	"warder/daemon/core/lifecycle/config"
 	"warder/internal/wait"
 )
 

@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"warder/daemon"
-	"warder/daemon/core/backup"
+	"warder/daemon/core/authorization/review"
+	"warder/daemon/core/custody/backup"
+	"warder/daemon/core/custody/inventory"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/inventory"
-	"warder/daemon/core/review"
 	"warder/internal/testkit/testnode"
 )
 

@@ -13,7 +13,7 @@ import (
 	"warder/api/challenge"
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/policy"
+	"warder/daemon/core/authorization/policy"
 	"warder/internal/testkit/stubissuer"
 	"warder/internal/testkit/testnode"
 )

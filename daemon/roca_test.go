@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"warder/daemon"
-	"warder/daemon/core/backup"
+	"warder/daemon/core/custody/backup"
+	"warder/daemon/core/custody/inventory"
+	"warder/daemon/core/custody/seal"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/inventory"
-	"warder/daemon/core/seal"
 	"warder/hsm/hsmtest"
 	"warder/internal/testkit/rocatest"
 	"warder/internal/testkit/testnode"

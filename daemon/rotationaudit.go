@@ -3,10 +3,10 @@ package daemon
 import (
 	"context"
 
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/custody/pki"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/pki"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/requests/rpc"
 )
 
 // auditAuthorityPhase records the phases of a rotation that change which CAs the cluster trusts.

@@ -13,7 +13,7 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/listener"
+	"warder/daemon/core/requests/listener"
 	"warder/internal/testkit/testnode"
 	"warder/keystore/kv"
 )

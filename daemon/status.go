@@ -11,10 +11,10 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/cluster"
 	"warder/daemon/core"
-	"warder/daemon/core/audit"
-	"warder/daemon/core/kvread"
-	"warder/daemon/core/rpc"
-	"warder/daemon/core/seal"
+	"warder/daemon/core/custody/seal"
+	"warder/daemon/core/requests/audit"
+	"warder/daemon/core/requests/rpc"
+	"warder/daemon/core/storage/kvread"
 	"warder/keystore/keyring"
 )
 

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"warder/api/verify"
-	"warder/daemon/core/steadyclock"
+	"warder/daemon/core/storage/steadyclock"
 )
 
 const steadyClockFile = "steady-clock.json"

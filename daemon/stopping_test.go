@@ -15,9 +15,9 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon"
-	"warder/daemon/core/backup"
+	"warder/daemon/core/custody/backup"
+	"warder/daemon/core/custody/inventory"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/inventory"
 	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/testnode"
 	"warder/keystore/kv"

@@ -12,8 +12,8 @@ import (
 	"testing"
 
 	"warder/daemon/core"
+	"warder/daemon/core/custody/seal"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/seal"
 	"warder/hsm"
 	"warder/internal/testkit/testnode"
 	"warder/keystore/keyring"
@@ -69,7 +69,7 @@ var trustedCore = []struct{ keys, use, packages string }{
 	{
 		"the keyring, the seal, the HSM, or the node's own keys",
 		`keyring\.(Holder|Keyring)\b|seal\.(Keeper|NodeIdentity)\b|hsm\.Token\b`,
-		`core core/admission core/backup core/diagnose core/peerproof core/seal daemon`,
+		`core core/custody/backup core/custody/peerproof core/custody/seal core/lifecycle/diagnose core/requests/admission daemon`,
 	},
 	{
 		"stored secrets and keys",
@@ -86,14 +86,14 @@ var trustedCore = []struct{ keys, use, packages string }{
 	{
 		"keys derived from the keyring",
 		`\.Derive\b|keyring\.DeriveFunc`,
-		`core/feature core/seal daemon devices devices/delegation secrets secrets/consumer
-		signin signin/factor signin/oauth trading trading/lease`,
+		`core/custody/seal core/feature daemon devices devices/delegation secrets secrets/consumer signin signin/factor signin/oauth
+		trading trading/lease`,
 	},
 	{
 		"private keys",
 		`(ecdsa|ed25519|rsa|ecdh|x509|secp256k1)\.\w*PrivateKey\b|crypto\.Signer\b`,
-		`core/audit core/peerproof core/pki core/token daemon devices/ca exchange/expr exchange/secretfield exchange/wallet
-		secrets/signer secrets/signingkey`,
+		`core/authorization/token core/custody/peerproof core/custody/pki core/requests/audit daemon devices/ca exchange/expr
+		exchange/secretfield exchange/wallet secrets/signer secrets/signingkey`,
 	},
 }
 

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 
 	"warder/cli"
-	"warder/daemon/core/config"
+	"warder/daemon/core/lifecycle/config"
 	"warder/hsm"
 	"warder/hsm/awskms"
 )

@@ -7,8 +7,8 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/alerts/watch/detect"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/requests/rpc"
 )
 
 func (s alertService) ReportAgent(ctx context.Context, request *warderv1.ReportAgentRequest) (*warderv1.ReportAgentResponse, error) {

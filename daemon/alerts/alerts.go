@@ -7,10 +7,10 @@ import (
 
 	"warder/daemon/alerts/notify"
 	"warder/daemon/alerts/watch"
-	"warder/daemon/core/access"
+	"warder/daemon/core/custody/inventory"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/inventory"
-	"warder/daemon/core/product"
+	"warder/daemon/core/lifecycle/product"
+	"warder/daemon/core/requests/access"
 	"warder/daemon/trading"
 	"warder/daemon/trading/exchangekey"
 )

@@ -9,12 +9,12 @@ import (
 
 	"warder/daemon/alerts/notify"
 	"warder/daemon/alerts/notify/channel"
-	"warder/daemon/core/access"
-	"warder/daemon/core/effect"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/effect"
+	"warder/daemon/core/requests/rpc"
 	"warder/daemon/trading/exchangekey"
 	"warder/internal/wait"
 )

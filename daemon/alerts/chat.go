@@ -17,11 +17,11 @@ import (
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/alerts/notify"
 	"warder/daemon/alerts/notify/channel"
-	"warder/daemon/core/access"
+	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/problem"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/requests/rpc"
 	"warder/internal/remedy"
 )
 

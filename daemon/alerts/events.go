@@ -10,8 +10,8 @@ import (
 	"warder/daemon/alerts/notify"
 	"warder/daemon/alerts/notify/channel"
 	"warder/daemon/alerts/watch"
-	"warder/daemon/core/approval"
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/approval"
+	"warder/daemon/core/authorization/identity"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/loss"
 )

@@ -11,11 +11,11 @@ import (
 
 	"warder/daemon/alerts/notify"
 	"warder/daemon/alerts/notify/channel"
-	"warder/daemon/core/access"
-	"warder/daemon/core/attention"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/policy"
+	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/requests/access"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading"
 )

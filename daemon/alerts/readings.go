@@ -10,8 +10,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"warder/daemon/alerts/watch/review"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/identity/registry"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"

@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"warder/daemon/alerts/watch/detect"
-	"warder/daemon/core/access"
-	"warder/daemon/core/effect"
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/effect"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/entries"

@@ -10,9 +10,9 @@ import (
 	"warder/daemon/alerts/notify"
 	"warder/daemon/alerts/notify/channel"
 	"warder/daemon/alerts/uptime"
-	"warder/daemon/core/attention"
+	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/identity"
+	"warder/daemon/core/lifecycle/attention"
 )
 
 // troubleInterval is how often the leader asks the features for their troubles.

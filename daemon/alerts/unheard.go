@@ -5,11 +5,11 @@ import (
 	"slices"
 
 	"warder/daemon/alerts/notify"
-	"warder/daemon/core/attention"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/requests/rpc"
 	"warder/daemon/trading/risk"
 )
 

@@ -5,11 +5,11 @@ import (
 
 	"warder/daemon/alerts/notify"
 	"warder/daemon/alerts/watch"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/kvread"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/review"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/authorization/review"
+	"warder/daemon/core/requests/rpc"
+	"warder/daemon/core/storage/kvread"
 	"warder/keystore/kv"
 )
 

@@ -7,9 +7,9 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"warder/daemon/core/attention"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/requests/rpc"
 )
 
 // breakGlassWarningPeriod is how long every node's status shows a warning after somebody has used break-glass (emergency access).

@@ -8,13 +8,13 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/attention"
-	"warder/daemon/core/audit"
-	"warder/daemon/core/audit/ship"
-	"warder/daemon/core/config"
-	"warder/daemon/core/diagnose"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/lifecycle/config"
+	"warder/daemon/core/lifecycle/diagnose"
+	"warder/daemon/core/requests/audit"
+	"warder/daemon/core/requests/audit/ship"
+	"warder/daemon/core/requests/rpc"
 )
 
 // auditParts lets operators read and verify the node's audit log, ships its records, has it witnessed, and applies its retention.

@@ -5,9 +5,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"warder/daemon/core/attention"
-	"warder/daemon/core/audit"
 	"warder/daemon/core/feature"
+	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/requests/audit"
 	"warder/internal/wait"
 )
 

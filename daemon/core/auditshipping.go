@@ -14,9 +14,9 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 
 	"warder/api/verify"
-	"warder/daemon/core/attention"
-	"warder/daemon/core/audit/ship"
-	"warder/daemon/core/config"
+	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/lifecycle/config"
+	"warder/daemon/core/requests/audit/ship"
 	"warder/internal/usertext"
 )
 

@@ -9,10 +9,10 @@ import (
 
 	"warder/api/verify"
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/attention"
-	"warder/daemon/core/audit/witness"
+	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/policy"
+	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/requests/audit/witness"
 )
 
 // auditWitnesses are those in audit.witnesses.

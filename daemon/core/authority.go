@@ -6,8 +6,8 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/pki"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/custody/pki"
+	"warder/daemon/core/requests/rpc"
 	"warder/keystore/kv"
 )
 

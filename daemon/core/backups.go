@@ -11,12 +11,12 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	archivestorage "warder/api/archive/storage"
-	"warder/daemon/core/attention"
-	"warder/daemon/core/backup"
-	"warder/daemon/core/diagnose"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/custody/backup"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/lifecycle/diagnose"
+	"warder/daemon/core/requests/rpc"
 )
 
 func openBackups(n *Node, wrap func(archivestorage.Store) archivestorage.Store) (_ *backup.Service, err error) {

@@ -12,12 +12,12 @@ import (
 	"warder/api/verify"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/daemon/core/access"
-	"warder/daemon/core/attention"
-	"warder/daemon/core/backup"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/ratelimit"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/custody/backup"
+	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/ratelimit"
+	"warder/daemon/core/requests/rpc"
 )
 
 // backupService implements warder.v1.BackupService. It ignores errors of progress messages: sending the result then fails too.

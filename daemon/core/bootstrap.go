@@ -13,10 +13,10 @@ import (
 	"warder/api/reason"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/daemon/core/backup"
-	"warder/daemon/core/config"
-	"warder/daemon/core/problem"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/custody/backup"
+	"warder/daemon/core/lifecycle/config"
+	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/requests/rpc"
 )
 
 // BootstrapConfig holds the RPC handlers of a node that belongs to no cluster yet.

@@ -7,7 +7,7 @@ import (
 	"warder/api/archive"
 	"warder/api/archive/storage"
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/backup"
+	"warder/daemon/core/custody/backup"
 )
 
 // A node without a cluster lists its destination, so that nobody creates a cluster there that should have been restored.

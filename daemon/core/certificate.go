@@ -6,12 +6,12 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/access"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/identity/registry"
-	"warder/daemon/core/pki"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/custody/pki"
+	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/rpc"
 )
 
 // issueCertificate returns a new certificate, and its key as the registry stores it. The certificate is useless until the key is bound to its identity.

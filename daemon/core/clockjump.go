@@ -5,10 +5,10 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/attention"
+	"warder/daemon/core/authorization/token"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/kvread"
-	"warder/daemon/core/token"
+	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/storage/kvread"
 )
 
 // clockJumpSource warns that a wrong clock may have deleted revocations. Before release 0.8.0, that took only seconds. The trace is a

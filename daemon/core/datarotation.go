@@ -5,11 +5,11 @@ import (
 	"slices"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/access"
-	"warder/daemon/core/backup"
-	"warder/daemon/core/effect"
-	"warder/daemon/core/erasure"
-	"warder/daemon/core/kvread"
+	"warder/daemon/core/custody/backup"
+	"warder/daemon/core/custody/erasure"
+	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/effect"
+	"warder/daemon/core/storage/kvread"
 	"warder/keystore/kv"
 )
 

@@ -10,13 +10,13 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/daemon/core/access"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/identity/registry"
-	"warder/daemon/core/pki"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/ratelimit"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/custody/pki"
+	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/ratelimit"
+	"warder/daemon/core/requests/rpc"
 )
 
 // EndSessionFunc ends the session of the certificate whose key has the given hash.

@@ -8,15 +8,15 @@ import (
 	"strings"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/erasure"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/token"
+	"warder/daemon/core/custody/erasure"
+	"warder/daemon/core/custody/inventory"
+	"warder/daemon/core/custody/pki"
+	"warder/daemon/core/custody/seal"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/inventory"
-	"warder/daemon/core/kvread"
-	"warder/daemon/core/pki"
-	"warder/daemon/core/rpc"
-	"warder/daemon/core/seal"
-	"warder/daemon/core/token"
+	"warder/daemon/core/requests/rpc"
+	"warder/daemon/core/storage/kvread"
 	"warder/keystore/kv"
 )
 

@@ -8,15 +8,15 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/daemon/core/access"
-	"warder/daemon/core/effect"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/problem"
-	"warder/daemon/core/product"
-	"warder/daemon/core/ratelimit"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/lifecycle/product"
+	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/effect"
+	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/requests/ratelimit"
+	"warder/daemon/core/requests/rpc"
 	"warder/keystore/kv"
 )
 

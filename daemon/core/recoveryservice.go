@@ -7,11 +7,11 @@ import (
 	"warder/api/recovery"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/daemon/core/access"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/ratelimit"
-	"warder/daemon/core/rpc"
-	"warder/daemon/core/seal"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/custody/seal"
+	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/ratelimit"
+	"warder/daemon/core/requests/rpc"
 )
 
 type recoveryService struct{ keeper *seal.Keeper }

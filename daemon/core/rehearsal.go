@@ -9,13 +9,13 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/access"
-	"warder/daemon/core/effect"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/identity/registry"
-	"warder/daemon/core/kvwrite"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/effect"
+	"warder/daemon/core/requests/rpc"
+	"warder/daemon/core/storage/kvwrite"
 	"warder/keystore/kv"
 )
 

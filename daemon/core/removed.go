@@ -1,8 +1,8 @@
 package core
 
 import (
-	"warder/daemon/core/attention"
-	"warder/daemon/core/problem"
+	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/requests/problem"
 )
 
 // Removed is the condition of a node that knows that it was removed.

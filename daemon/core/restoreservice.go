@@ -7,9 +7,9 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/daemon/core/access"
-	"warder/daemon/core/ratelimit"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/ratelimit"
+	"warder/daemon/core/requests/rpc"
 )
 
 func (s bootstrapService) UploadManifest(ctx context.Context, request *warderv1.UploadManifestRequest) (*warderv1.UploadManifestResponse, error) {

@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/access"
-	"warder/daemon/core/seal"
+	"warder/daemon/core/custody/seal"
+	"warder/daemon/core/requests/access"
 	"warder/internal/version"
 	"warder/keystore/kv"
 )

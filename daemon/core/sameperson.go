@@ -4,11 +4,11 @@ import (
 	"context"
 	"fmt"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/identity/registry"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/problem"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/requests/rpc"
 )
 
 var errSamePersonRemains = problem.Public(problem.IllegalState, "the person still has access under another name",

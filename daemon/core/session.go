@@ -5,10 +5,10 @@ import (
 	"crypto/sha256"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/access"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/problem"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/requests/rpc"
 )
 
 var (

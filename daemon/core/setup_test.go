@@ -3,9 +3,9 @@ package core
 import (
 	"testing"
 
-	"warder/daemon/core/access/accesstest"
-	"warder/daemon/core/rpc"
-	"warder/daemon/core/rpc/rpctest"
+	"warder/daemon/core/requests/access/accesstest"
+	"warder/daemon/core/requests/rpc"
+	"warder/daemon/core/requests/rpc/rpctest"
 )
 
 func newServer(t testing.TB) *rpctest.Server {

@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"slices"
 
-	"warder/daemon/core/access"
-	"warder/daemon/core/effect"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/authorization/review"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/identity/registry"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/review"
+	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/effect"
 	"warder/internal/slicesx"
 )
 

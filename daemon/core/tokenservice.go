@@ -10,14 +10,14 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/daemon/core/access"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/identity/registry"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/problem"
-	"warder/daemon/core/ratelimit"
-	"warder/daemon/core/rpc"
-	"warder/daemon/core/token"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/authorization/token"
+	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/requests/ratelimit"
+	"warder/daemon/core/requests/rpc"
 )
 
 var (

@@ -11,11 +11,11 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/access/accesstest"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/rpc/rpctest"
-	"warder/daemon/core/token"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/authorization/token"
+	"warder/daemon/core/requests/access/accesstest"
+	"warder/daemon/core/requests/rpc/rpctest"
 	"warder/internal/testkit/memnet"
 )
 

@@ -6,10 +6,10 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/access/accesstest"
-	"warder/daemon/core/backup"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/custody/backup"
+	"warder/daemon/core/requests/access/accesstest"
 )
 
 func TestDevicesShareOneTroubleForEachDayOfExpiry(t *testing.T) {

@@ -5,11 +5,11 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/daemon/core/access"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/ratelimit"
-	"warder/daemon/core/rpc"
-	"warder/daemon/core/upgrade"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/lifecycle/upgrade"
+	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/ratelimit"
+	"warder/daemon/core/requests/rpc"
 )
 
 type upgradeService struct{ upgrades *upgrade.Manager }

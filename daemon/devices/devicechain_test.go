@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"warder/daemon"
-	"warder/daemon/core/backup"
+	"warder/daemon/core/custody/backup"
+	"warder/daemon/core/custody/inventory"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/inventory"
 	"warder/internal/testkit/testnode"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"

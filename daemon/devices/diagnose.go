@@ -4,11 +4,11 @@ import (
 	"context"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/diagnose"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/kvread"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/lifecycle/diagnose"
+	"warder/daemon/core/requests/rpc"
+	"warder/daemon/core/storage/kvread"
 	"warder/daemon/devices/ca"
 	"warder/keystore/kv"
 )

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/attention"
+	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/requests/rpc"
 	"warder/daemon/devices/ca"
 	"warder/daemon/secrets/signingkey"
 	"warder/keystore/kv"

@@ -6,8 +6,8 @@ import (
 	"fmt"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/review"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/authorization/review"
 	"warder/daemon/devices/fleet"
 )
 

@@ -3,7 +3,7 @@ package devices
 import (
 	"fmt"
 
-	"warder/daemon/core/inventory"
+	"warder/daemon/core/custody/inventory"
 	"warder/daemon/devices/acme"
 	"warder/daemon/devices/enrolment"
 	"warder/daemon/devices/fleet"

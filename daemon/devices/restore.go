@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 
-	"warder/daemon/core/backup"
+	"warder/daemon/core/custody/backup"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/kvread"
+	"warder/daemon/core/storage/kvread"
 	"warder/daemon/devices/acme"
 	"warder/daemon/devices/ca"
 	"warder/daemon/devices/delegation"

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/token"
+	"warder/daemon/core/authorization/token"
 	"warder/internal/testkit/testnode"
 )
 

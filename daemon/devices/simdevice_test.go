@@ -18,7 +18,7 @@ import (
 
 	"warder/api/feed"
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/pki"
+	"warder/daemon/core/custody/pki"
 	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/testnode"
 )

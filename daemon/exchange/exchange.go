@@ -4,7 +4,7 @@ package exchange
 
 import (
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/requests/rpc"
 	"warder/daemon/exchange/broker"
 )
 

@@ -4,10 +4,10 @@ import (
 	"context"
 	"fmt"
 
-	"warder/daemon/core/attention"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/requests/rpc"
 	"warder/daemon/secrets/database"
 	"warder/daemon/secrets/database/engine"
 )

@@ -3,9 +3,9 @@ package secrets
 import (
 	"context"
 
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/policy"
 	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/database"

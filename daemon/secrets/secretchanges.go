@@ -7,9 +7,9 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/access"
-	"warder/daemon/core/effect"
-	"warder/daemon/core/policy"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/effect"
 	"warder/daemon/secrets/credential"
 	"warder/keystore"
 	"warder/keystore/kv"

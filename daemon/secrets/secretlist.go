@@ -11,9 +11,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/requests/rpc"
 	"warder/daemon/secrets/credential"
 	"warder/internal/vaultorigin"
 )

@@ -6,12 +6,12 @@ import (
 	"strings"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/access"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/identity/registry"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/review"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/authorization/review"
+	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/rpc"
 )
 
 func (s secretService) ListSecretReaders(

@@ -6,10 +6,10 @@ import (
 	"errors"
 	"time"
 
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/custody/inventory"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/inventory"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/requests/rpc"
 	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/database"

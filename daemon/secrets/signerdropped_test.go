@@ -4,8 +4,8 @@ import (
 	"errors"
 	"testing"
 
-	"warder/daemon/core/backup"
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/custody/backup"
 	"warder/daemon/secrets/signer"
 	"warder/internal/testkit/testnode"
 	"warder/keystore/keystoretest"

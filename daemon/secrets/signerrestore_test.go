@@ -3,8 +3,8 @@ package secrets_test
 import (
 	"testing"
 
-	"warder/daemon/core/backup"
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/custody/backup"
 	"warder/daemon/secrets/signer"
 	"warder/internal/testkit/testnode"
 	"warder/keystore/keystoretest"

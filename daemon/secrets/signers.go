@@ -3,12 +3,12 @@ package secrets
 import (
 	"context"
 
-	"warder/daemon/core/attention"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/authorization/review"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/review"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/requests/rpc"
 	"warder/daemon/secrets/signer"
 )
 

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"strings"
 
-	"warder/daemon/core/access"
-	"warder/daemon/core/effect"
-	"warder/daemon/core/policy"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/effect"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/database"
 	"warder/daemon/secrets/source"

@@ -5,9 +5,9 @@ import (
 	"fmt"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/access"
-	"warder/daemon/core/kvread"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/rpc"
+	"warder/daemon/core/storage/kvread"
 	"warder/daemon/secrets/consumer"
 	"warder/keystore/kv"
 )

@@ -8,11 +8,11 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/daemon/core/access"
+	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/ratelimit"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/ratelimit"
+	"warder/daemon/core/requests/rpc"
 	"warder/daemon/secrets/turn"
 )
 

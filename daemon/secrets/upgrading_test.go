@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/kvread"
+	"warder/daemon/core/storage/kvread"
 	"warder/daemon/exchange/catalog"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/source"

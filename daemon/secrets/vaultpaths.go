@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/access"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/rpc"
 	"warder/daemon/secrets/credential"
 	"warder/internal/vaultorigin"
 )

@@ -4,9 +4,9 @@ import (
 	"context"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/diagnose"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/lifecycle/diagnose"
+	"warder/daemon/core/requests/rpc"
 	"warder/daemon/signin/issuer"
 )
 

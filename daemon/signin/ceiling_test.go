@@ -12,7 +12,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
-	"warder/daemon/core/policy"
+	"warder/daemon/core/authorization/policy"
 	"warder/internal/testkit/testnode"
 )
 

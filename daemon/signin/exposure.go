@@ -4,8 +4,8 @@ import (
 	"context"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/review"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/authorization/review"
 	"warder/daemon/signin/issuer"
 )
 

@@ -7,9 +7,9 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/access"
-	"warder/daemon/core/ratelimit"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/ratelimit"
+	"warder/daemon/core/requests/rpc"
 	"warder/daemon/signin/authn/federated"
 	"warder/daemon/signin/issuer"
 	"warder/daemon/signin/session"

@@ -12,7 +12,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/requests/rpc"
 	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/testnode"
 )

@@ -8,11 +8,11 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/diagnose"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/identity/registry"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/lifecycle/diagnose"
+	"warder/daemon/core/requests/rpc"
 	"warder/daemon/signin/factor"
 	"warder/daemon/signin/issuer"
 )

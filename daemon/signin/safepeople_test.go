@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"warder/daemon"
-	"warder/daemon/core/backup"
+	"warder/daemon/core/custody/backup"
+	"warder/daemon/core/custody/inventory"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/inventory"
 	"warder/daemon/signin/issuer"
 	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubissuer"

@@ -5,9 +5,9 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"warder/daemon/core/attention"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/requests/rpc"
 	"warder/daemon/signin/issuer"
 )
 

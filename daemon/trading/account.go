@@ -7,8 +7,8 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/requests/rpc"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/secrets"
 	"warder/daemon/secrets/credential"

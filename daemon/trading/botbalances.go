@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/requests/rpc"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"

@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/requests/rpc"
 	"warder/daemon/exchange"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/bot"

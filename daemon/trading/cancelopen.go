@@ -10,9 +10,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/access"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/rpc"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/selector"
 )

@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/requests/rpc"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk"
 	"warder/internal/remedy"

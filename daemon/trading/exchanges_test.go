@@ -9,10 +9,10 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/access/accesstest"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/rpc/rpctest"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/requests/access/accesstest"
+	"warder/daemon/core/requests/rpc/rpctest"
 	"warder/daemon/secrets/credential"
 	"warder/keystore"
 )

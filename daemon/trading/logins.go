@@ -6,10 +6,10 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"warder/daemon/core/attention"
+	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/requests/rpc"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/brokerlogin"
 	"warder/daemon/trading/exchangekey"

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/requests/rpc"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets"

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/access"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/rpc"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/outage"
 )

@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"warder/daemon"
-	"warder/daemon/core/backup"
+	"warder/daemon/core/custody/backup"
+	"warder/daemon/core/custody/inventory"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/inventory"
 	"warder/daemon/exchange/profile"
 	"warder/internal/testkit/testnode"
 	"warder/keystore/kv"

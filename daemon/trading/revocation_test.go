@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/access/accesstest"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/rpc/rpctest"
-	"warder/daemon/core/token"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/token"
+	"warder/daemon/core/requests/access/accesstest"
+	"warder/daemon/core/requests/rpc/rpctest"
 	"warder/daemon/trading/lease"
 )
 

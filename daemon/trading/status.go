@@ -9,8 +9,8 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/requests/rpc"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/exchangekey"
 	"warder/daemon/trading/gateway"

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/pki"
+	"warder/daemon/core/custody/pki"
 	"warder/internal/testkit/testcluster"
 )
 

@@ -29,7 +29,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/seal"
+	"warder/daemon/core/custody/seal"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/testcluster"
 )

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"warder/daemon/alerts/notify/channel"
-	"warder/daemon/core/attention"
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/lifecycle/attention"
 	"warder/internal/wait"
 	"warder/keystore/kv"
 )

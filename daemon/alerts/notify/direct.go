@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"warder/daemon/alerts/notify/channel"
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/identity"
 )
 
 // directPause is the time between two attempts of [Notifier.SendDirectly] for one message.

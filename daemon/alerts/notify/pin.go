@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/identity"
 	"warder/keystore/kv"
 )
 

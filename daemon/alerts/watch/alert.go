@@ -16,9 +16,9 @@ import (
 	"unicode"
 
 	"warder/daemon/alerts/watch/detect"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/kvread"
-	"warder/daemon/core/problem"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/storage/kvread"
 	"warder/daemon/trading/risk"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"

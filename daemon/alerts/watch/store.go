@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"warder/daemon/alerts/watch/detect"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/requests/ratelimit"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )

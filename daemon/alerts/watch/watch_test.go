@@ -11,8 +11,8 @@ import (
 
 	"warder/daemon/alerts/watch"
 	"warder/daemon/alerts/watch/detect"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/requests/ratelimit"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"

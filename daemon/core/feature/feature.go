@@ -10,14 +10,14 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/access"
-	"warder/daemon/core/attention"
-	"warder/daemon/core/backup"
-	"warder/daemon/core/diagnose"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/review"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/authorization/review"
+	"warder/daemon/core/custody/backup"
+	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/lifecycle/diagnose"
+	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/rpc"
 	"warder/keystore/kv"
 )
 

@@ -18,11 +18,11 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/identity/registry"
-	"warder/daemon/core/ratelimit"
-	"warder/daemon/core/rpc"
-	"warder/daemon/core/seal"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/custody/seal"
+	"warder/daemon/core/requests/ratelimit"
+	"warder/daemon/core/requests/rpc"
 	"warder/daemon/devices/ca"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"

@@ -10,11 +10,11 @@ import (
 	"slices"
 	"strings"
 
-	"warder/daemon/core/access"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/identity/registry"
-	"warder/daemon/core/kvread"
-	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/ratelimit"
+	"warder/daemon/core/storage/kvread"
 	"warder/keystore/kv"
 )
 

@@ -15,9 +15,9 @@ import (
 	"time"
 
 	"warder/api/verify"
-	"warder/daemon/core/access"
-	"warder/daemon/core/kvread"
-	"warder/daemon/core/pki"
+	"warder/daemon/core/custody/pki"
+	"warder/daemon/core/requests/access"
+	"warder/daemon/core/storage/kvread"
 	"warder/daemon/devices/ca"
 	"warder/keystore/kv"
 )

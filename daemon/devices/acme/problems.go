@@ -10,9 +10,9 @@ import (
 
 	"warder/api/reason"
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/listener"
-	"warder/daemon/core/problem"
-	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/requests/listener"
+	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/requests/ratelimit"
 )
 
 // refusal is an error with its type and status in ACME (RFC 8555, section 6.7).

@@ -15,9 +15,9 @@ import (
 	"sync"
 	"time"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/identity/registry"
-	"warder/daemon/core/kvwrite"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/storage/kvwrite"
 	"warder/daemon/devices/ca"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"

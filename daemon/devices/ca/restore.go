@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/backup"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/kvwrite"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/custody/backup"
+	"warder/daemon/core/storage/kvwrite"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )

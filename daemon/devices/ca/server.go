@@ -11,8 +11,8 @@ import (
 	"slices"
 	"strings"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/pki"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/custody/pki"
 	"warder/daemon/secrets/signingkey"
 )
 

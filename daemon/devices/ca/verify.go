@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/pki"
-	"warder/daemon/core/problem"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/custody/pki"
+	"warder/daemon/core/requests/problem"
 	"warder/internal/devicecert"
 	"warder/keystore/kv"
 )

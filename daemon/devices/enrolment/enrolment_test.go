@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/admission"
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/requests/admission"
 	"warder/daemon/devices/enrolment"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"

@@ -1,7 +1,7 @@
 package enrolment
 
 import (
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/identity"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )

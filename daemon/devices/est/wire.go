@@ -18,11 +18,11 @@ import (
 
 	"warder/api/reason"
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/listener"
-	"warder/daemon/core/pki"
-	"warder/daemon/core/problem"
-	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/custody/pki"
+	"warder/daemon/core/requests/listener"
+	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/requests/ratelimit"
 )
 
 const (

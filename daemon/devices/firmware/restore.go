@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"strings"
 
-	"warder/daemon/core/backup"
-	"warder/daemon/core/kvread"
-	"warder/daemon/core/kvwrite"
+	"warder/daemon/core/custody/backup"
+	"warder/daemon/core/storage/kvread"
+	"warder/daemon/core/storage/kvwrite"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"slices"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/kvread"
-	"warder/daemon/core/pki"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/custody/pki"
+	"warder/daemon/core/storage/kvread"
 	"warder/daemon/devices/ca"
 	"warder/keystore/kv"
 )

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/identity"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )

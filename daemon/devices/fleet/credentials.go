@@ -5,9 +5,9 @@ import (
 	"crypto/x509"
 	"errors"
 
-	"warder/daemon/core/admission"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/kvread"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/requests/admission"
+	"warder/daemon/core/storage/kvread"
 	"warder/keystore/kv"
 )
 

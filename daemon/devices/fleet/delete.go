@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"time"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/identity/registry"
-	"warder/daemon/core/problem"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/requests/problem"
 	"warder/daemon/devices/enrolment"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/identity/registry"
 	"warder/daemon/devices/ca"
 	"warder/internal/slicesx"
 	"warder/keystore/kv"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/identity"
 	"warder/daemon/secrets/signingkey"
 	"warder/internal/lazy"
 	"warder/keystore/kv"

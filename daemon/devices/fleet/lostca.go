@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/identity"
 	"warder/daemon/devices/acme"
 	"warder/daemon/devices/ca"
 	"warder/keystore/kv"

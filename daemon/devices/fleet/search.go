@@ -10,8 +10,8 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
-	"warder/daemon/core/cache"
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/storage/cache"
 	"warder/internal/slicesx"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"warder/daemon/core/cache"
+	"warder/daemon/core/storage/cache"
 	"warder/daemon/exchange/expr"
 	"warder/daemon/exchange/syntax"
 	"warder/daemon/exchange/wire"

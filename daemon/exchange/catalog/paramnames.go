@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"warder/daemon/core/spelling"
+	"warder/daemon/core/authorization/spelling"
 	"warder/daemon/exchange/allowlist"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/expr"

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"warder/daemon/core/cache"
+	"warder/daemon/core/storage/cache"
 	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/expr"

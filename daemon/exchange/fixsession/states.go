@@ -4,7 +4,7 @@ import (
 	"strings"
 	"sync"
 
-	"warder/daemon/core/cache"
+	"warder/daemon/core/storage/cache"
 	"warder/daemon/exchange/fixmsg"
 	"warder/daemon/exchange/wire"
 )

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/kvread"
-	"warder/daemon/core/problem"
-	"warder/daemon/core/upgrade"
+	"warder/daemon/core/lifecycle/upgrade"
+	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/storage/kvread"
 	"warder/daemon/exchange/broker"
 	"warder/internal/version"
 	"warder/keystore/kv"

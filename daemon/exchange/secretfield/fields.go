@@ -9,7 +9,7 @@ import (
 	"maps"
 	"strings"
 
-	"warder/daemon/core/problem"
+	"warder/daemon/core/requests/problem"
 	"warder/internal/lazy"
 	"warder/internal/redact"
 )

@@ -3,7 +3,7 @@ package symbol
 import (
 	"slices"
 
-	"warder/daemon/core/spelling"
+	"warder/daemon/core/authorization/spelling"
 	"warder/internal/slicesx"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/effect"
+	"warder/daemon/core/requests/effect"
 	"warder/daemon/secrets/credential"
 )
 

@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"warder/api/verify"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/kvwrite"
-	"warder/daemon/core/problem"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/storage/kvwrite"
 	"warder/daemon/secrets/credential"
 	"warder/keystore/kv"
 )

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/kvwrite"
-	"warder/daemon/core/problem"
-	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/requests/ratelimit"
+	"warder/daemon/core/storage/kvwrite"
 	"warder/keystore/kv"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/kvwrite"
+	"warder/daemon/core/storage/kvwrite"
 	"warder/daemon/secrets/credential"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/effect"
-	"warder/daemon/core/kvwrite"
+	"warder/daemon/core/requests/effect"
+	"warder/daemon/core/storage/kvwrite"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/group"
 	"warder/keystore/kv"

@@ -18,9 +18,9 @@ import (
 	"time"
 
 	"warder/cluster"
-	"warder/daemon/core/audit"
-	"warder/daemon/core/cache"
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/requests/audit"
+	"warder/daemon/core/storage/cache"
 	"warder/daemon/secrets/credential"
 	"warder/keystore/keyring"
 	"warder/keystore/kv"

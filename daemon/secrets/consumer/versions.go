@@ -11,9 +11,9 @@ import (
 	"sync"
 	"time"
 
-	"warder/daemon/core/cache"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/kvread"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/storage/cache"
+	"warder/daemon/core/storage/kvread"
 	"warder/daemon/secrets/credential"
 	"warder/keystore"
 	"warder/keystore/kv"

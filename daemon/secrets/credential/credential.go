@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/problem"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/requests/problem"
 	"warder/internal/slicesx"
 	"warder/keystore"
 	"warder/keystore/kv"

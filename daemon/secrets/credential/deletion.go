@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"time"
 
-	"warder/daemon/core/problem"
-	"warder/daemon/core/token"
+	"warder/daemon/core/authorization/token"
+	"warder/daemon/core/requests/problem"
 	"warder/keystore"
 	"warder/keystore/kv"
 )

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"warder/daemon/core/problem"
+	"warder/daemon/core/requests/problem"
 	"warder/keystore"
 	"warder/keystore/kv"
 )

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/effect"
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/requests/effect"
 	"warder/keystore"
 	"warder/keystore/kv"
 )

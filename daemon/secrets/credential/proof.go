@@ -7,8 +7,8 @@ import (
 	"maps"
 	"time"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/kvread"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/storage/kvread"
 	"warder/keystore"
 	"warder/keystore/kv"
 )

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/problem"
+	"warder/daemon/core/requests/problem"
 	"warder/keystore"
 	"warder/keystore/kv"
 )

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/kvread"
-	"warder/daemon/core/product"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/lifecycle/product"
+	"warder/daemon/core/storage/kvread"
 	"warder/keystore"
 	"warder/keystore/kv"
 )

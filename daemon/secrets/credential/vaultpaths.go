@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/kvread"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/storage/kvread"
 	"warder/internal/vaultorigin"
 	"warder/keystore"
 	"warder/keystore/kv"

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"warder/daemon/core/kvread"
+	"warder/daemon/core/storage/kvread"
 	"warder/keystore"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"

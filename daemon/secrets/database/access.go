@@ -5,9 +5,9 @@ import (
 	"errors"
 	"time"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/identity/registry"
-	"warder/daemon/core/upgrade"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/lifecycle/upgrade"
 	"warder/daemon/signin/session"
 	"warder/internal/version"
 	"warder/keystore/kv"

@@ -7,9 +7,9 @@ import (
 	"sync"
 	"time"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/kvread"
-	"warder/daemon/core/kvwrite"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/storage/kvread"
+	"warder/daemon/core/storage/kvwrite"
 	"warder/daemon/secrets/database/engine"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/kvread"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/storage/kvread"
 	"warder/daemon/secrets/database/engine"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"

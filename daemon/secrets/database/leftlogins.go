@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"warder/daemon/core/kvread"
+	"warder/daemon/core/storage/kvread"
 	"warder/daemon/secrets/database/engine"
 )
 

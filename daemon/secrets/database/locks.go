@@ -3,7 +3,7 @@ package database
 import (
 	"context"
 
-	"warder/daemon/core/kvread"
+	"warder/daemon/core/storage/kvread"
 )
 
 // LockLogin stops a login and ends its sessions, unless isDue returns an error. Unlike [Store.DisableLogin], it keeps the password.

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/kvread"
+	"warder/daemon/core/storage/kvread"
 	"warder/daemon/secrets/database/engine"
 )
 

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"warder/daemon/core/kvread"
-	"warder/daemon/core/upgrade"
+	"warder/daemon/core/lifecycle/upgrade"
+	"warder/daemon/core/storage/kvread"
 	"warder/daemon/secrets/database/engine"
 	"warder/internal/version"
 	"warder/keystore/kv"

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"warder/daemon/core/kvread"
+	"warder/daemon/core/storage/kvread"
 	"warder/daemon/secrets/database/engine"
 	"warder/keystore/kv"
 )

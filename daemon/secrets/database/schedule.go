@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/identity"
 	"warder/keystore/kv"
 )
 

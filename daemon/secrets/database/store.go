@@ -18,9 +18,9 @@ import (
 	"sync"
 	"time"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/kvread"
-	"warder/daemon/core/problem"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/storage/kvread"
 	"warder/daemon/secrets/database/engine"
 	"warder/daemon/secrets/database/mysql"
 	"warder/daemon/secrets/database/postgres"

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strconv"
 
-	"warder/daemon/core/kvread"
-	"warder/daemon/core/problem"
+	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/storage/kvread"
 	"warder/daemon/secrets/signingkey"
 	"warder/keystore/kv"
 )

@@ -14,7 +14,7 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/identity"
 )
 
 const (

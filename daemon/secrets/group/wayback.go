@@ -3,7 +3,7 @@ package group
 import (
 	"slices"
 
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/identity"
 )
 
 // lastGood returns the last good version of a secret, or zero.

@@ -7,8 +7,8 @@ import (
 	"context"
 	"time"
 
-	"warder/daemon/core/kvwrite"
-	"warder/daemon/core/problem"
+	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/storage/kvwrite"
 	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"
 	"warder/keystore/kv"

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"time"
 
-	"warder/daemon/core/problem"
+	"warder/daemon/core/requests/problem"
 	"warder/daemon/secrets/credential"
 	"warder/keystore/kv"
 )

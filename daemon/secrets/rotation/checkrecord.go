@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
-	"warder/daemon/core/attention"
-	"warder/daemon/core/kvread"
+	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/storage/kvread"
 	"warder/daemon/secrets/credential"
 	"warder/internal/slicesx"
 	"warder/keystore/kv"

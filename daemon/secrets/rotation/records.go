@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 
-	"warder/daemon/core/kvwrite"
+	"warder/daemon/core/storage/kvwrite"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )

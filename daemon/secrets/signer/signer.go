@@ -20,9 +20,9 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/attention"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/problem"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/requests/problem"
 	"warder/internal/slicesx"
 )
 

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/backup"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/kvread"
-	"warder/daemon/core/kvwrite"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/custody/backup"
+	"warder/daemon/core/storage/kvread"
+	"warder/daemon/core/storage/kvwrite"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )

@@ -9,9 +9,9 @@ import (
 	"errors"
 	"fmt"
 
-	"warder/daemon/core/backup"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/problem"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/custody/backup"
+	"warder/daemon/core/requests/problem"
 	"warder/keystore"
 	"warder/keystore/kv"
 )

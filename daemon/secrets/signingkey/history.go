@@ -6,8 +6,8 @@ import (
 	"crypto/rand"
 	"time"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/kvread"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/storage/kvread"
 	"warder/hsm"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"

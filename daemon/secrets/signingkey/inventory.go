@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
-	"warder/daemon/core/inventory"
-	"warder/daemon/core/kvread"
+	"warder/daemon/core/custody/inventory"
+	"warder/daemon/core/storage/kvread"
 	"warder/keystore"
 	"warder/keystore/kv"
 )

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/problem"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/requests/problem"
 	"warder/hsm"
 	"warder/internal/signing"
 	"warder/keystore"

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/seal"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/custody/seal"
 	"warder/daemon/secrets/signingkey"
 	"warder/hsm"
 	"warder/hsm/hsmtest"

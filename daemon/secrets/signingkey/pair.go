@@ -13,8 +13,8 @@ import (
 
 	mldsax509 "filippo.io/mldsa/x509"
 
-	"warder/daemon/core/backup"
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/custody/backup"
 	"warder/hsm"
 	"warder/internal/signing"
 	"warder/keystore"

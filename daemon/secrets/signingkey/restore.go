@@ -3,7 +3,7 @@ package signingkey
 import (
 	"time"
 
-	"warder/daemon/core/backup"
+	"warder/daemon/core/custody/backup"
 	"warder/keystore"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/upgrade"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/lifecycle/upgrade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/database"
 	"warder/internal/version"

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"warder/daemon/core/kvread"
+	"warder/daemon/core/storage/kvread"
 	"warder/daemon/secrets/database"
 	"warder/daemon/secrets/database/connstring"
 	"warder/keystore/kv"

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"warder/daemon/core/kvread"
+	"warder/daemon/core/storage/kvread"
 	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/database"

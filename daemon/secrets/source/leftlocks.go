@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/kvread"
+	"warder/daemon/core/storage/kvread"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/database"
 	"warder/internal/wait"

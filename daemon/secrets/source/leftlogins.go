@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"warder/daemon/core/kvread"
-	"warder/daemon/core/upgrade"
+	"warder/daemon/core/lifecycle/upgrade"
+	"warder/daemon/core/storage/kvread"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/database"
 	"warder/internal/version"

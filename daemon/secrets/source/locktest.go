@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/effect"
-	"warder/daemon/core/kvread"
+	"warder/daemon/core/requests/effect"
+	"warder/daemon/core/storage/kvread"
 	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/probe"
 	"warder/daemon/secrets/source/machine"

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/kvread"
-	"warder/daemon/core/problem"
+	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/storage/kvread"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/database"
 	"warder/daemon/secrets/database/connstring"

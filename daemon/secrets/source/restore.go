@@ -8,8 +8,8 @@ import (
 	"reflect"
 	"time"
 
-	"warder/daemon/core/kvread"
-	"warder/daemon/core/kvwrite"
+	"warder/daemon/core/storage/kvread"
+	"warder/daemon/core/storage/kvwrite"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/source/machine"
 	"warder/keystore/kv"

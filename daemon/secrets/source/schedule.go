@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/problem"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/requests/problem"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/source/machine"
 	"warder/internal/hours"

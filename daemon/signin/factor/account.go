@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"slices"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/identity/registry"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )

@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"time"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/identity/registry"
-	"warder/daemon/core/kvread"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/storage/kvread"
 	"warder/keystore/kv"
 )
 

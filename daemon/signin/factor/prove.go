@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"warder/api/challenge"
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/identity"
 	"warder/keystore/kv"
 )
 

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"slices"
 
-	"warder/daemon/core/backup"
-	"warder/daemon/core/kvread"
-	"warder/daemon/core/kvwrite"
+	"warder/daemon/core/custody/backup"
+	"warder/daemon/core/storage/kvread"
+	"warder/daemon/core/storage/kvwrite"
 	"warder/keystore/kv"
 )
 

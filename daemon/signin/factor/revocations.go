@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"warder/daemon/core/identity/registry"
-	"warder/daemon/core/inventory"
-	"warder/daemon/core/kvread"
+	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/custody/inventory"
+	"warder/daemon/core/storage/kvread"
 	"warder/keystore/kv"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/go-webauthn/webauthn/protocol/webauthncose"
 
 	"warder/api/challenge"
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/identity"
 )
 
 const (

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"warder/api/challenge"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/identity/registry"
 	"warder/daemon/signin/factor"
 	"warder/daemon/signin/factor/factortest"
 	"warder/keystore/keystoretest"

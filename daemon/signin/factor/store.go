@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/backup"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/kvread"
-	"warder/daemon/core/problem"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/custody/backup"
+	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/storage/kvread"
 	"warder/keystore/keyring"
 	"warder/keystore/kv"
 )

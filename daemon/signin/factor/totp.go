@@ -9,7 +9,7 @@ import (
 	"fmt"
 	"time"
 
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/identity"
 	"warder/internal/wait"
 )
 

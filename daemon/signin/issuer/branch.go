@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"warder/daemon/core/problem"
+	"warder/daemon/core/requests/problem"
 	"warder/internal/issuerpreset"
 )
 

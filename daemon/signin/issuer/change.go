@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"warder/daemon/core/kvread"
-	"warder/daemon/core/problem"
+	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/storage/kvread"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )

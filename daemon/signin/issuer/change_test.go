@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"warder/daemon/core/token"
+	"warder/daemon/core/authorization/token"
 	"warder/daemon/signin/issuer"
 	"warder/internal/testkit/memnet"
 )

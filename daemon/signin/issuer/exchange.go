@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"warder/daemon/core/kvread"
-	"warder/daemon/core/token"
+	"warder/daemon/core/authorization/token"
+	"warder/daemon/core/storage/kvread"
 )
 
 // Origin describes the verified token. An access token that is issued in exchange (RFC 8693) must carry this description.

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/problem"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/requests/problem"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )

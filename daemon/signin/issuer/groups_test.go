@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/identity"
 )
 
 func FuzzNameFrom(f *testing.F) {

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/problem"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/requests/problem"
 	"warder/internal/issuerpreset"
 	"warder/internal/slicesx"
 )

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/identity/registry"
-	"warder/daemon/core/policy"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/policy"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )

@@ -4,9 +4,9 @@ import (
 	"errors"
 	"fmt"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/identity/registry"
-	"warder/daemon/core/policy"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/policy"
 	"warder/internal/slicesx"
 	"warder/keystore/kv"
 )

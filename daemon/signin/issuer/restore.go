@@ -7,11 +7,11 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/backup"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/identity/registry"
-	"warder/daemon/core/kvread"
-	"warder/daemon/core/kvwrite"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/custody/backup"
+	"warder/daemon/core/storage/kvread"
+	"warder/daemon/core/storage/kvwrite"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )

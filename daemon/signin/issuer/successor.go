@@ -3,9 +3,9 @@ package issuer
 import (
 	"context"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/identity/registry"
-	"warder/daemon/core/kvread"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/storage/kvread"
 	"warder/internal/slicesx"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"

@@ -9,9 +9,9 @@ import (
 
 	"warder/api/reason"
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/listener"
-	"warder/daemon/core/problem"
-	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/requests/listener"
+	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/requests/ratelimit"
 )
 
 // Error codes (RFC 6749, sections 4.1.2.1 and 5.2; RFC 8693, section 2.2.2).

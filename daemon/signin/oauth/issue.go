@@ -6,9 +6,9 @@ import (
 	"strconv"
 	"time"
 
-	"warder/daemon/core/access"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/token"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/authorization/token"
+	"warder/daemon/core/requests/access"
 	"warder/daemon/signin/proof"
 )
 

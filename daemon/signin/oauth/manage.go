@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 
-	"warder/daemon/core/access"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/token"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/authorization/token"
+	"warder/daemon/core/requests/access"
 )
 
 // namedToken returns the claims of the token that a request is about, or nil if no key of this cluster has signed it.

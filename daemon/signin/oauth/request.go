@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"net/url"
 
-	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/signin/authn/oauthclient"
 	"warder/daemon/signin/proof"
 )

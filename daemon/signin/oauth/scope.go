@@ -4,10 +4,10 @@ import (
 	"slices"
 	"strings"
 
-	"warder/daemon/core/access"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/token"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/authorization/token"
+	"warder/daemon/core/requests/access"
 )
 
 // parseScope parses grants that are separated by spaces (RFC 6749, section 3.3). Each has the form action[,action]=type:namespace[/name].

@@ -11,11 +11,11 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/access"
-	"warder/daemon/core/listener"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/ratelimit"
-	"warder/daemon/core/token"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/authorization/token"
+	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/listener"
+	"warder/daemon/core/requests/ratelimit"
 )
 
 const (

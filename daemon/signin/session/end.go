@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/identity/registry"
-	"warder/daemon/core/kvwrite"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/storage/kvwrite"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )

@@ -5,9 +5,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/identity/registry"
-	"warder/daemon/core/kvread"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/storage/kvread"
 	"warder/keystore/kv"
 )
 

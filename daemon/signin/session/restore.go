@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"warder/daemon/core/backup"
+	"warder/daemon/core/custody/backup"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )

@@ -3,9 +3,9 @@ package bot
 import (
 	"slices"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/identity/registry"
-	"warder/daemon/core/policy"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/policy"
 	"warder/daemon/secrets/credential"
 	"warder/internal/remedy"
 )

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/identity"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"

@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/oauth2"
 
-	"warder/daemon/core/kvread"
+	"warder/daemon/core/storage/kvread"
 	"warder/daemon/exchange/loginspec"
 	"warder/daemon/secrets/credential"
 	"warder/keystore/kv"

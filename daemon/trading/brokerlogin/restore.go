@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"warder/daemon/core/kvread"
+	"warder/daemon/core/storage/kvread"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/attention"
+	"warder/daemon/core/lifecycle/attention"
 	"warder/daemon/trading/brokerlogin"
 )
 

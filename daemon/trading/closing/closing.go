@@ -22,7 +22,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"warder/cluster"
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/identity"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"

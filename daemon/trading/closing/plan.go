@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"warder/daemon/core/kvread"
+	"warder/daemon/core/storage/kvread"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/reader/snapshot"

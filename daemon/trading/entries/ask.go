@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/approval"
-	"warder/daemon/core/problem"
+	"warder/daemon/core/authorization/approval"
+	"warder/daemon/core/requests/problem"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"

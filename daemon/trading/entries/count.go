@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/kvread"
-	"warder/daemon/core/kvwrite"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/storage/kvread"
+	"warder/daemon/core/storage/kvwrite"
 	"warder/daemon/exchange/money"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk"

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"time"
 
-	"warder/daemon/core/kvread"
+	"warder/daemon/core/storage/kvread"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/profile"
 	"warder/daemon/exchange/secretfield"

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"warder/daemon/core/access"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/policy"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/requests/access"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk"

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/access"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/problem"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/problem"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"

@@ -12,7 +12,7 @@ import (
 
 	protocol "warder/api/gateway"
 	"warder/api/verify"
-	"warder/daemon/core/access"
+	"warder/daemon/core/requests/access"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/wire"

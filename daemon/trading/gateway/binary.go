@@ -11,7 +11,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/requests/ratelimit"
 )
 
 // The first bytes of compressed data.

@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
-	"warder/daemon/core/cache"
-	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/requests/ratelimit"
+	"warder/daemon/core/storage/cache"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"

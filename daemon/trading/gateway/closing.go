@@ -10,9 +10,9 @@ import (
 
 	protocol "warder/api/gateway"
 	"warder/api/verify"
-	"warder/daemon/core/access"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/exchange/wire"

@@ -17,8 +17,8 @@ import (
 	"sync"
 	"time"
 
-	"warder/daemon/core/product"
-	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/lifecycle/product"
+	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/catalog"
 	"warder/daemon/exchange/wire"

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"warder/api/verify"
-	"warder/daemon/core/access"
+	"warder/daemon/core/requests/access"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/entries"
 	"warder/daemon/trading/risk"

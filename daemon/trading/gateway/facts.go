@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"warder/api/verify"
-	"warder/daemon/core/access"
+	"warder/daemon/core/requests/access"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"

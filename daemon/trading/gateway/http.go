@@ -15,7 +15,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/wire"
 	"warder/internal/http1"

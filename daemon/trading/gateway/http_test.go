@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/exchange/wire"
 	"warder/internal/testkit/memnet"
 )

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	protocol "warder/api/gateway"
-	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/requests/ratelimit"
 	"warder/internal/wsconn"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	protocol "warder/api/gateway"
-	"warder/daemon/core/access"
+	"warder/daemon/core/requests/access"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/wire"
 	"warder/daemon/trading/brokerlogin"

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"warder/daemon/core/cache"
+	"warder/daemon/core/storage/cache"
 	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"

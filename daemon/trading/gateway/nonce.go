@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"warder/cluster"
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/identity"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/wire"
 	"warder/daemon/secrets/credential"

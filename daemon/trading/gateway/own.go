@@ -8,9 +8,9 @@ import (
 	"time"
 
 	protocol "warder/api/gateway"
-	"warder/daemon/core/access"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/secretfield"

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"warder/daemon/core/product"
+	"warder/daemon/core/lifecycle/product"
 	"warder/daemon/exchange/catalog"
 	"warder/internal/sockets"
 	"warder/keystore/keystoretest"

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	protocol "warder/api/gateway"
-	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/requests/ratelimit"
 	"warder/internal/testkit/memnet"
 )
 

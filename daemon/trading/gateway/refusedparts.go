@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	protocol "warder/api/gateway"
-	"warder/daemon/core/access"
+	"warder/daemon/core/requests/access"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/trading/risk"
 	"warder/internal/slicesx"

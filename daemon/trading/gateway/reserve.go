@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"warder/api/verify"
-	"warder/daemon/core/access"
-	"warder/daemon/core/policy"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/requests/access"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"

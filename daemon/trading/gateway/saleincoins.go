@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 
-	"warder/daemon/core/access"
+	"warder/daemon/core/requests/access"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/market"

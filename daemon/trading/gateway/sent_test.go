@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"warder/daemon/core/access"
+	"warder/daemon/core/requests/access"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/catalog"
 	"warder/daemon/exchange/wire"

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	protocol "warder/api/gateway"
-	"warder/daemon/core/cache"
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/storage/cache"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"

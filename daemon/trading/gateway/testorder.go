@@ -3,8 +3,8 @@ package gateway
 import (
 	"context"
 
-	"warder/daemon/core/access"
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/requests/access"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/trading/risk"
 )

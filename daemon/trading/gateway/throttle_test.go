@@ -9,7 +9,7 @@ import (
 	"time"
 
 	protocol "warder/api/gateway"
-	"warder/daemon/core/access"
+	"warder/daemon/core/requests/access"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/wire"
 	"warder/internal/testkit/memnet"

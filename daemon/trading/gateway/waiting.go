@@ -3,8 +3,8 @@ package gateway
 import (
 	"sync"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/problem"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/requests/problem"
 	"warder/daemon/exchange/trade"
 )
 

@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
-	"warder/daemon/core/access"
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/requests/access"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/leased"

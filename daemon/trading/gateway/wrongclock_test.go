@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/access"
-	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/wire"
 	"warder/internal/testkit/memnet"

@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/identity/registry"
-	"warder/daemon/core/token"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/token"
 	"warder/daemon/trading/lease"
 )
 

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/effect"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/requests/effect"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"warder/daemon/core/effect"
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/requests/effect"
 	"warder/daemon/exchange/money"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/book"

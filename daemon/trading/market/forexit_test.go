@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/trading/market"
 	"warder/internal/testkit/virtualtime"
 )

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/exchange/trade"
 	"warder/internal/wait"
 )

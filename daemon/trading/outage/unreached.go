@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"warder/cluster"
-	"warder/daemon/core/upgrade"
+	"warder/daemon/core/lifecycle/upgrade"
 	"warder/internal/slicesx"
 	"warder/internal/wait"
 )

@@ -18,7 +18,7 @@ import (
 	"sync"
 	"time"
 
-	"warder/daemon/core/cache"
+	"warder/daemon/core/storage/cache"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"

@@ -3,8 +3,8 @@ package risk
 import (
 	"slices"
 
-	"warder/daemon/core/effect"
-	"warder/daemon/core/spelling"
+	"warder/daemon/core/authorization/spelling"
+	"warder/daemon/core/requests/effect"
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
 )

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"warder/api/verify"
-	"warder/daemon/core/audit"
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/requests/audit"
 	"warder/daemon/exchange/money"
 	"warder/daemon/trading/risk/timing"
 	"warder/internal/wait"

@@ -11,8 +11,8 @@ import (
 	"time"
 	"unicode"
 
-	"warder/daemon/core/effect"
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/requests/effect"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/secrets/credential"

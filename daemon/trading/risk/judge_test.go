@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/identity"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/trading/risk"

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/upgrade"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/lifecycle/upgrade"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"

@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"warder/daemon/core/kvwrite"
-	"warder/daemon/core/upgrade"
+	"warder/daemon/core/lifecycle/upgrade"
+	"warder/daemon/core/storage/kvwrite"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/reader/snapshot"
 	"warder/daemon/trading/risk/book"

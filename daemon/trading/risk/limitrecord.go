@@ -1,7 +1,7 @@
 package risk
 
 import (
-	"warder/daemon/core/upgrade"
+	"warder/daemon/core/lifecycle/upgrade"
 	"warder/internal/version"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"

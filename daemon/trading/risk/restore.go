@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"warder/daemon/core/kvwrite"
+	"warder/daemon/core/storage/kvwrite"
 	"warder/daemon/exchange/trade"
 	"warder/keystore/kv"
 )

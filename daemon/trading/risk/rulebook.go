@@ -10,7 +10,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/identity"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/outage"
 	"warder/daemon/trading/reader/snapshot"

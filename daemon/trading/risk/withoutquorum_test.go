@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"warder/cluster"
-	"warder/daemon/core/access"
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/requests/access"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"

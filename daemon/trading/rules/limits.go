@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/diagnose"
+	"warder/daemon/core/lifecycle/diagnose"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/catalog"
 	"warder/daemon/exchange/money"

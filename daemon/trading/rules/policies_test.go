@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/policy"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/policy"
 	"warder/daemon/exchange/catalog"
 	"warder/daemon/trading/rules"
 )

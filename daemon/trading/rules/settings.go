@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/diagnose"
+	"warder/daemon/core/lifecycle/diagnose"
 	"warder/daemon/trading/risk"
 	"warder/internal/slicesx"
 )

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	raft "warder/cluster"
-	"warder/daemon/core/access"
-	"warder/daemon/core/upgrade"
+	"warder/daemon/core/lifecycle/upgrade"
+	"warder/daemon/core/requests/access"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/outage"

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/access"
+	"warder/daemon/core/requests/access"
 	"warder/daemon/trading/risk"
 )
 

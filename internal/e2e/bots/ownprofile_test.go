@@ -26,7 +26,7 @@ import (
 	"warder/api/gateway"
 	"warder/cli"
 	"warder/daemon"
-	"warder/daemon/core/config"
+	"warder/daemon/core/lifecycle/config"
 	"warder/internal/testkit/memnet"
 )
 

@@ -19,7 +19,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"warder/api/gateway"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/requests/rpc"
 	"warder/internal/fixwire"
 	"warder/internal/testkit/programs"
 	"warder/internal/testkit/testcluster"

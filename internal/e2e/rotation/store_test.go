@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/identity/registry"
-	"warder/daemon/core/upgrade"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/lifecycle/upgrade"
 	"warder/daemon/secrets/database"
 	"warder/daemon/secrets/database/engine"
 	"warder/internal/version"

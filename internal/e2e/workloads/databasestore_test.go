@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/identity/registry"
 	"warder/daemon/secrets/database"
 	"warder/daemon/secrets/database/engine"
 	"warder/internal/testkit/programs"

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"warder/daemon/core/config"
+	"warder/daemon/core/lifecycle/config"
 )
 
 func TestNodesReachBrokersOnlyThroughALoopbackProxy(t *testing.T) {

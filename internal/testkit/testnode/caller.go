@@ -20,7 +20,7 @@ import (
 	"testing"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/rpc"
+	"warder/daemon/core/requests/rpc"
 	"warder/internal/testkit/memnet"
 )
 

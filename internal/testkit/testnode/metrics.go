@@ -9,9 +9,9 @@ import (
 	"testing"
 
 	"warder/daemon"
-	"warder/daemon/core/backup"
+	"warder/daemon/core/custody/backup"
+	"warder/daemon/core/custody/inventory"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/inventory"
 	"warder/internal/testkit/memnet"
 )
 

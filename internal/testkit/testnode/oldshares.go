@@ -9,7 +9,7 @@ import (
 	"warder/api/archive"
 	"warder/api/archive/storage"
 	"warder/api/recovery"
-	"warder/daemon/core/seal"
+	"warder/daemon/core/custody/seal"
 	"warder/keystore/keyring"
 )
 

@@ -19,8 +19,8 @@ import (
 
 	"warder/cli"
 	"warder/daemon"
-	"warder/daemon/core/config"
-	"warder/daemon/core/policy"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/lifecycle/config"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/expr"
 )

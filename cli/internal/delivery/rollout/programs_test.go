@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"warder/cli/internal/delivery/rollout"
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/identity"
 	"warder/daemon/secrets/group"
 )
 

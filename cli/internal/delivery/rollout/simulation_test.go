@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"warder/cli/internal/delivery/rollout"
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/identity"
 	"warder/daemon/secrets/group"
 	"warder/internal/testkit/seedtest"
 )

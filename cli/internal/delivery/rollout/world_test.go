@@ -11,7 +11,7 @@ import (
 
 	"warder/api/client"
 	"warder/cli/internal/delivery/rollout"
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/identity"
 	"warder/daemon/secrets/group"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/attention"
+	"warder/daemon/core/lifecycle/attention"
 	"warder/internal/remedy"
 )
 

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"warder/daemon/alerts/watch/detect"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/kvread"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/storage/kvread"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/internal/wait"

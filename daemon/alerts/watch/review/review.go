@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"warder/daemon/alerts/watch/detect"
-	"warder/daemon/core/kvread"
+	"warder/daemon/core/storage/kvread"
 	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/identity"
 	"warder/daemon/secrets/source/machine"
 )
 

@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"strings"
 
-	"warder/daemon/core/access"
-	"warder/daemon/core/policy"
-	"warder/daemon/core/token"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/authorization/token"
+	"warder/daemon/core/requests/access"
 )
 
 const method = access.TokenMethod

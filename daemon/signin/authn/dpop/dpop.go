@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
-	"warder/daemon/core/access"
-	"warder/daemon/core/token"
+	"warder/daemon/core/authorization/token"
+	"warder/daemon/core/requests/access"
 	"warder/daemon/signin/authn/bearer"
 	"warder/daemon/signin/proof"
 )

@@ -4,7 +4,7 @@ package federated
 import (
 	"context"
 
-	"warder/daemon/core/access"
+	"warder/daemon/core/requests/access"
 	"warder/daemon/signin/issuer"
 )
 

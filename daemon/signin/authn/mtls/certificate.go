@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"warder/api/sessioncert"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/identity/registry"
 	"warder/daemon/signin/session"
 )
 

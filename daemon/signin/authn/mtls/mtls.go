@@ -10,10 +10,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"warder/daemon/core/access"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/identity/registry"
-	"warder/daemon/core/problem"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/problem"
 	"warder/daemon/signin/session"
 )
 

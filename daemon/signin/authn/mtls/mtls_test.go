@@ -16,10 +16,10 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/access"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/identity/registry"
-	"warder/daemon/core/pki"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/custody/pki"
+	"warder/daemon/core/requests/access"
 	"warder/daemon/signin/authn/mtls"
 )
 

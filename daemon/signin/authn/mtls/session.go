@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 
-	"warder/daemon/core/access"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/identity/registry"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/requests/access"
 	"warder/daemon/signin/session"
 )
 

@@ -11,10 +11,10 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/access"
-	"warder/daemon/core/identity"
-	"warder/daemon/core/identity/registry"
-	"warder/daemon/core/token"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/token"
+	"warder/daemon/core/requests/access"
 	"warder/daemon/signin/proof"
 )
 

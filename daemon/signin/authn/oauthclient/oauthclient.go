@@ -13,9 +13,9 @@ import (
 	"crypto/sha256"
 	"fmt"
 
-	"warder/daemon/core/access"
-	"warder/daemon/core/pki"
-	"warder/daemon/core/token"
+	"warder/daemon/core/authorization/token"
+	"warder/daemon/core/custody/pki"
+	"warder/daemon/core/requests/access"
 	"warder/daemon/signin/issuer"
 	"warder/daemon/signin/proof"
 	"warder/keystore/kv"

@@ -5,8 +5,8 @@ import (
 	"context"
 
 	"warder/api/challenge"
-	"warder/daemon/core/access"
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/requests/access"
 	"warder/daemon/signin/factor"
 	"warder/internal/pkcs10"
 )

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/access"
+	"warder/daemon/core/requests/access"
 	"warder/daemon/trading/gateway"
 )
 

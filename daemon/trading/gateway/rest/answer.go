@@ -7,7 +7,7 @@ import (
 	"strconv"
 
 	protocol "warder/api/gateway"
-	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/exchange/wire"
 	"warder/daemon/trading/gateway"
 )

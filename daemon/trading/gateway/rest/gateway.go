@@ -5,7 +5,7 @@ import (
 	"time"
 
 	protocol "warder/api/gateway"
-	"warder/daemon/core/access"
+	"warder/daemon/core/requests/access"
 	"warder/daemon/trading/gateway"
 	"warder/internal/http1"
 )

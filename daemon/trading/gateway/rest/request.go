@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	protocol "warder/api/gateway"
-	"warder/daemon/core/listener"
-	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/requests/listener"
+	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/exchange/wire"
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/lease"

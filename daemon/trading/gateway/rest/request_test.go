@@ -9,7 +9,7 @@ import (
 	"testing"
 	"testing/iotest"
 
-	"warder/daemon/core/ratelimit"
+	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/exchange/wire"
 )
 

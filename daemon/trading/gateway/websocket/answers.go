@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"sync"
 
-	"warder/daemon/core/cache"
+	"warder/daemon/core/storage/cache"
 )
 
 // The node's IDs have 15 digits, so that brokers accept them as numbers and as texts. The first digits are the same within a connection.

@@ -13,7 +13,7 @@ import (
 
 	"warder/api/reason"
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/access"
+	"warder/daemon/core/requests/access"
 	"warder/daemon/exchange/catalog"
 	"warder/daemon/trading/gateway"
 	"warder/internal/wsconn"

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/attention"
-	"warder/daemon/core/identity"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/lifecycle/attention"
 	"warder/daemon/trading/risk/timing"
 	"warder/internal/remedy"
 	"warder/internal/slicesx"

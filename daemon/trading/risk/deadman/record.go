@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"warder/daemon/core/kvread"
+	"warder/daemon/core/storage/kvread"
 	"warder/daemon/exchange/accountspec"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk/timing"

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"warder/daemon/core/kvread"
+	"warder/daemon/core/storage/kvread"
 	"warder/daemon/exchange/accountspec"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk/timing"

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"time"
 
-	"warder/daemon/core/identity"
-	"warder/daemon/core/problem"
-	"warder/daemon/core/upgrade"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/lifecycle/upgrade"
+	"warder/daemon/core/requests/problem"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"

@@ -1,0 +1,57 @@
+package policy
+
+import (
+	"errors"
+	"strings"
+
+	"warder/daemon/core/lifecycle/upgrade"
+	"warder/daemon/core/requests/problem"
+	"warder/internal/version"
+	"warder/keystore/kv"
+)
+
+// This file remembers the policies of "warder secret allow" that somebody has deleted, so that a folder's old file cannot bring the
+// access back.
+
+const (
+	disallowedPrefix = "policy-disallowed" // namespace, name → an empty JSON object
+	allowFirstWords  = "// warder secret allow "
+)
+
+// ErrDisallowed refuses a plan that would store such a policy again.
+var ErrDisallowed = problem.Public(problem.IllegalState, "warder secret disallow has ended this access",
+	problem.Hint("delete the policy's file; to give the access back, run warder secret allow"))
+
+// followDisallowed keeps the record of one write's policy up to date. old is the stored policy's record, or nil.
+func (w Write) followDisallowed(tx *kv.Tx, old []byte) error {
+	key := kv.K(disallowedPrefix, w.Namespace.String(), w.ID.String())
+	if w.Deletes {
+		return w.noteDisallowed(tx, key, old)
+	}
+	_, _, err := tx.Get(key)
+	switch {
+	case errors.Is(err, kv.ErrNotFound):
+		return nil
+	case err != nil:
+		return err
+	case w.IsStep && old == nil:
+		return ErrDisallowed
+	}
+	tx.Delete(key)
+	return nil
+}
+
+func (w Write) noteDisallowed(tx *kv.Tx, key kv.Key, old []byte) error {
+	if w.IsStep { // the folder has lost the file, and a revert may bring it back
+		return nil
+	}
+	stored, _ := decode(kv.Item{Key: w.key(), Value: old}) // a damaged policy has no text
+	if !strings.HasPrefix(stored.Text, allowFirstWords) {
+		return nil
+	}
+	isEnabled, err := upgrade.Enabled(tx, version.Release090)
+	if isEnabled {
+		tx.Put(key, []byte("{}"))
+	}
+	return err
+}

@@ -1,0 +1,214 @@
+package policy
+
+import (
+	"errors"
+	"iter"
+	"slices"
+
+	"github.com/cedar-policy/cedar-go"
+	"github.com/cedar-policy/cedar-go/types"
+	"github.com/cedar-policy/cedar-go/x/exp/ast"
+
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/storage/cache"
+)
+
+// Set is a compiled set of policies. It is immutable and safe for concurrent use. The zero Set denies everything.
+type Set struct {
+	namespaces map[identity.Name]*partition
+	documents  map[documentKey]*compiledDocument
+	stored     []Stored               // what the set was compiled from
+	decisions  cache.Recent[Decision] // they never become invalid, because the set is immutable
+	readsHost  bool
+	broken     error // if not nil, the set denies every request for this reason
+
+	readsSignIn    bool
+	readsVaultPath bool
+	readsChange    bool                            // a policy reads context.loosens or context.reveals
+	requirements   map[types.PolicyID]Requirements // of the statements that have any
+
+	secretPermits map[types.PolicyID]*compiledDocument     // the permits with @only or @share
+	secrets       map[string]bool                          // the credentials that they name
+	isKey         func(namespace, name identity.Name) bool // may be nil
+}
+
+type documentKey struct{ namespace, name identity.Name }
+
+// compiledDocument is a compiled [Document].
+type compiledDocument struct {
+	document   Document
+	statements []statement
+}
+
+// statement is one permit or forbid statement of a document.
+type statement struct {
+	id       types.PolicyID
+	document documentKey
+	policy   *cedar.Policy
+	strict   *cedar.Policy // the result of strictPolicy, for [Set.PermitsEveryClass]
+	scope    scopeKey
+	mentions conditionReferences
+
+	requirements    Requirements // zero unless the statement is a forbid with @second_factor or @approvals
+	shares          bool         // it is a permit with @share
+	isOnlyForSecret bool         // it is a permit with @only or @share
+	isForWorkloads  bool         // see [Stored.IsForWorkloads]; only set in a partition
+}
+
+// tree returns the statement's syntax tree. Callers must not modify it.
+func (s statement) tree() *ast.Policy { return (*ast.Policy)(s.policy.AST()) }
+
+// scopeKey says which principals a statement's scope can match: an entity (the principal, or a group or namespace that it is in), or
+// a type of principals. If both are empty, the statement can match all principals.
+type scopeKey struct {
+	entity types.EntityUID
+	kind   types.EntityType
+}
+
+// partition contains the compiled policies of one namespace.
+type partition struct {
+	all    []statement
+	index  map[scopeKey][]statement
+	broken error // why stored policies are invalid; if not nil, every request that this namespace's policies decide is denied
+
+	strictest    Requirements // the requirements of all statements together
+	namesRenewal bool         // a statement names DeviceRenew
+}
+
+// Compile compiles stored policies. An invalid policy denies every request that depends on its namespace's policies; see [Set.InvalidPolicies]. Other
+// requests are unaffected. Compile reuses unchanged policies from old, which can be nil.
+func Compile(old *Set, stored []Stored) *Set {
+	set := &Set{stored: stored, namespaces: map[identity.Name]*partition{}, documents: map[documentKey]*compiledDocument{}, requirements: map[types.PolicyID]Requirements{}}
+	set.secretPermits, set.secrets = map[types.PolicyID]*compiledDocument{}, map[string]bool{}
+	if old != nil {
+		set.isKey = old.isKey
+	}
+	for _, one := range stored {
+		p := set.namespaces[one.Namespace]
+		if p == nil {
+			p = &partition{index: map[scopeKey][]statement{}}
+			set.namespaces[one.Namespace] = p
+		}
+		key := documentKey{one.Namespace, one.ID}
+		document, err := (*compiledDocument)(nil), one.Fault
+		if old != nil && old.documents[key] != nil && old.documents[key].document == one.Document {
+			document = old.documents[key]
+		}
+		if document == nil && err == nil {
+			document, err = compileDocument(one.Document)
+		}
+		if err != nil {
+			p.broken = errors.Join(p.broken, err)
+			continue
+		}
+		set.documents[key] = document
+		for _, s := range document.statements {
+			s.isForWorkloads = one.IsForWorkloads
+			p.all = append(p.all, s)
+			set.readsHost = set.readsHost || hasHostCondition(s.policy)
+			set.readsSignIn = set.readsSignIn || s.mentions.signIn
+			set.readsChange = set.readsChange || s.mentions.change
+			set.readsVaultPath = set.readsVaultPath || s.mentions.vaultPath
+			p.namesRenewal = p.namesRenewal || s.namesAction(DeviceRenew)
+			p.index[s.scope] = append(p.index[s.scope], s)
+			if s.isOnlyForSecret {
+				set.secretPermits[s.id], set.secrets[string(scopeEntity(s.tree().Resource).ID)] = document, true
+			}
+			if !s.requirements.IsZero() {
+				set.requirements[s.id], p.strictest = s.requirements, p.strictest.And(s.requirements)
+			}
+		}
+	}
+	return set
+}
+
+// partitionsOf returns the partitions of a namespace and of [System], if they have policies.
+func (s *Set) partitionsOf(namespace identity.Name) []*partition {
+	return slices.DeleteFunc(slices.Compact([]*partition{s.namespaces[namespace], s.namespaces[systemNamespace]}), func(p *partition) bool { return p == nil })
+}
+
+// ReadsVaultPath reports whether any decision can depend on [VaultPathAttribute].
+func (s *Set) ReadsVaultPath() bool { return s.readsVaultPath }
+
+// DenyAll returns a set that denies every request because of err.
+func DenyAll(err error) *Set { return &Set{broken: err} }
+
+// Err returns why the set denies every request, or nil if it does not.
+func (s *Set) Err() error { return s.broken }
+
+// InvalidPolicies yields each namespace that has an invalid stored policy, with the reason.
+func (s *Set) InvalidPolicies() iter.Seq2[identity.Name, error] {
+	return func(yield func(identity.Name, error) bool) {
+		for namespace, p := range s.namespaces {
+			if p.broken != nil && !yield(namespace, p.broken) {
+				return
+			}
+		}
+	}
+}
+
+// scopeOf returns the index key for a principal scope. For "is T in E" this is the entity E, because fewer principals match E
+// than T.
+func scopeOf(scope ast.IsPrincipalScopeNode) scopeKey {
+	if is, ok := scope.(ast.ScopeTypeIs); ok {
+		return scopeKey{kind: is.Type}
+	}
+	return scopeKey{entity: scopeEntity(scope)}
+}
+
+// scopeEntity returns the entity that a principal or resource scope names, or the zero entity.
+func scopeEntity(scope ast.IsScopeNode) types.EntityUID {
+	switch scope := scope.(type) {
+	case ast.ScopeTypeEq:
+		return scope.Entity
+	case ast.ScopeTypeIn:
+		return scope.Entity
+	case ast.ScopeTypeIsIn:
+		return scope.Entity
+	}
+	return types.EntityUID{}
+}
+
+// namesAction reports whether the statement names the action in its scope or in a condition.
+func (s statement) namesAction(action Action) bool {
+	uid := cedar.NewEntityUID("Action", cedar.String(action))
+	return scopeNamesAction(s.policy, uid) || slices.Contains(s.mentions.entities, uid)
+}
+
+func scopeNamesAction(p *cedar.Policy, action cedar.EntityUID) bool {
+	scope := (*ast.Policy)(p.AST()).Action
+	set, _ := scope.(ast.ScopeTypeInSet)
+	return scopeEntity(scope) == action || slices.Contains(set.Entities, action)
+}
+
+// statements is a sequence of statements that Cedar can evaluate.
+type statements iter.Seq2[types.PolicyID, *cedar.Policy]
+
+// All implements cedar.PolicyIterator.
+func (s statements) All() iter.Seq2[types.PolicyID, *cedar.Policy] {
+	return iter.Seq2[types.PolicyID, *cedar.Policy](s)
+}
+
+// terms yields each term of the conditions, and then the terms inside it.
+func terms(conditions []ast.ConditionType) iter.Seq[ast.IsNode] {
+	return func(yield func(ast.IsNode) bool) {
+		more := true
+		for _, condition := range conditions {
+			ast.Inspect(ast.NewNode(condition.Body), func(term ast.IsNode) bool {
+				more = more && yield(term)
+				return more
+			})
+		}
+	}
+}
+
+// mentionedAttribute returns the name of the attribute that a term reads or tests in any value, or "".
+func mentionedAttribute(term ast.IsNode) string {
+	switch term := term.(type) {
+	case ast.NodeTypeAccess:
+		return string(term.Value)
+	case ast.NodeTypeHas:
+		return string(term.Value)
+	}
+	return ""
+}

@@ -1,0 +1,361 @@
+package access
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"log/slog"
+	"net/netip"
+	"sync/atomic"
+	"time"
+
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/lifecycle/product"
+	"warder/daemon/core/requests/audit"
+	"warder/daemon/core/requests/ratelimit"
+	"warder/internal/connlimit"
+	"warder/keystore/kv"
+)
+
+// Config configures a Pipeline. Every field is required.
+type Config struct {
+	Registry *registry.Registry
+	Policies *policy.Store
+	// Tokens holds the keys and revocations of tokens in memory.
+	Tokens   Cache
+	Audit    *audit.Log
+	DB       *kv.DB           // for each [Judge]
+	Products *product.Setting // may be nil
+
+	Limiter *ratelimit.Limiter
+	Lanes   *ratelimit.Lanes
+
+	Seal    Seal
+	Cluster Cluster
+	// Barrier waits until the node has applied every change that was acknowledged before the call.
+	Barrier func(context.Context) error
+	// StalenessBound is how long a node keeps serving requests after it last confirmed that it was up to date.
+	StalenessBound time.Duration
+	// CheckCompatible returns an error if this program may misread the cluster's data. It may be nil.
+	CheckCompatible func() error
+	// IsMigrated reports whether the cluster uses the formats that this program writes without asking. It may be nil.
+	IsMigrated func() bool
+	Watcher    Watcher // may be nil
+
+	// Reason returns the name of an error's reason for the audit log, such as "not_found". It is "internal" for unknown errors.
+	Reason func(error) string
+	Clock  func() time.Time
+	Logger *slog.Logger
+}
+
+// Pipeline authenticates, rate-limits, authorizes and audits requests. It is safe for concurrent use.
+type Pipeline struct {
+	Config
+	methods map[string]Authenticator
+	caches  cacheFreshness
+
+	throttled      *ratelimit.Limiter // see throttle
+	throttleLogged atomic.Int64       // the minute of the last log line about it
+}
+
+// New returns a pipeline. Call Register and Reload before the first request.
+func New(cfg Config) *Pipeline {
+	return &Pipeline{Config: cfg, methods: map[string]Authenticator{}, caches: cacheFreshness{started: time.Now()}, throttled: ratelimit.New(throttledRates(), cfg.Clock)}
+}
+
+// Register adds a method of authentication. Call it before the first request.
+func (p *Pipeline) Register(method Authenticator) error {
+	if p.methods[method.Method()] != nil {
+		return fmt.Errorf("the method of authentication %q is registered twice", method.Method())
+	}
+	p.methods[method.Method()] = method
+	return nil
+}
+
+// Request is an incoming request, before authentication.
+type Request struct {
+	ID       string
+	Remote   netip.AddrPort // zero on the local socket
+	Evidence Evidence       // nil if the caller presented nothing
+	Message  any
+	// ClientSecret is a random text that only the sending program knows, or empty. A factor for one change serves only requests that repeat it.
+	ClientSecret string
+	// Validate, if set, checks the message. It runs after the rate limiter, because it can be expensive.
+	Validate func() error
+	// Linearizable means that the node waits until it has applied every change that was acknowledged before the request.
+	Linearizable bool
+	// Describe, if set, returns the fields of a message as one line of ASCII without secrets, for the audit record of a change.
+	Describe func(message any) string
+	// Within, if set, is the granted request for which the node makes this one. What it has met is not demanded again.
+	Within *Grant
+	// InlineToken, if set, limits the caller like a token that it has presented: see [Pipeline.AuthorizeInlineToken].
+	InlineToken Scope
+}
+
+// Grant is the permission to serve one request. Only [Pipeline.Authorize] and [Decision.Grant] return grants, after the decision
+// is durable in the audit log.
+type Grant struct {
+	pipeline  *Pipeline
+	operation *Operation
+	request   *Request
+	caller    Caller
+	target    Target
+	policies  []string       // the IDs of the policies that decided
+	further   []Permission   // see [NoteAlso]
+	limits    string         // which trading limit or halt decided
+	lane      ratelimit.Lane // the lane in which the request holds a concurrency slot; 0 if none
+	// evidenceChecked means that the request's certificate or token was already checked, successfully or not.
+	evidenceChecked bool
+	isWithoutQuorum bool                // Operation.WithoutQuorum has admitted the request
+	running         bool                // Authorize has returned the grant, so the request has met its requirements
+	required        policy.Requirements // what the policies demand for the request
+	change          *Change             // nil unless the request was judged
+	plan            *Grant              // the request of which this one is a step, or nil
+	isDryRun        bool                // see [Pipeline.DryRun]
+	rehearsal       *Rehearsal          // see [Pipeline.Rehearse]
+
+	isForInlineToken bool // see [Pipeline.AuthorizeInlineToken]
+}
+
+// Caller returns who sent the request.
+func (g *Grant) Caller() Caller {
+	caller := g.caller
+	caller.operation = g.operation
+	return caller
+}
+
+// RequestID returns the ID of the request's audit records.
+func (g *Grant) RequestID() string { return g.request.ID }
+
+// Resource returns the resource that the caller may use.
+func (g *Grant) Resource() policy.Resource { return g.target.Resource }
+
+// Object returns the value, such as a key or principal, that [Operation.Resolve] parsed or loaded.
+func (g *Grant) Object() any { return g.target.Object }
+
+// Approval returns the hash of the approved request that this request has used, or "".
+func (g *Grant) Approval() string {
+	if g.target.Approval == nil {
+		return ""
+	}
+	return g.target.Approval.Hash
+}
+
+// Release frees the request's concurrency slot. Call it before the response is sent, so that a caller that reads slowly does not
+// occupy a slot. Further calls have no effect.
+func (g *Grant) Release() {
+	if g.lane != 0 {
+		g.pipeline.Lanes.Release(g.lane)
+		g.lane = 0
+	}
+}
+
+// Reauthorize checks again whether the caller may use what it was granted. Call it before each message of a stream, because
+// certificates, tokens and policies change. It writes no audit record and does not count as a use of the token.
+func (g *Grant) Reauthorize(ctx context.Context) error {
+	if err := g.pipeline.checkNodeReady(ctx, g.operation); err != nil {
+		return err
+	}
+	if err := g.pipeline.identifyCaller(ctx, g, g.request.Evidence); err != nil {
+		return err
+	}
+	if g.operation.WithoutQuorum != nil {
+		if err := g.pipeline.checkQuorum(ctx, g); err != nil {
+			return err
+		}
+	}
+	return g.pipeline.authorize(ctx, g)
+}
+
+// Authorize decides whether the node serves a request, and records the decision. If it refuses, the error is a [Refusal], or
+// wraps [ErrAudit] if the decision could not be recorded.
+func (p *Pipeline) Authorize(ctx context.Context, operation *Operation, request *Request) (granted *Grant, err error) {
+	grant := &Grant{pipeline: p, operation: operation, request: request, plan: request.Within}
+	defer func() {
+		if granted == nil { // also after a panic
+			grant.Release()
+		}
+	}()
+	if err := p.recordDecision(ctx, grant, grant.explainDenial(p.decideInLane(ctx, grant))); err != nil {
+		return nil, err
+	}
+	grant.running = true
+	return grant, nil
+}
+
+// decideInLane takes a concurrency slot for the request, and decides about it.
+func (p *Pipeline) decideInLane(ctx context.Context, g *Grant) error {
+	waitsForLeader := g.request.Linearizable || p.singleUseMethod(g.request.Evidence) != nil
+	lane := g.operation.Lane(p.isLocal(g.request.Evidence), waitsForLeader)
+	if err := p.Lanes.Acquire(ctx, lane); err != nil {
+		return err
+	}
+	g.lane = lane
+	return p.recheckNode(g, p.decide(ctx, g))
+}
+
+// Refuse records that a request was refused before Authorize could decide about it, for example because its body is malformed.
+func (p *Pipeline) Refuse(ctx context.Context, operation string, request *Request, cause error) error {
+	return p.recordDecision(ctx, &Grant{operation: &Operation{Name: operation}, request: request}, cause)
+}
+
+// decide runs the access checks on a request in order, and returns the first error.
+func (p *Pipeline) decide(ctx context.Context, g *Grant) error {
+	operation, request := g.operation, g.request
+	if err := p.checkNodeReady(ctx, operation); err != nil {
+		return err
+	}
+	if err := p.authenticate(ctx, g); err != nil {
+		return err
+	}
+	if !g.isStep() { // a plan counts once, so that it does not stop half way
+		if err := p.Limiter.Allow(g.caller.Principal, operation.Limit); err != nil {
+			return err
+		}
+		if err := p.consumeEvidence(ctx, g); err != nil {
+			return err
+		}
+	}
+	if request.Validate != nil {
+		if err := request.Validate(); err != nil {
+			return err
+		}
+	}
+	if err := p.enforceConsistency(ctx, g); err != nil {
+		return err
+	}
+	if err := p.resolveAndAuthorize(ctx, g); err != nil {
+		return err
+	}
+	if err := p.checkWatcher(g); err != nil {
+		return err
+	}
+	if err := p.redeem(ctx, g); err != nil {
+		return err
+	}
+	if g.caller.Scope != nil {
+		return g.caller.Scope.CountUse(ctx)
+	}
+	return nil
+}
+
+// resolveAndAuthorize finds a request's target, judges its change, and asks the policies.
+func (p *Pipeline) resolveAndAuthorize(ctx context.Context, g *Grant) error {
+	if err := p.Products.Check(g.operation.Product); err != nil && !g.operation.StaysOn {
+		return err
+	}
+	g.caller.operation = nil // that of a plan or a dry run
+	target, err := g.operation.Resolve(ctx, g.Caller(), g.request.Message)
+	if err == nil {
+		err = checkRecordable(target.Context)
+	}
+	for _, part := range target.Parts {
+		err = cmp.Or(err, checkRecordable(part))
+	}
+	g.target = target
+	if target.Action != "" {
+		g.operation = new(*g.operation)
+		g.operation.Action = target.Action
+	}
+	if err != nil {
+		g.target.Context = nil // invalid facts may be too long for the audit log
+		return p.maskNotFound(g, err)
+	}
+	if err := g.checkRehearsable(); err != nil {
+		return err
+	}
+	if err := p.judge(ctx, g); err != nil {
+		return err
+	}
+	return p.authorize(ctx, g)
+}
+
+// authenticate finds out who the caller is. Failed attempts are rate-limited by IP address, so that nobody can guess tokens
+// quickly.
+func (p *Pipeline) authenticate(ctx context.Context, g *Grant) error {
+	operation, request := g.operation, g.request
+	local := p.isLocal(request.Evidence)
+	switch {
+	case local && operation.Callers&Local == 0:
+		return ErrNotOnSocket
+	case local:
+		return p.identifyCaller(ctx, g, request.Evidence)
+	case operation.Callers == Admitted: // limited first, so that parallel guesses do not get past the limit
+		if err := p.Limiter.AllowAddress(request.Remote.Addr(), ratelimit.Unauthenticated); err != nil {
+			return err
+		}
+		if err := p.Products.Check(operation.Product); err != nil { // the product itself would read the proof
+			return err
+		}
+		err := p.identifyCaller(ctx, g, operation.EvidenceInMessage(request.Message))
+		g.evidenceChecked = false // only the token was checked
+		return err
+	case operation.LimitByAddress:
+		if err := p.Limiter.AllowAddress(request.Remote.Addr(), ratelimit.Unauthenticated); err != nil {
+			g.evidenceChecked = true // so that the evidence is not verified for the audit record either
+			return err
+		}
+		if p.beyondStalenessBound(operation) {
+			return ErrStale
+		}
+		return p.identifyCaller(ctx, g, request.Evidence)
+	}
+	err := ErrSocketOnly
+	if operation.Callers&Registered != 0 {
+		err = p.identifyCaller(ctx, g, request.Evidence)
+	}
+	if err != nil {
+		if limited := p.Limiter.AllowAddress(request.Remote.Addr(), ratelimit.Unauthenticated); limited != nil {
+			return limited
+		}
+		if request.Evidence != nil && p.beyondStalenessBound(operation) {
+			return ErrStale // the certificate or token may be valid on a node that is up to date
+		}
+	}
+	return err
+}
+
+func (p *Pipeline) isLocal(evidence Evidence) bool {
+	return evidence != nil && p.methods[evidence.Method()] != nil && p.methods[evidence.Method()].Proves() == Local
+}
+
+// identifyCaller verifies the caller's proof of identity and stores the caller in the grant.
+func (p *Pipeline) identifyCaller(ctx context.Context, g *Grant, evidence Evidence) error {
+	g.evidenceChecked = true
+	if evidence == nil || p.methods[evidence.Method()] == nil {
+		return ErrUnauthenticated
+	}
+	method := p.methods[evidence.Method()]
+	caller, err := method.Authenticate(ctx, evidence)
+	if err == nil {
+		connlimit.MarkAuthenticated(ctx)
+	}
+	if err == nil && g.request.InlineToken != nil {
+		caller.Method, caller.Scope = TokenMethod, g.request.InlineToken
+	}
+	if caller.Method != "" {
+		caller.kind = method.Proves()
+		if caller.hasSignInFacts() {
+			caller.authenticated = p.Clock()
+		}
+		g.caller = caller
+	}
+	if err == nil && method.Proves()&g.operation.Callers == 0 {
+		return ErrUnauthenticated
+	}
+	if err == nil && !caller.Admits(caller.SignIn) {
+		return registry.ErrOnlyAtProvider
+	}
+	if err == nil && g.operation.Open && caller.Scope != nil {
+		return ErrTokenNotAllowed
+	}
+	if err == nil && g.operation.NeedsToken && caller.Scope == nil && caller.Principal.Kind != identity.Operator {
+		return ErrTokenNeeded
+	}
+	if err == nil && caller.Principal.Kind == identity.Device {
+		return p.Products.Check(product.Devices)
+	}
+	return err
+}

@@ -1,0 +1,86 @@
+package access
+
+import (
+	"crypto/sha256"
+	"errors"
+	"net/netip"
+
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/policy"
+)
+
+// Watcher learns how registered callers use credentials. Its methods run during requests, and must not block.
+type Watcher interface {
+	// AdmitReveal can refuse to reveal a credential although the policies permit it.
+	AdmitReveal(identity.Principal) error
+	// SawCredentialRequest is called after the decision is in the audit log.
+	SawCredentialRequest(CredentialRequest)
+}
+
+// CredentialRequest is a decided request whose resource is a credential.
+type CredentialRequest struct {
+	ID          string
+	Remote      netip.AddrPort
+	Principal   identity.Principal
+	Certificate [sha256.Size]byte // its hash; zero without one
+	Action      policy.Action
+	Resource    policy.Resource
+	Class       string // of the request to a broker, if there is one
+	Refusal     error  // nil if the request is allowed
+}
+
+func (p *Pipeline) checkWatcher(g *Grant) error {
+	also := g.target.Also
+	if p.Watcher == nil || g.operation.Action != policy.CredentialReveal && (also == nil || also.Action != policy.CredentialReveal) {
+		return nil
+	}
+	return p.Watcher.AdmitReveal(g.caller.Principal)
+}
+
+func (p *Pipeline) tellWatcher(g *Grant, refused error) {
+	if p.Watcher == nil || g.caller.kind != Registered {
+		return
+	}
+	tell := func(asked Permission) {
+		if asked.Resource.Type == policy.Credential {
+			class, _ := asked.Context["class"].(string)
+			p.Watcher.SawCredentialRequest(CredentialRequest{
+				ID: g.request.ID, Remote: g.request.Remote, Principal: g.caller.Principal, Certificate: g.caller.CertificateHash,
+				Action: asked.Action, Resource: asked.Resource, Class: class, Refusal: refused,
+			})
+		}
+	}
+	tell(Permission{Action: g.operation.Action, Resource: g.target.Resource, Context: g.target.Context})
+	if errors.Is(refused, ErrTokenNeeded) { // the request was refused before it had a target
+		tell(Permission{Action: g.operation.Action, Resource: namedCredential(g.operation.Action, g.request.Message)})
+	}
+	if g.target.Also != nil {
+		tell(*g.target.Also)
+	}
+	if refused != nil && g.target.Wanted != nil {
+		for _, wanted := range g.target.Wanted() {
+			if !wanted.Resource.Name.IsZero() {
+				tell(wanted)
+			}
+		}
+	}
+}
+
+// namedCredential returns the credential that an unchecked request asks to reveal or to sign with, or the zero Resource.
+func namedCredential(action policy.Action, message any) policy.Resource {
+	named, hasName := message.(interface {
+		GetNamespace() string
+		GetName() string
+	})
+	if !hasName {
+		return policy.Resource{}
+	}
+	if action != policy.CredentialReveal && action != policy.CredentialSign {
+		return policy.Resource{}
+	}
+	namespace, name, err := identity.ParseFullName(named.GetNamespace() + "/" + named.GetName())
+	if err != nil {
+		return policy.Resource{}
+	}
+	return policy.Resource{Type: policy.Credential, Namespace: namespace, Name: name}
+}

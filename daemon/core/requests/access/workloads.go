@@ -1,0 +1,29 @@
+package access
+
+import (
+	"fmt"
+
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/policy"
+)
+
+// checkWorkload refuses what no policy and no approval can let a workload do. Package policy has the other rules for workloads.
+func (g *Grant) checkWorkload() error {
+	switch {
+	case !g.operation.Action.NeedsWorkloadPermit(g.caller.Principal.Kind):
+	case !g.operation.ForWorkloads:
+		return fmt.Errorf("%w: only operators may call this method", ErrDenied)
+	case g.change != nil && len(g.change.Silences) > 0:
+		return fmt.Errorf("%w: only operators may change the credential of a receiver", ErrDenied)
+	}
+	return nil
+}
+
+// denial returns the error for an action that the policies deny. A workload may have a permit that seems to cover the action, and does not.
+func denial(action policy.Action, kind identity.Kind) error {
+	if !action.NeedsWorkloadPermit(kind) {
+		return ErrDenied
+	}
+	return fmt.Errorf("%w: a workload needs a permit that names Workload and the action, stored by release 0.4.0 or later; "+
+		"it never applies to operators, to %s or to another namespace", ErrDenied, policy.System)
+}

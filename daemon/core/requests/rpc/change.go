@@ -1,0 +1,126 @@
+package rpc
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+
+	"google.golang.org/protobuf/reflect/protoregistry"
+
+	"warder/api/codec"
+	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/effect"
+	"warder/daemon/core/requests/problem"
+	"warder/keystore/kv"
+)
+
+// Announcer tells people about the changes that loosen. It is called before a change is made, while the receivers still have their old
+// addresses. It returns the function to call after the handler. Neither may wait for receivers.
+type Announcer func(ctx context.Context, change *access.Change) (done func(ChangeOutcome))
+
+// ChangeOutcome says whether a handler has made its change.
+type ChangeOutcome int
+
+// The outcomes of a change.
+const (
+	ChangeMade ChangeOutcome = iota
+	ChangeUnknown
+	ChangeRefused
+)
+
+// announcing runs the handler of a granted request, and announces its change.
+func announcing[Response any](ctx context.Context, s *Server, handler func() (Response, error)) (Response, error) {
+	change := GrantOf(ctx).News()
+	if change == nil || s.Announce == nil {
+		return handler()
+	}
+	done := s.Announce(context.WithoutCancel(ctx), change) // a caller that disconnects must not prevent the message
+	response, err := handler()
+	switch {
+	case err == nil:
+		done(ChangeMade)
+	case mayHaveChanged(err):
+		done(ChangeUnknown)
+	default:
+		done(ChangeRefused)
+	}
+	return response, err
+}
+
+// LoosensHeader is the header in which the response to a change has each of its effects that loosens, percent-encoded.
+const LoosensHeader = "Warder-Loosens"
+
+// SideEffectHeader is like [LoosensHeader], but only has the effects that go beyond what the request asks for.
+const SideEffectHeader = "Warder-Side-Effect"
+
+// maxReportedEffects keeps the header short. The audit log has all effects.
+const maxReportedEffects = 50
+
+// reportLoosening tells the caller how its change has loosened. The caller of a plan gets the effects from its rehearsal.
+func reportLoosening(ctx context.Context) {
+	grant := GrantOf(ctx)
+	change := grant.News()
+	if change == nil || !grant.HasJudge() {
+		return
+	}
+	if change.IsPlan || change.IsDryRun {
+		return
+	}
+	report := func(header string, effects effect.List) {
+		messages := effects.Messages()
+		for _, e := range messages[:min(len(messages), maxReportedEffects)] {
+			callFromContext(ctx).responseHeader.Add(header, url.PathEscape(e.GetText()))
+		}
+	}
+	report(LoosensHeader, change.Effects.Loosening())
+	report(SideEffectHeader, slices.DeleteFunc(change.Effects.Loosening(), func(e effect.Effect) bool { return e.IsAsTyped }))
+}
+
+// PartlyDone marks the error of a handler that has made a part of its change, so that receivers learn of the change.
+func PartlyDone(err error) error { return partlyDoneError{err} }
+
+type partlyDoneError struct{ error }
+
+func (e partlyDoneError) Unwrap() error { return e.error }
+
+func mayHaveChanged(err error) bool {
+	unknown := []warderv1.Reason{problem.OutcomeUnknown, problem.Canceled, problem.DeadlineExceeded, problem.ShuttingDown, warderv1.Reason_REASON_INTERNAL}
+	return slices.Contains(unknown, ReasonOf(err)) || errors.As(err, new(partlyDoneError))
+}
+
+// Rejudging returns the context for the one transaction with which a handler makes its change, if the row's Judge compares the old state
+// with the new one. The transaction then fails with a conflict if the change would loosen more than was authorized.
+func Rejudging(ctx context.Context) context.Context {
+	grant := GrantOf(ctx)
+	return kv.WithCheck(ctx, func(tx *kv.Tx) error { return grant.Rejudge(ctx, tx) })
+}
+
+// FromEffects converts effects for the API.
+func FromEffects(effects effect.List) []*warderv1.Effect { return effects.Messages() }
+
+// DryRun judges and authorizes the request of another RPC, in protobuf's binary format. Call it in a [TargetResolver].
+func DryRun(ctx context.Context, caller access.Caller, procedure string, request []byte) (access.Verdict, error) {
+	call := callFromContext(ctx)
+	s, method := call.server, methodsInSchema()[procedure]
+	operation := s.operations[procedure]
+	if operation == nil || method == nil {
+		return access.Verdict{}, fmt.Errorf("%w: method is not the path of an RPC", ErrField)
+	}
+	input, err := protoregistry.GlobalTypes.FindMessageByName(method.Input().FullName())
+	if err != nil {
+		return access.Verdict{}, err
+	}
+	message := input.New().Interface()
+	if err := codec.Binary(MaxMessage).Unmarshal(request, message); err != nil {
+		return access.Verdict{}, err
+	}
+	if err := s.checker.Check(message); err != nil {
+		return access.Verdict{}, err
+	}
+	return s.Access.DryRun(ctx, operation, caller, &access.Request{
+		ID: call.request.ID, Remote: call.request.Remote, Message: message, ClientSecret: call.request.ClientSecret,
+	})
+}

@@ -1,0 +1,74 @@
+package rpctest_test
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"warder/daemon/core"
+	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/token"
+	"warder/daemon/core/custody/seal"
+	"warder/daemon/core/feature"
+	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/access/accesstest"
+	"warder/daemon/core/requests/audit/witness"
+	"warder/daemon/core/requests/rpc"
+	"warder/daemon/core/requests/rpc/rpctest"
+	"warder/daemon/devices"
+	"warder/daemon/exchange/catalog"
+	"warder/daemon/secrets"
+	"warder/daemon/secrets/consumer"
+	"warder/daemon/secrets/credential"
+	"warder/daemon/secrets/source"
+	"warder/daemon/signin"
+	"warder/daemon/trading"
+	"warder/daemon/trading/exchangekey"
+)
+
+// testServer serves the products' services, because the framework has none. Beside the internal tests of rpc, these tests would
+// compile all products again.
+type testServer struct {
+	*rpctest.Server
+	Credentials *exchangekey.Store
+}
+
+func newServer(t testing.TB, methods ...func(*registry.Registry, *token.Service) []access.Authenticator) *testServer {
+	t.Helper()
+	profiles, err := catalog.Builtin()
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := accesstest.New(t, rpc.ReasonText, methods...)
+	credentials := exchangekey.New(p.DB, profiles)
+	return &testServer{rpctest.New(t, p, services(p, credentials)...), credentials}
+}
+
+// services returns most services. The tests call none that needs a nil argument.
+func services(p *accesstest.Pipeline, credentials *exchangekey.Store) []*rpc.Service {
+	var self seal.NodeIdentity
+	return []*rpc.Service{
+		core.NewSystemService(nil, nil, nil, nil, self), core.NewClusterService(nil, nil, nil, nil, nil, self, nil, nil), core.NewQuorumService(nil, nil, self, nil, nil),
+		core.NewDiagnosisService(nil), core.NewUpgradeService(nil), core.NewRecoveryService(nil), core.NewBackupService(nil),
+		core.NewRestoreService(nil),
+		core.NewAuditService(nil, nil, witness.Set{}, self, nil), core.NewIdentityService(nil, nil, nil, "", nil), core.NewTokenService(nil, nil),
+		core.NewPolicyService(nil, nil, nil, nil), core.NewApprovalService(nil),
+		core.NewPlanService(nil, nil, nil, nil), core.NewChangeService(),
+		signin.NewIssuerService(nil, nil, nil, feature.Self{}, nil), signin.NewFactorService(nil, nil, nil, nil, "", nil),
+		secrets.NewCredentialService(credentials.Store, noExchanges{},
+			p.Policies, p.Tokens, nil, consumer.New(consumer.Config{DB: p.DB}), &source.Store{DB: p.DB}, time.Now),
+		secrets.NewKeyService(nil, nil),
+		trading.NewLeaseService(nil, nil, nil, nil, nil, nil, nil),
+		trading.NewRiskService(nil, nil, nil, nil, nil, nil, nil, nil), trading.NewBotService(nil, nil, nil, nil, nil, nil, nil, nil),
+		devices.NewDeviceService(nil, nil),
+	}
+}
+
+// noExchanges is enough for credentials that are secrets.
+type noExchanges struct{ secrets.Exchanges }
+
+func (noExchanges) SigningTarget(context.Context, access.Caller, any) (access.Target, error) {
+	return access.Target{}, credential.ErrNotFound
+}
+func (noExchanges) ExperimentalNote(context.Context, credential.Credential) string { return "" }
+func (noExchanges) LoginWarnings(context.Context, credential.Credential) []string  { return nil }
