@@ -11,7 +11,7 @@ import (
 	"warder/daemon/core/requests/effect"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/database"
-	"warder/daemon/secrets/rotation"
+	"warder/daemon/secrets/keyschedule"
 	"warder/internal/vaultorigin"
 	"warder/keystore"
 	"warder/keystore/kv"
@@ -26,7 +26,7 @@ var (
 	rotatesSecret   = access.Replacing(credentialSettings, judgeVaultPath)
 	setsServer      = access.Replacing(database.ServerIn, access.Loosens("sets the server that gets the passwords"))
 	setsRole        = access.Replacing(database.RoleIn, access.Loosens("sets the rights of the role's users"))
-	setsSchedule    = access.Replacing(rotation.PeriodIn, changesSchedule)
+	setsSchedule    = access.Replacing(keyschedule.PeriodIn, changesSchedule)
 	changesSchedule = access.Loosens("can make rotations rarer, or end them")
 	endsUsers       = access.Interrupts("ends users that running programs may have in the database")
 )

@@ -21,7 +21,7 @@ import (
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"
-	"warder/daemon/secrets/rotation"
+	"warder/daemon/secrets/keycheck"
 	"warder/daemon/secrets/source"
 	"warder/keystore"
 	"warder/keystore/kv"
@@ -35,7 +35,7 @@ const maxPageBytes = 2 << 20
 
 // Exchanges does what the services need for the credentials that are keys of exchanges. It never gets the value of a secret.
 type Exchanges interface {
-	rotation.Exchanges
+	keycheck.Exchanges
 	SigningTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error)
 	SignWithCredential(context.Context, *warderv1.SignWithCredentialRequest) (*warderv1.SignWithCredentialResponse, error)
 	SignsWithSecret(context.Context, credential.Handle) bool
@@ -50,7 +50,7 @@ type credentialService struct {
 	credentials *credential.Store
 	policies    *policy.Store
 	tokens      *token.Service
-	checks      *rotation.Checker
+	checks      *keycheck.Checker
 	consumers   *consumer.Tracker
 	sources     *source.Store
 	clock       func() time.Time
@@ -59,7 +59,7 @@ type credentialService struct {
 
 // NewCredentialService returns warder.v1.CredentialService.
 func NewCredentialService(
-	credentials *credential.Store, exchanges Exchanges, policies *policy.Store, tokens *token.Service, checks *rotation.Checker,
+	credentials *credential.Store, exchanges Exchanges, policies *policy.Store, tokens *token.Service, checks *keycheck.Checker,
 	consumers *consumer.Tracker, sources *source.Store, clock func() time.Time,
 ) *rpc.Service {
 	s := credentialService{exchanges, credentials, policies, tokens, checks, consumers, sources, clock, rpc.NewLister()}
@@ -193,7 +193,7 @@ func (s credentialService) RotateCredential(ctx context.Context, request *warder
 	if asked := request.GetGrace(); asked != nil {
 		change.Grace = asked.AsDuration()
 	}
-	var rotated rotation.Rotation
+	var rotated keycheck.Rotation
 	switch {
 	case len(values)+len(change.Remove) == 0 && change.From == 0:
 		err = fmt.Errorf("%w: fields must not be empty", rpc.ErrField)

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/secrets/rotation"
+	"warder/daemon/secrets/keycheck"
 	"warder/internal/testkit/testnode"
 )
 
@@ -73,7 +73,7 @@ func TestCommandsSelectSecretsByTheirState(t *testing.T) {
 }
 
 func TestAnExchangesKeyIsDue14DaysBeforeItExpires(t *testing.T) {
-	var check rotation.KeyCheck
+	var check keycheck.KeyCheck
 	now := time.Now()
 	check.Rights.Expires = now.Add(14 * testnode.Day)
 	if early, late := check.IsDue(now.Add(-time.Second)), check.IsDue(now.Add(time.Second)); early || !late {

@@ -13,13 +13,14 @@ import (
 	"warder/daemon/core/lifecycle/diagnose"
 	"warder/daemon/core/lifecycle/product"
 	"warder/daemon/core/requests/rpc"
-	"warder/daemon/secrets/rotation"
+	"warder/daemon/secrets/keycheck"
+	"warder/daemon/secrets/keyschedule"
 	"warder/daemon/secrets/signingkey"
 )
 
 // rotationParts checks the keys of exchanges, rotates signing keys on their schedules, and reports on both.
-func rotationParts(n *feature.Node, keys *signingkey.Keys, checks *rotation.Checker, sources sourceService) feature.Parts {
-	schedules := &rotation.Schedules{
+func rotationParts(n *feature.Node, keys *signingkey.Keys, checks *keycheck.Checker, sources sourceService) feature.Parts {
+	schedules := &keyschedule.Schedules{
 		DB: n.DB, Keys: keys, Clock: n.Clock, SteadyClock: n.SteadyClock, Audit: rotationAuditor(n), Explain: publicMessage,
 	}
 	s := rotationService{checks, schedules, sources.store.Consumers, sources, n.Clock}

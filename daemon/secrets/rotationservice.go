@@ -17,7 +17,8 @@ import (
 	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/database"
-	"warder/daemon/secrets/rotation"
+	"warder/daemon/secrets/keycheck"
+	"warder/daemon/secrets/keyschedule"
 	"warder/daemon/secrets/signingkey"
 )
 
@@ -25,8 +26,8 @@ import (
 const maxEntries = 1000
 
 type rotationService struct {
-	checks    *rotation.Checker
-	schedules *rotation.Schedules
+	checks    *keycheck.Checker
+	schedules *keyschedule.Schedules
 	consumers *consumer.Tracker
 	sources   sourceService
 	clock     func() time.Time
@@ -65,16 +66,16 @@ func hides(ctx context.Context, filter string, kind policy.ResourceType, namespa
 	return filter != "" && filter != namespace.String() || !rpc.Permits(ctx, action, policy.Resource{Type: kind, Namespace: namespace, Name: name})
 }
 
-func (s rotationService) visible(ctx context.Context, namespace string) ([]rotation.KeyCheck, []rotation.Schedule, error) {
+func (s rotationService) visible(ctx context.Context, namespace string) ([]keycheck.KeyCheck, []keyschedule.Schedule, error) {
 	checks, err := s.checks.Results(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
 	schedules, err := s.schedules.List(ctx)
-	checks = slices.DeleteFunc(checks, func(k rotation.KeyCheck) bool {
+	checks = slices.DeleteFunc(checks, func(k keycheck.KeyCheck) bool {
 		return hides(ctx, namespace, policy.Credential, k.Credential.Namespace, k.Credential.Name)
 	})
-	return checks, slices.DeleteFunc(schedules, func(s rotation.Schedule) bool { return hides(ctx, namespace, policy.Key, s.Namespace, s.Name) }), err
+	return checks, slices.DeleteFunc(schedules, func(s keyschedule.Schedule) bool { return hides(ctx, namespace, policy.Key, s.Namespace, s.Name) }), err
 }
 
 func (s rotationService) GetRotationStatus(ctx context.Context, request *warderv1.GetRotationStatusRequest) (*warderv1.GetRotationStatusResponse, error) {
@@ -83,9 +84,9 @@ func (s rotationService) GetRotationStatus(ctx context.Context, request *warderv
 		return nil, err
 	}
 	now, response := s.clock(), &warderv1.GetRotationStatusResponse{}
-	slices.SortFunc(checks, func(a, b rotation.KeyCheck) int { return cmp.Compare(a.Credential.String(), b.Credential.String()) })
-	slices.SortFunc(schedules, func(a, b rotation.Schedule) int { return a.Next().Compare(b.Next()) })
-	urgentFirst(checks, func(k rotation.KeyCheck) bool { return len(k.Concerns(now)) > 0 || !k.RefusedRotation.Time.IsZero() })
+	slices.SortFunc(checks, func(a, b keycheck.KeyCheck) int { return cmp.Compare(a.Credential.String(), b.Credential.String()) })
+	slices.SortFunc(schedules, func(a, b keyschedule.Schedule) int { return a.Next().Compare(b.Next()) })
+	urgentFirst(checks, func(k keycheck.KeyCheck) bool { return len(k.Concerns(now)) > 0 || !k.RefusedRotation.Time.IsZero() })
 	response.ExchangeKeys = rpc.ConvertAll(checks[:min(len(checks), maxEntries)], s.fromCheck)
 	response.Schedules = rpc.ConvertAll(schedules[:min(len(schedules), maxEntries)], s.fromSchedule)
 	for _, count := range []int{len(checks), len(schedules)} {
@@ -142,7 +143,7 @@ func (s rotationService) fromDatabaseSchedule(d database.Database) *warderv1.Key
 	return &warderv1.KeySchedule{
 		Namespace: d.Namespace.String(), Name: d.Name.String(), Every: optionalDuration(d.Schedule.Every),
 		NextAt: rpc.Timestamp(d.NextRotation(now)), Due: d.NextRotation(now).Equal(now),
-		Failure: fromFailure(rotation.Failure{Time: d.Schedule.Failed, Message: d.Schedule.Failure}),
+		Failure: fromFailure(keycheck.Failure{Time: d.Schedule.Failed, Message: d.Schedule.Failure}),
 	}
 }
 
@@ -218,7 +219,7 @@ func (s rotationService) SetKeySchedule(ctx context.Context, request *warderv1.S
 	return response, err
 }
 
-func (s rotationService) fromCheck(k rotation.KeyCheck) *warderv1.ExchangeKey {
+func (s rotationService) fromCheck(k keycheck.KeyCheck) *warderv1.ExchangeKey {
 	message := &warderv1.ExchangeKey{
 		Namespace: k.Credential.Namespace.String(), Name: k.Credential.Name.String(), Version: k.Version, AcceptedAt: rpc.Timestamp(k.Accepted),
 		Environment: k.Environment, Permissions: k.Rights.Permissions, Addresses: k.Rights.Addresses, ExpiresAt: rpc.Timestamp(k.Rights.Expires),
@@ -230,7 +231,7 @@ func (s rotationService) fromCheck(k rotation.KeyCheck) *warderv1.ExchangeKey {
 	return message
 }
 
-func (s rotationService) fromSchedule(schedule rotation.Schedule) *warderv1.KeySchedule {
+func (s rotationService) fromSchedule(schedule keyschedule.Schedule) *warderv1.KeySchedule {
 	return &warderv1.KeySchedule{
 		Namespace: schedule.Namespace.String(), Name: schedule.Name.String(), ActiveVersion: schedule.Active.Number,
 		NextAt: rpc.Timestamp(schedule.Next()), Due: schedule.IsDue(s.clock()), Failure: fromFailure(schedule.Failure),
@@ -238,7 +239,7 @@ func (s rotationService) fromSchedule(schedule rotation.Schedule) *warderv1.KeyS
 	}
 }
 
-func fromFailure(f rotation.Failure) *warderv1.RotationFailure {
+func fromFailure(f keycheck.Failure) *warderv1.RotationFailure {
 	if f.Time.IsZero() {
 		return nil
 	}

@@ -14,7 +14,8 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/database"
 	"warder/daemon/secrets/encryption"
-	"warder/daemon/secrets/rotation"
+	"warder/daemon/secrets/keycheck"
+	"warder/daemon/secrets/keyschedule"
 	"warder/daemon/secrets/signer"
 	"warder/daemon/secrets/signingkey"
 	"warder/daemon/secrets/source"
@@ -25,7 +26,7 @@ import (
 var Restores = feature.Restores{
 	"secrets":         {keystore.FindRevocations}, // the keystore holds the versions of credentials and keys
 	"encryption":      {signingkey.FindLostVersions},
-	"rotation":        {rotation.FindRevocations},
+	"rotation":        {keyschedule.FindRevocations},
 	"databases":       {database.FindRevocations},
 	"sources":         {source.FindRevocations},
 	"signers":         {signer.FindRevocations},
@@ -44,7 +45,7 @@ type Stores struct {
 // New returns the features that serve and rotate the secrets in stores, and their kinds of keys.
 func New(n *feature.Node, stores Stores, exchanges Exchanges) ([]feature.Parts, inventory.Kinds) {
 	credentials, keys := stores.Credentials, stores.Keys
-	checks := &rotation.Checker{DB: n.DB, Credentials: credentials, Exchanges: exchanges, IsLeader: n.Cluster.IsLeader, Clock: n.Clock}
+	checks := &keycheck.Checker{DB: n.DB, Credentials: credentials, Exchanges: exchanges, IsLeader: n.Cluster.IsLeader, Clock: n.Clock}
 	consumers := consumer.New(consumer.Config{
 		Node: n.Self.Node, DB: n.DB, Audit: n.Audit, Derive: n.Derive, Clock: n.Clock, Members: n.Cluster.Members, Query: n.Query,
 		SteadyClock: n.SteadyClock, MayRead: mayStillRead(n), Source: factsOfSource,

@@ -16,7 +16,7 @@ import (
 	"warder/daemon/exchange/secretfield"
 	"warder/daemon/exchange/wire"
 	"warder/daemon/secrets/credential"
-	"warder/daemon/secrets/rotation"
+	"warder/daemon/secrets/keycheck"
 	"warder/daemon/trading/exchangekey"
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/risk"
@@ -40,7 +40,7 @@ func (s Exchanges) ForgetAccount(ctx context.Context, h credential.Handle) error
 	return s.Risk.Accounts.Forget(ctx, h)
 }
 
-// Checkable implements [rotation.Exchanges].
+// Checkable implements [keycheck.Exchanges].
 func (s Exchanges) Checkable(ctx context.Context) (handles []credential.Handle, _ error) {
 	all, err := s.ListWithHosts(ctx)
 	for _, one := range all {
@@ -51,15 +51,15 @@ func (s Exchanges) Checkable(ctx context.Context) (handles []credential.Handle, 
 	return handles, err
 }
 
-// ExchangeOf implements [rotation.Exchanges].
-func (s Exchanges) ExchangeOf(ctx context.Context, h credential.Handle) (rotation.Exchange, error) {
+// ExchangeOf implements [keycheck.Exchanges].
+func (s Exchanges) ExchangeOf(ctx context.Context, h credential.Handle) (keycheck.Exchange, error) {
 	d, err := s.Destination(ctx, h)
 	if err != nil {
-		return rotation.Exchange{}, err
+		return keycheck.Exchange{}, err
 	}
-	return rotation.Exchange{
+	return keycheck.Exchange{
 		Revision: d.Revision, Title: d.Profile.Title, HasHosts: len(d.Profile.Hosts) > 0, NeedsPerson: d.Profile.NeedsPerson(),
-		Try: func(ctx context.Context, key credential.Values, usual string) (rotation.KeyCheck, error) {
+		Try: func(ctx context.Context, key credential.Values, usual string) (keycheck.KeyCheck, error) {
 			return s.try(ctx, h, d, key, usual)
 		},
 	}, nil
@@ -67,18 +67,18 @@ func (s Exchanges) ExchangeOf(ctx context.Context, h credential.Handle) (rotatio
 
 func (s Exchanges) try(
 	ctx context.Context, h credential.Handle, d exchangekey.Destination, values credential.Values, usual string,
-) (_ rotation.KeyCheck, err error) {
+) (_ keycheck.KeyCheck, err error) {
 	if len(d.Profile.Account.Key) == 0 {
-		return rotation.KeyCheck{}, fmt.Errorf("%w: its profile is %s", rotation.ErrNoCheck, d.Profile.Name)
+		return keycheck.KeyCheck{}, fmt.Errorf("%w: its profile is %s", keycheck.ErrNoCheck, d.Profile.Name)
 	}
 	var key *secretfield.Fields
 	if values != nil {
 		if key, err = exchangekey.Parse(d.Profile, values); err != nil {
-			return rotation.KeyCheck{}, err
+			return keycheck.KeyCheck{}, err
 		}
 		defer key.Wipe()
 	} else if d.Profile.HasNonces() && !s.IsLeader() {
-		return rotation.KeyCheck{}, notLeaderError(d.Profile.Title)
+		return keycheck.KeyCheck{}, notLeaderError(d.Profile.Title)
 	}
 	timeout := checkTimeout
 	if deadline, ok := ctx.Deadline(); ok {
@@ -98,14 +98,14 @@ func (s Exchanges) try(
 	}
 	switch {
 	case errors.Is(err, errors.ErrUnsupported):
-		return rotation.KeyCheck{}, fmt.Errorf("%w: its profile is %s", rotation.ErrNoCheck, d.Profile.Name)
+		return keycheck.KeyCheck{}, fmt.Errorf("%w: its profile is %s", keycheck.ErrNoCheck, d.Profile.Name)
 	case err != nil:
-		failure := rotation.NewFailure(s.Clock(), err.Error())
+		failure := keycheck.NewFailure(s.Clock(), err.Error())
 		failure.IsUnclear = !errors.Is(err, accountspec.ErrKeyRejected)
-		return rotation.KeyCheck{Failure: failure}, ctx.Err()
+		return keycheck.KeyCheck{Failure: failure}, ctx.Err()
 	}
-	return rotation.KeyCheck{
-		Credential: h, Accepted: s.Clock().UTC(), Environment: cmp.Or(environment, &wire.Environment{}).Name, Rights: rotation.KeyRights(rights),
+	return keycheck.KeyCheck{
+		Credential: h, Accepted: s.Clock().UTC(), Environment: cmp.Or(environment, &wire.Environment{}).Name, Rights: keycheck.KeyRights(rights),
 	}, nil
 }
 

@@ -1,8 +1,4 @@
-// Package rotation knows which keys need replacing, and replaces them safely.
-//
-//   - [Checker] tries an exchange's key with a harmless request: before a rotation, when the key is stored, and once a day.
-//   - [Schedules] rotates the signing keys in the cluster's custody by their age.
-package rotation
+package keycheck
 
 import (
 	"strings"

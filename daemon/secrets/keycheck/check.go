@@ -1,4 +1,5 @@
-package rotation
+// Package keycheck tries an exchange's key with a harmless request: before a rotation, when the key is stored, and once a day.
+package keycheck
 
 import (
 	"cmp"

@@ -1,4 +1,5 @@
-package rotation
+// Package keyschedule rotates the signing keys in the cluster's custody by their age.
+package keyschedule
 
 import (
 	"cmp"
@@ -11,6 +12,7 @@ import (
 	"warder/daemon/core/lifecycle/attention"
 	"warder/daemon/core/requests/problem"
 	"warder/daemon/core/storage/kvread"
+	"warder/daemon/secrets/keycheck"
 	"warder/daemon/secrets/signingkey"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -32,10 +34,10 @@ var (
 
 // Schedule says at which age a signing key's active version is replaced. So a rotation by hand postpones the next one.
 type Schedule struct {
-	Namespace identity.Name `json:"namespace"`
-	Name      identity.Name `json:"name"`
-	Every     time.Duration `json:"every"`
-	Failure   Failure       `json:"failure,omitzero"`
+	Namespace identity.Name    `json:"namespace"`
+	Name      identity.Name    `json:"name"`
+	Every     time.Duration    `json:"every"`
+	Failure   keycheck.Failure `json:"failure,omitzero"`
 
 	Active signingkey.KeyVersion `json:"-"` // empty if the active version was destroyed; the schedule then waits for a rotation by hand
 }
@@ -111,7 +113,7 @@ func (s *Schedules) List(ctx context.Context) ([]Schedule, error) {
 			key, failed := s.Keys.Read(tx, all[i].Namespace, all[i].Name)
 			err = cmp.Or(err, failed)
 			if all[i].Active, _ = key.Active(); !all[i].IsDue(all[i].Failure.Time) {
-				all[i].Failure = Failure{}
+				all[i].Failure = keycheck.Failure{}
 			}
 		}
 		return all, err
@@ -131,6 +133,9 @@ func (s *Schedules) RotateDue(ctx context.Context) error {
 	}
 	return err
 }
+
+// retryInterval is the delay after a failed rotation.
+const retryInterval = time.Hour
 
 var errNoLongerDue = errors.New("the key or its schedule has changed")
 
@@ -154,7 +159,7 @@ func (s *Schedules) rotate(ctx context.Context, due Schedule) error {
 		if found, err := kvjson.Find(tx, due.key(), &current); !found {
 			return err
 		}
-		current.Failure = NewFailure(s.Clock(), s.Explain(err))
+		current.Failure = keycheck.NewFailure(s.Clock(), s.Explain(err))
 		return kvjson.Put(tx, due.key(), current)
 	}))
 }
