@@ -32,8 +32,8 @@ import (
 	"warder/daemon/exchange/catalog"
 	"warder/daemon/secrets"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/secrets/rotation"
 	"warder/daemon/secrets/signingkey"
-	"warder/daemon/secrets/source"
 	"warder/daemon/signin"
 	"warder/daemon/signin/authn/mtls"
 	"warder/daemon/signin/issuer"
@@ -112,7 +112,7 @@ func (m *member) wire(self seal.NodeIdentity) error {
 	if err != nil {
 		return fmt.Errorf("the built-in profiles of exchanges: %w", err)
 	}
-	exchangeKeys := exchangekey.New(db, builtin, source.Manager{})
+	exchangeKeys := exchangekey.New(db, builtin, rotation.Manager{})
 	stores := secrets.Stores{Credentials: exchangeKeys.Store, Keys: signingkey.NewKeys(db, seal.NewCustody(m.keeper.Token, custodyID), clock)}
 	enrolled := devices.New(n, stores.Keys)
 	certificates := mtls.New(mtls.Config{TrustDomain: self.TrustDomain, Roots: m.identity.roots.Load, Registry: identities, Sessions: sessions, Devices: enrolled.Fleet, Clock: clock})

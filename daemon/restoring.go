@@ -31,9 +31,9 @@ import (
 	"warder/daemon/devices/delegation"
 	"warder/daemon/devices/firmware"
 	"warder/daemon/secrets/consumer"
+	"warder/daemon/secrets/rotation"
 	"warder/daemon/secrets/signer"
 	"warder/daemon/secrets/signingkey"
-	"warder/daemon/secrets/source"
 	"warder/daemon/signin"
 	"warder/daemon/trading/brokerlogin"
 	"warder/daemon/trading/closing"
@@ -73,7 +73,7 @@ func (e *environment) restoreWarnings(ctx context.Context, db *kv.DB) ([]string,
 	authority, authorityErr := e.expiredAuthorityWarnings(ctx, db)
 	logins, err := brokerlogin.RestoreWarnings(ctx, db)
 	signers, signersErr := signer.RestoreWarnings(ctx, db)
-	sources, sourcesErr := source.RestoreWarnings(ctx, db)
+	sources, sourcesErr := rotation.RestoreWarnings(ctx, db)
 	coins, coinsErr := risk.RestoreWarnings(ctx, db)
 	return slices.Concat(authority, logins, signers, sources, coins), errors.Join(authorityErr, err, signersErr, sourcesErr, coinsErr)
 }
@@ -244,7 +244,7 @@ func (r *clusterRestore) replaceMembers(ctx context.Context) error {
 			ledger.NoteRestore(tx, now), ca.RaiseListNumbers(tx, now), signer.NoteRestore(tx), closing.NoteRestore(tx), consumer.NoteRestore(tx))
 	})
 	if err == nil {
-		err = source.NoteRestore(ctx, r.restored.DB, r.program.Clock())
+		err = rotation.NoteRestore(ctx, r.restored.DB, r.program.Clock())
 	}
 	if err != nil {
 		return fmt.Errorf("replace the members in the restored state: %w", err)

@@ -74,7 +74,7 @@ var trustedCore = []struct{ keys, use, packages string }{
 	{
 		"stored secrets and keys",
 		`\.Reveal\(|keystore\.Material\(|credential\.(ActiveValues|PastValues|ValuesOf)\(`,
-		`alerts alerts/notify secrets secrets/credential secrets/encryption secrets/signingkey secrets/source trading
+		`alerts alerts/notify secrets secrets/credential secrets/encryption secrets/rotation secrets/signingkey trading
 		trading/exchangekey trading/sameaccount`,
 	},
 	{

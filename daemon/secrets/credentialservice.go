@@ -22,7 +22,7 @@ import (
 	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/keycheck"
-	"warder/daemon/secrets/source"
+	"warder/daemon/secrets/rotation"
 	"warder/keystore"
 	"warder/keystore/kv"
 )
@@ -52,7 +52,7 @@ type credentialService struct {
 	tokens      *token.Service
 	checks      *keycheck.Checker
 	consumers   *consumer.Tracker
-	sources     *source.Store
+	sources     *rotation.Store
 	clock       func() time.Time
 	lister      *rpc.Lister
 }
@@ -60,7 +60,7 @@ type credentialService struct {
 // NewCredentialService returns warder.v1.CredentialService.
 func NewCredentialService(
 	credentials *credential.Store, exchanges Exchanges, policies *policy.Store, tokens *token.Service, checks *keycheck.Checker,
-	consumers *consumer.Tracker, sources *source.Store, clock func() time.Time,
+	consumers *consumer.Tracker, sources *rotation.Store, clock func() time.Time,
 ) *rpc.Service {
 	s := credentialService{exchanges, credentials, policies, tokens, checks, consumers, sources, clock, rpc.NewLister()}
 	return rpc.NewService[warderv1connect.CredentialServiceHandler](warderv1connect.NewCredentialServiceHandler, s, rpc.Rows{
@@ -231,7 +231,7 @@ func (s credentialService) SetCredentialEnvironment(ctx context.Context, request
 func (s credentialService) DestroyCredentialVersion(ctx context.Context, request *warderv1.DestroyCredentialVersionRequest) (*warderv1.DestroyCredentialVersionResponse, error) {
 	h, response := AuthorizedCredential(ctx), &warderv1.DestroyCredentialVersionResponse{}
 	before := func(tx *kv.Tx) error {
-		r, _ := source.Load(tx, h) // most credentials have none, and a damaged one must not prevent this
+		r, _ := rotation.Load(tx, h) // most credentials have none, and a damaged one must not prevent this
 		response.Warnings = r.Copies()
 		return rpc.GrantOf(ctx).Rejudge(ctx, tx)
 	}
@@ -244,9 +244,9 @@ func (s credentialService) DeleteCredential(
 	ctx context.Context, request *warderv1.DeleteCredentialRequest,
 ) (*warderv1.DeleteCredentialResponse, error) {
 	how := credential.Deletion{IsFinal: request.GetDestroy(), IfRevision: request.IfRevision}
-	last, kept := &source.Record{}, json.RawMessage(nil)
+	last, kept := &rotation.Record{}, json.RawMessage(nil)
 	how.Source = func(tx *kv.Tx) json.RawMessage {
-		last, _ = source.Load(tx, AuthorizedCredential(ctx)) // a damaged source is deleted too
+		last, _ = rotation.Load(tx, AuthorizedCredential(ctx)) // a damaged source is deleted too
 		kept = last.Keep()
 		return kept
 	}

@@ -19,7 +19,7 @@ import (
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/secrets/database"
 	"warder/daemon/secrets/database/engine"
-	"warder/daemon/secrets/source"
+	"warder/daemon/secrets/rotation"
 )
 
 func newDatabases(n *feature.Node) *database.Store {
@@ -33,7 +33,7 @@ func newDatabases(n *feature.Node) *database.Store {
 			}
 			return n.AuditOwnStep(ctx, feature.OwnStep{Name: "EndDatabaseUser", Action: databaseRevoke, Resource: resource, Facts: map[string]any{verify.NoteDatabaseUser: u.Name}})
 		},
-		AuditFailover: databaseAuditor(n, "FollowDatabaseFailover"), CheckUnused: source.CheckUnused, HeldLogins: source.NamedLogins,
+		AuditFailover: databaseAuditor(n, "FollowDatabaseFailover"), CheckUnused: rotation.CheckUnused, HeldLogins: rotation.NamedLogins,
 		AuditLogin: func(ctx context.Context, step string, k database.KnownLogin) error {
 			resource := policy.Resource{Type: policy.Database, Namespace: k.Database.Namespace, Name: k.Database.Name}
 			facts := map[string]any{verify.NoteDatabaseUser: k.Name}

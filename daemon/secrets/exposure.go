@@ -17,8 +17,8 @@ import (
 	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/database"
-	"warder/daemon/secrets/source"
-	"warder/daemon/secrets/source/machine"
+	"warder/daemon/secrets/rotation"
+	"warder/daemon/secrets/rotation/machine"
 	"warder/internal/vaultorigin"
 	"warder/keystore"
 	"warder/keystore/kv"
@@ -72,7 +72,7 @@ func (s exposedSecrets) list(ctx context.Context, trail review.Trail) ([]review.
 			}
 			all = append(all, copied...)
 			history, err := credential.ReadHistory(tx, h, s.node.Clock())
-			r, hasSource, sourceErr := source.Find(tx, h)
+			r, hasSource, sourceErr := rotation.Find(tx, h)
 			if err := cmp.Or(err, sourceErr); err != nil {
 				return nil, err
 			}
@@ -86,7 +86,7 @@ func (s exposedSecrets) list(ctx context.Context, trail review.Trail) ([]review.
 				fields = append(fields, k.formerLogin(tx, &r, history.Credential, logins)...)
 				markUnknownForms(tx, h, fields)
 			}
-			verdict := source.Judge(source.Facts{Status: consumer.Status{Entries: others[h]}})
+			verdict := rotation.Judge(rotation.Facts{Status: consumer.Status{Entries: others[h]}})
 			for i, e := range fields {
 				isReplaced := e.State == warderv1.ExposureState_EXPOSURE_STATE_REPLACED
 				isDeleted := e.State == warderv1.ExposureState_EXPOSURE_STATE_DELETED && !k.hidesChanges // else it would confirm a guess
@@ -202,7 +202,7 @@ func (k knowledge) fields(history *credential.History, firstStored map[string]ti
 }
 
 // atSource corrects the state of the fields that a source sets. A replaced value works there until it is revoked.
-func (k knowledge) atSource(all []review.Exposure, r *source.Record, c credential.Credential, who identity.Principal) []review.Exposure {
+func (k knowledge) atSource(all []review.Exposure, r *rotation.Record, c credential.Credential, who identity.Principal) []review.Exposure {
 	newest := numberAt(c.Versions, k.newest)
 	isRecreated := slices.ContainsFunc(c.Versions, func(v credential.Version) bool {
 		isRestoredLater := v.RestoredFrom != "" && v.Created.After(k.oldest)
@@ -226,7 +226,7 @@ func (k knowledge) atSource(all []review.Exposure, r *source.Record, c credentia
 }
 
 // formerLogin returns the login from before a source, if the identity knows it. That of a copy may still be another secret's.
-func (k knowledge) formerLogin(tx *kv.Tx, r *source.Record, c credential.Credential, logins []database.KnownLogin) []review.Exposure {
+func (k knowledge) formerLogin(tx *kv.Tx, r *rotation.Record, c credential.Credential, logins []database.KnownLogin) []review.Exposure {
 	wasRestored := r.First == 1 // the numbers have begun again
 	isKnown := numberAt(c.Versions, k.oldest) < r.First || wasRestored || !r.Active.IsManaged
 	if r.Former == "" || !isKnown {
@@ -245,7 +245,7 @@ func (k knowledge) formerLogin(tx *kv.Tx, r *source.Record, c credential.Credent
 
 // markUnknownForms corrects the fields that a rotation would have to guess. None starts while a secret has such a field.
 func markUnknownForms(tx *kv.Tx, h credential.Handle, all []review.Exposure) {
-	r, _ := source.Load(tx, h) // a source with damaged values reports that itself
+	r, _ := rotation.Load(tx, h) // a source with damaged values reports that itself
 	unknown := r.UnknownForms()
 	for i, e := range all {
 		if len(unknown) == 0 || !e.IsRotatable {
@@ -265,7 +265,7 @@ func (k knowledge) leftBehind(tx *kv.Tx, h credential.Handle, logins []database.
 		if l.Database.Namespace != h.Namespace || !l.MayBeOf(h.Name) || !l.Ended.IsZero() || l.Enabled.After(k.last) {
 			continue
 		}
-		held, _ := source.HeldLogins(tx, h.Namespace, h.Name) // in doubt, the login is listed
+		held, _ := rotation.HeldLogins(tx, h.Namespace, h.Name) // in doubt, the login is listed
 		switch _, isHeld := held[l.Name]; {
 		case isHeld:
 		case l.WasMadeForAnother(h.Namespace, h.Name):
@@ -280,7 +280,7 @@ func (k knowledge) leftBehind(tx *kv.Tx, h credential.Handle, logins []database.
 
 // copiedLogins returns the working logins of other secrets that the identity may have read in this one.
 func (k knowledge) copiedLogins(tx *kv.Tx, h credential.Handle, logins []database.KnownLogin) (all []review.Exposure, _ error) {
-	copied, err := source.CopiedLogins(tx, h)
+	copied, err := rotation.CopiedLogins(tx, h)
 	for _, l := range logins {
 		if l.Ended.IsZero() && l.Copies[h.String()].After(k.oldest) {
 			copied = append(copied, l)
@@ -301,8 +301,8 @@ func (k knowledge) copiedLogin(tx *kv.Tx, l database.KnownLogin) review.Exposure
 	e := review.Exposure{Holding: review.Holding{
 		Kind: "copied login", Resource: original.Resource(), Part: l.Name, Issued: k.last, Next: l.Remedy(tx),
 	}}
-	_, hasSource, _ := source.Find(tx, original) // in doubt, a person must revoke the login
-	held, _ := source.HeldLogins(tx, original.Namespace, original.Name)
+	_, hasSource, _ := rotation.Find(tx, original) // in doubt, a person must revoke the login
+	held, _ := rotation.HeldLogins(tx, original.Namespace, original.Name)
 	if _, isHeld := held[l.Name]; isHeld && hasSource {
 		e.Next, e.IsRotatable = "add --rotate", true
 	}

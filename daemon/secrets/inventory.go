@@ -14,9 +14,9 @@ import (
 	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/database"
+	"warder/daemon/secrets/rotation"
 	"warder/daemon/secrets/signer"
 	"warder/daemon/secrets/signingkey"
-	"warder/daemon/secrets/source"
 	"warder/keystore"
 	"warder/keystore/kv"
 )
@@ -89,7 +89,7 @@ func (s exposedSecrets) ofNode(ctx context.Context, db *kv.DB, r inventory.Remov
 
 // addRotationStep leaves a running rotation alone, because ending it could cut off the programs that it waits for.
 func addRotationStep(tx *kv.Tx, key *inventory.Key, secret policy.Resource) error {
-	r, _, err := source.Find(tx, credential.Handle{Namespace: secret.Namespace, Name: secret.Name})
+	r, _, err := rotation.Find(tx, credential.Handle{Namespace: secret.Namespace, Name: secret.Name})
 	key.Automatic = warderv1.AutomaticStep_AUTOMATIC_STEP_ROTATE_SOURCE
 	if !r.CanStart() {
 		key.Automatic, key.Affected = warderv1.AutomaticStep_AUTOMATIC_STEP_UNSPECIFIED, r.WaitsFor

@@ -21,8 +21,8 @@ import (
 	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/group"
-	"warder/daemon/secrets/source"
-	"warder/daemon/secrets/source/machine"
+	"warder/daemon/secrets/rotation"
+	"warder/daemon/secrets/rotation/machine"
 	"warder/keystore/kv"
 )
 
@@ -173,7 +173,7 @@ func mayStillRead(n *feature.Node) func(context.Context, identity.Principal, cre
 
 // factsOfSource is [consumer.Config].Source.
 func factsOfSource(tx *kv.Tx, h credential.Handle) (consumer.SourceFacts, error) {
-	r, exists, err := source.Find(tx, h)
+	r, exists, err := rotation.Find(tx, h)
 	facts := consumer.SourceFacts{Exists: exists, AwaitsOperator: r.AwaitsOperator()}
 	facts.MayHaveRevoked = func(number uint32, isUsed func(string) bool) bool {
 		return r.MayHaveRevoked(number) && slices.ContainsFunc(slices.AppendSeq(slices.Clone(r.Fields), maps.Keys(r.Stale)), isUsed)

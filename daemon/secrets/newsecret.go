@@ -9,7 +9,7 @@ import (
 	"warder/daemon/core/requests/effect"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/secrets/credential"
-	"warder/daemon/secrets/source"
+	"warder/daemon/secrets/rotation"
 	"warder/keystore"
 	"warder/keystore/kv"
 )
@@ -18,7 +18,7 @@ import (
 // because its name may be a typing error that nobody has reviewed.
 
 // createsSecret reports whether a request is a step of a plan that gives a database role to a secret that does not exist.
-func createsSecret(ctx context.Context, tx *kv.Tx, secret policy.Resource, settings source.Settings) bool {
+func createsSecret(ctx context.Context, tx *kv.Tx, secret policy.Resource, settings rotation.Settings) bool {
 	if !rpc.IsStep(ctx) || settings.Role.IsZero() {
 		return false
 	}
@@ -27,21 +27,21 @@ func createsSecret(ctx context.Context, tx *kv.Tx, secret policy.Resource, setti
 }
 
 func judgeNewSecret(ctx context.Context, tx *kv.Tx, change *access.Change) error {
-	if secret := change.Target.Resource; createsSecret(ctx, tx, secret, change.Target.Object.(source.Settings)) {
+	if secret := change.Target.Resource; createsSecret(ctx, tx, secret, change.Target.Object.(rotation.Settings)) {
 		change.Add(effect.Loosens("creates the secret, and its first login"))
 		change.Needs = append(change.Needs, access.Permission{Action: policy.CredentialWrite, Resource: secret})
 	}
 	return nil
 }
 
-// createMissing returns the [source.CreateFunc] of a request.
+// createMissing returns the [rotation.CreateFunc] of a request.
 // Until its first rotation, the secret has no user, and a password that works nowhere.
-func (s sourceService) createMissing(ctx context.Context) source.CreateFunc {
+func (s sourceService) createMissing(ctx context.Context) rotation.CreateFunc {
 	return func(tx *kv.Tx) (bool, error) {
-		if !createsSecret(ctx, tx, rpc.AuthorizedResource(ctx), rpc.AuthorizedObject[source.Settings](ctx)) {
+		if !createsSecret(ctx, tx, rpc.AuthorizedResource(ctx), rpc.AuthorizedObject[rotation.Settings](ctx)) {
 			return false, nil
 		}
-		values := credential.Values{"password": keystore.NewSecret([]byte(source.NewPlaceholder()))}
+		values := credential.Values{"password": keystore.NewSecret([]byte(rotation.NewPlaceholder()))}
 		return true, s.credentials.CreateSecretTx(tx, AuthorizedCredential(ctx), values, s.store.Clock())
 	}
 }

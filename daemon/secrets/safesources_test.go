@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/secrets/source"
+	"warder/daemon/secrets/rotation"
 	"warder/internal/testkit/programs"
 	"warder/internal/testkit/testnode"
 )
@@ -110,7 +110,7 @@ func (f lockFixture) openAs(user, password string) programs.Session {
 
 func TestStoredSourceThatCannotRotateShowsAsFailed(t *testing.T) {
 	withLegacyLogin(t, func(f legacyFixture) {
-		f.put("password", source.NewPlaceholder())
+		f.put("password", rotation.NewPlaceholder())
 		f.Warder(setSource)
 		f.Warder("rotation schedule shop/app --every 1m")
 		f.set("update shop/app", "DATABASE_URL", f.url)

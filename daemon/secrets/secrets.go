@@ -16,9 +16,9 @@ import (
 	"warder/daemon/secrets/encryption"
 	"warder/daemon/secrets/keycheck"
 	"warder/daemon/secrets/keyschedule"
+	"warder/daemon/secrets/rotation"
 	"warder/daemon/secrets/signer"
 	"warder/daemon/secrets/signingkey"
-	"warder/daemon/secrets/source"
 	"warder/keystore"
 )
 
@@ -28,7 +28,7 @@ var Restores = feature.Restores{
 	"encryption":      {signingkey.FindLostVersions},
 	"rotation":        {keyschedule.FindRevocations},
 	"databases":       {database.FindRevocations},
-	"sources":         {source.FindRevocations},
+	"sources":         {rotation.FindRevocations},
 	"signers":         {signer.FindRevocations},
 	consumer.Feature:  {feature.NothingToList},
 	"secret-recovery": {credential.FindWindowChange},

@@ -18,7 +18,7 @@ import (
 	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/secrets/credential"
-	"warder/daemon/secrets/source"
+	"warder/daemon/secrets/rotation"
 	"warder/keystore/kv"
 )
 
@@ -36,11 +36,11 @@ var (
 type secretService struct {
 	credentialService // only for its store, its conversions and its resolver
 	node              *feature.Node
-	sources           *source.Store
+	sources           *rotation.Store
 }
 
 // secretParts serves warder.v1.SecretService, and reminds of secrets that expire.
-func secretParts(n *feature.Node, credentials *credential.Store, sources *source.Store, exchanges Exchanges) feature.Parts {
+func secretParts(n *feature.Node, credentials *credential.Store, sources *rotation.Store, exchanges Exchanges) feature.Parts {
 	s := secretService{credentialService{
 		Exchanges: exchanges, credentials: credentials, policies: n.Policies, clock: n.Clock, lister: rpc.NewLister(),
 	}, n, sources}

@@ -11,7 +11,7 @@ import (
 	"warder/daemon/core/requests/effect"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/database"
-	"warder/daemon/secrets/source"
+	"warder/daemon/secrets/rotation"
 	"warder/keystore/kv"
 )
 
@@ -24,7 +24,7 @@ var (
 
 func judgeDeletedSource(_ context.Context, tx *kv.Tx, change *access.Change) error {
 	secret := change.Target.Resource
-	r, exists, damage := source.Find(tx, credential.Handle{Namespace: secret.Namespace, Name: secret.Name})
+	r, exists, damage := rotation.Find(tx, credential.Handle{Namespace: secret.Namespace, Name: secret.Name})
 	if exists || damage != nil {
 		change.Replaces(r.Settings)
 		change.AddQuoting("", endsSource)
@@ -37,7 +37,7 @@ func (s secretService) judgeRestoredSource(_ context.Context, tx *kv.Tx, change 
 	secret := change.Target.Resource
 	history, _ := credential.ReadHistory(tx, credential.Handle{Namespace: secret.Namespace, Name: secret.Name}, s.clock())
 	version, _ := history.Find(selectorOf(change.Message))
-	kept, _ := source.Returning(tx, history.Handle, version) // the handler returns these three errors
+	kept, _ := rotation.Returning(tx, history.Handle, version) // the handler returns these three errors
 	if kept == nil {
 		return nil
 	}
@@ -52,15 +52,15 @@ func (s secretService) judgeRestoredSource(_ context.Context, tx *kv.Tx, change 
 
 // restoreSource brings back the source that was deleted with a version, and says so. A present source stays, with its values.
 func (s secretService) restoreSource(tx *kv.Tx, h credential.Handle, version credential.PastVersion) (warnings []string, _ error) {
-	if fields, _ := (source.Manager{}).Fields(tx, h); len(fields) > 0 { // Returning fails for a damaged source
+	if fields, _ := (rotation.Manager{}).Fields(tx, h); len(fields) > 0 { // Returning fails for a damaged source
 		return []string{"the fields that its source rotates keep their present values: " + strings.Join(fields, ", ")}, nil
 	}
-	kept, err := source.Returning(tx, h, version)
+	kept, err := rotation.Returning(tx, h, version)
 	if err != nil {
 		return nil, err
 	}
 	if kept == nil { // the secret may be a copy of one that has rotated since
-		return source.RevokedLogins(tx, h)
+		return rotation.RevokedLogins(tx, h)
 	}
 	err = s.sources.Undelete(tx, h, kept)
 	if errors.Is(err, database.ErrNoRole) {

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"warder/daemon/secrets/credential"
-	"warder/daemon/secrets/source"
+	"warder/daemon/secrets/rotation"
 	"warder/internal/slicesx"
 )
 
@@ -19,8 +19,8 @@ func nameHolder(ctx context.Context, h credential.Handle) string {
 	return "the secret " + h.String()
 }
 
-// waitsFor is [source.Record.WaitsFor], with a step for each copy that the caller may see.
-func waitsFor(ctx context.Context, r *source.Record) []string {
+// waitsFor is [rotation.Record.WaitsFor], with a step for each copy that the caller may see.
+func waitsFor(ctx context.Context, r *rotation.Record) []string {
 	reasons := slices.Clone(r.WaitsFor)
 	if !r.WaitsForCopies() {
 		return reasons
@@ -33,7 +33,7 @@ func waitsFor(ctx context.Context, r *source.Record) []string {
 	return reasons
 }
 
-func stepForCopy(r *source.Record, h credential.Handle) string {
+func stepForCopy(r *rotation.Record, h credential.Handle) string {
 	const other = "store the new value there, or delete it; warder rotation status %s shows its programs"
 	if r.Settings.Role.IsZero() || h.Namespace != r.Secret.Namespace {
 		return fmt.Sprintf(other, h)
@@ -43,7 +43,7 @@ func stepForCopy(r *source.Record, h credential.Handle) string {
 }
 
 // brokenCopies names the secrets for which a rotation has not waited.
-func brokenCopies(ctx context.Context, r *source.Record) (warnings []string) {
+func brokenCopies(ctx context.Context, r *rotation.Record) (warnings []string) {
 	if r.WaitsForCopies() {
 		return nil
 	}
@@ -55,7 +55,7 @@ func brokenCopies(ctx context.Context, r *source.Record) (warnings []string) {
 }
 
 // endOfFormer returns either the SQL that ends the replaced login from before the source, or what still has that login.
-func (s sourceService) endOfFormer(ctx context.Context, r *source.Record) (statement string, holders []string) {
+func (s sourceService) endOfFormer(ctx context.Context, r *rotation.Record) (statement string, holders []string) {
 	if !r.HasReplacedFormer() || r.IsRunning() {
 		return "", nil
 	}

@@ -20,7 +20,7 @@ import (
 	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/database"
-	"warder/daemon/secrets/source"
+	"warder/daemon/secrets/rotation"
 )
 
 var (
@@ -36,8 +36,8 @@ var (
 	})
 )
 
-func newSources(n *feature.Node, databases *database.Store, consumers *consumer.Tracker) *source.Store {
-	return &source.Store{
+func newSources(n *feature.Node, databases *database.Store, consumers *consumer.Tracker) *rotation.Store {
+	return &rotation.Store{
 		DB: n.DB, Databases: databases, Consumers: consumers, Clock: n.Clock, Leads: n.Leads, Logger: n.Logger, Explain: publicMessage,
 		SteadyClock: n.SteadyClock,
 		Audit: func(ctx context.Context, step string, secret credential.Handle) error {
@@ -48,7 +48,7 @@ func newSources(n *feature.Node, databases *database.Store, consumers *consumer.
 
 // sourceParts rotates secrets at their sources, and reports the rotations that need a person.
 func sourceParts(n *feature.Node, s sourceService) feature.Parts {
-	gauge := func(name, help string, counts func(*source.Record) bool) prometheus.Collector {
+	gauge := func(name, help string, counts func(*rotation.Record) bool) prometheus.Collector {
 		return feature.Gauge(name, help, func() (count float64) {
 			all, _ := s.store.List(context.Background()) // a sealed node counts none
 			for _, r := range all {
@@ -76,9 +76,9 @@ func sourceParts(n *feature.Node, s sourceService) feature.Parts {
 		Review: review.Source{List: s.listForReview},
 		Metrics: []prometheus.Collector{
 			gauge("warder_rotations_waiting", "Rotations that wait before they revoke a value.",
-				func(r *source.Record) bool { return r.IsWaiting() }),
+				func(r *rotation.Record) bool { return r.IsWaiting() }),
 			gauge("warder_rotations_failing", "Rotations that have failed, are stuck, or have waited for a day.",
-				func(r *source.Record) bool {
+				func(r *rotation.Record) bool {
 					return r.Remedy(n.Clock()) != "" || s.store.Obstacle(context.Background(), r) != nil
 				}),
 		},

@@ -19,14 +19,14 @@ import (
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"
-	"warder/daemon/secrets/source"
-	"warder/daemon/secrets/source/machine"
+	"warder/daemon/secrets/rotation"
+	"warder/daemon/secrets/rotation/machine"
 	"warder/internal/hours"
 	"warder/keystore/kv"
 )
 
 type sourceService struct {
-	store       *source.Store
+	store       *rotation.Store
 	credentials *credential.Store
 	policies    *policy.Store
 }
@@ -64,8 +64,8 @@ func newSourceService(s sourceService) *rpc.Service {
 	}).WithSteps(rpc.NewStep(s.putInPlan)).ForWorkloads("SetSecretSchedule", "StartRotation", "ChangeRotation")
 }
 
-func sourceSettings(tx *kv.Tx, namespace, name identity.Name) (source.Settings, error) {
-	r, _, err := source.Find(tx, credential.Handle{Namespace: namespace, Name: name})
+func sourceSettings(tx *kv.Tx, namespace, name identity.Name) (rotation.Settings, error) {
+	r, _, err := rotation.Find(tx, credential.Handle{Namespace: namespace, Name: name})
 	return r.Settings, err
 }
 
@@ -88,7 +88,7 @@ func judgeRotation(_ context.Context, _ *kv.Tx, change *access.Change) error {
 // may change a source that keeps its role with the right to set a schedule, which includes an operator's approval.
 func judgeSource(_ context.Context, tx *kv.Tx, change *access.Change) error {
 	change.AddQuoting("", setsSource)
-	secret, name := change.Target.Resource, change.Target.Object.(source.Settings).Role
+	secret, name := change.Target.Resource, change.Target.Object.(rotation.Settings).Role
 	stored, _ := sourceSettings(tx, secret.Namespace, secret.Name) // the handler reports a damaged record
 	switch {
 	case name.IsZero():
@@ -102,7 +102,7 @@ func judgeSource(_ context.Context, tx *kv.Tx, change *access.Change) error {
 
 func newSourceTarget(_ context.Context, _ access.Caller, message any) (target access.Target, err error) {
 	given := message.(*warderv1.PutSourceRequest).GetSettings()
-	settings := source.Settings{
+	settings := rotation.Settings{
 		Fields: given.GetFields(), Every: given.GetEvery().AsDuration(), Overlap: given.GetOverlap().AsDuration(),
 		RevokeAfter: given.GetRevokeAfter().AsDuration(), URLParameters: given.GetUrlParameters(),
 		IgnoreSilentAfter: given.GetIgnoreSilentAfter().AsDuration(),
@@ -112,14 +112,14 @@ func newSourceTarget(_ context.Context, _ access.Caller, message any) (target ac
 		settings.Role, err = identity.ParseName(given.GetDatabaseRole())
 	}
 	if err == nil {
-		settings.Window, err = source.ParseWindow(given.GetWindow())
+		settings.Window, err = rotation.ParseWindow(given.GetWindow())
 	}
 	target.Object = settings
 	return target, err
 }
 
 func (s sourceService) PutSource(ctx context.Context, _ *warderv1.PutSourceRequest) (*warderv1.PutSourceResponse, error) {
-	return s.put(ctx, func(r *source.Record) []string {
+	return s.put(ctx, func(r *rotation.Record) []string {
 		rpc.Release(ctx) // a server can be slow
 		return s.store.Preview(ctx, r)
 	})
@@ -127,7 +127,7 @@ func (s sourceService) PutSource(ctx context.Context, _ *warderv1.PutSourceReque
 
 // putInPlan makes no trial, because all steps of a plan share one deadline. Each rotation makes its own.
 func (s sourceService) putInPlan(ctx context.Context, _ *warderv1.PutSourceRequest) (*warderv1.PutSourceResponse, error) {
-	return s.put(ctx, func(r *source.Record) []string {
+	return s.put(ctx, func(r *rotation.Record) []string {
 		if r.Active.IsManaged || r.IsRunning() {
 			return nil
 		}
@@ -139,8 +139,8 @@ func (s sourceService) putInPlan(ctx context.Context, _ *warderv1.PutSourceReque
 	})
 }
 
-func (s sourceService) put(ctx context.Context, preview func(*source.Record) []string) (*warderv1.PutSourceResponse, error) {
-	settings := rpc.AuthorizedObject[source.Settings](ctx)
+func (s sourceService) put(ctx context.Context, preview func(*rotation.Record) []string) (*warderv1.PutSourceResponse, error) {
+	settings := rpc.AuthorizedObject[rotation.Settings](ctx)
 	r, warnings, err := s.store.Put(rpc.Rejudging(ctx), AuthorizedCredential(ctx), settings, s.createMissing(ctx))
 	if err != nil {
 		return nil, err
@@ -154,7 +154,7 @@ func (s sourceService) SetSecretSchedule(
 ) (*warderv1.SetSecretScheduleResponse, error) {
 	var window *hours.Hours
 	if request.Window != nil {
-		parsed, err := source.ParseWindow(request.GetWindow())
+		parsed, err := rotation.ParseWindow(request.GetWindow())
 		if err != nil {
 			return nil, err
 		}
@@ -172,7 +172,7 @@ func (s sourceService) SetSecretSchedule(
 	return &warderv1.SetSecretScheduleResponse{Source: s.fromSource(ctx, r), Warnings: s.scheduleWarnings(ctx, r)}, nil
 }
 
-func (s sourceService) scheduleWarnings(ctx context.Context, r *source.Record) (warnings []string) {
+func (s sourceService) scheduleWarnings(ctx context.Context, r *rotation.Record) (warnings []string) {
 	if r.Settings.Every == 0 {
 		return nil
 	}
@@ -238,14 +238,14 @@ func (s sourceService) StartRotation(ctx context.Context, request *warderv1.Star
 	if err != nil {
 		return nil, err
 	}
-	r, err := s.store.Start(rpc.Rejudging(ctx), AuthorizedCredential(ctx), source.Request{
+	r, err := s.store.Start(rpc.Rejudging(ctx), AuthorizedCredential(ctx), rotation.Request{
 		ExposedTo: exposedTo, RevokeAfter: request.GetRevokeAfter().AsDuration(), AcceptsLosses: request.GetAcceptLosses(),
 	})
 	return &warderv1.StartRotationResponse{Source: s.fromSource(ctx, r), Warnings: s.downtimeWarnings(ctx)}, err
 }
 
 // probeWarnings names no program, because the caller may lack the right to list them.
-func (s sourceService) probeWarnings(ctx context.Context, r *source.Record) []string {
+func (s sourceService) probeWarnings(ctx context.Context, r *rotation.Record) []string {
 	entries, _ := s.store.Consumers.List(ctx, r.Secret) // it is only advice
 	if r.Settings.Role.IsZero() || !slices.ContainsFunc(entries, func(e consumer.Entry) bool { return e.IsUntested }) {
 		return nil
@@ -271,7 +271,7 @@ func (s sourceService) downtimeWarnings(ctx context.Context) []string {
 func (s sourceService) ChangeRotation(
 	ctx context.Context, request *warderv1.ChangeRotationRequest,
 ) (*warderv1.ChangeRotationResponse, error) {
-	change := map[warderv1.RotationChange]func(context.Context, credential.Handle) (*source.Record, error){
+	change := map[warderv1.RotationChange]func(context.Context, credential.Handle) (*rotation.Record, error){
 		warderv1.RotationChange_ROTATION_CHANGE_FINISH: s.store.Finish, warderv1.RotationChange_ROTATION_CHANGE_CANCEL: s.store.Cancel,
 		warderv1.RotationChange_ROTATION_CHANGE_CONFIRM: s.store.Confirm,
 	}[request.GetChange()]
@@ -301,7 +301,7 @@ var (
 )
 
 // fromSource returns nil for nil.
-func (s sourceService) fromSource(ctx context.Context, r *source.Record) *warderv1.Source {
+func (s sourceService) fromSource(ctx context.Context, r *rotation.Record) *warderv1.Source {
 	if r == nil {
 		return nil
 	}
@@ -322,8 +322,8 @@ func (s sourceService) fromSource(ctx context.Context, r *source.Record) *warder
 		message.Summary, message.Remedy, message.NextAt = "no rotation can start: "+obstacle.Problem, obstacle.Remedy, nil
 	}
 	failures, _ := s.store.Consumers.Failures(ctx, r.Secret) // the waiting step reports the error
-	facts := source.Facts{Status: consumer.Status{Entries: failures}, Rotation: r, Needing: r.LockTest.Needing, Now: now}
-	if verdict := source.Judge(facts); verdict.HasFailedProgram {
+	facts := rotation.Facts{Status: consumer.Status{Entries: failures}, Rotation: r, Needing: r.LockTest.Needing, Now: now}
+	if verdict := rotation.Judge(facts); verdict.HasFailedProgram {
 		message.Failure, message.Remedy = verdict.Failure, verdict.Remedy
 	}
 	if rpc.Sees(ctx, r.Secret.Namespace) { // see [seesConsumer]

@@ -9,7 +9,7 @@ import (
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/effect"
 	"warder/daemon/core/requests/rpc"
-	"warder/daemon/secrets/source/machine"
+	"warder/daemon/secrets/rotation/machine"
 	"warder/internal/wait"
 )
 

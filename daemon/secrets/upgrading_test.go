@@ -11,8 +11,8 @@ import (
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/exchange/catalog"
 	"warder/daemon/secrets/credential"
-	"warder/daemon/secrets/source"
-	"warder/daemon/secrets/source/machine"
+	"warder/daemon/secrets/rotation"
+	"warder/daemon/secrets/rotation/machine"
 	"warder/daemon/trading/exchangekey"
 	"warder/internal/testkit/testnode"
 	"warder/keystore"
@@ -27,22 +27,22 @@ func TestUpgradeMovesARotationsValuesIntoTheKeystore(t *testing.T) {
 		db, _ := keystoretest.Open(t)
 		builtin, err := catalog.Builtin()
 		check(nil, err)
-		ctx, credentials := t.Context(), exchangekey.New(db, builtin, source.Manager{})
-		store := &source.Store{DB: db, Logger: slog.Default(), Clock: time.Now, SteadyClock: time.Now, Leads: func() bool { return true }}
+		ctx, credentials := t.Context(), exchangekey.New(db, builtin, rotation.Manager{})
+		store := &rotation.Store{DB: db, Logger: slog.Default(), Clock: time.Now, SteadyClock: time.Now, Leads: func() bool { return true }}
 		h, _ := credential.ParseHandle("shop/app")
 		check(credentials.Create(ctx, h, credential.Static, credential.Values{"password": keystore.NewSecret([]byte("pw-active"))}, time.Now()))
 		value := func(password string) machine.Value {
 			return machine.Value{Fields: map[string]string{"password": password}}
 		}
-		old := source.Record{Secret: h, Fields: []string{"password"}, FormerPassword: "pw-former", Password: "pw-new", State: machine.State{
+		old := rotation.Record{Secret: h, Fields: []string{"password"}, FormerPassword: "pw-former", Password: "pw-new", State: machine.State{
 			Step: machine.Creating, Active: value("pw-active"), Other: value("pw-new"), Leftovers: []machine.Value{value("pw-left")},
 		}}
-		check(nil, db.Update(ctx, func(tx *kv.Tx) error { return kvjson.Put(tx, source.Key(h), old) }))
+		check(nil, db.Update(ctx, func(tx *kv.Tx) error { return kvjson.Put(tx, rotation.Key(h), old) }))
 		leading, cancel := context.WithTimeout(ctx, 2500*time.Millisecond)
 		defer cancel()
 		check(nil, store.Run(leading))
 		check(nil, db.View(ctx, func(tx *kv.Tx) error {
-			stored, _, err := tx.Get(source.Key(h))
+			stored, _, err := tx.Get(rotation.Key(h))
 			if strings.Contains(string(stored), "pw-") {
 				t.Errorf("the record still has a password: %s", stored)
 			}
@@ -56,7 +56,7 @@ func TestUpgradeMovesARotationsValuesIntoTheKeystore(t *testing.T) {
 		}
 
 		check(credentials.Delete(ctx, h, credential.Deletion{}, time.Now()))
-		_, err = kvread.View(ctx, db, func(tx *kv.Tx) (keystore.Entry, error) { return keystore.Get(tx, source.ValuesRef(h)) })
+		_, err = kvread.View(ctx, db, func(tx *kv.Tx) (keystore.Entry, error) { return keystore.Get(tx, rotation.ValuesRef(h)) })
 		if !errors.Is(err, keystore.ErrNotFound) {
 			t.Errorf("the values outlast their secret: %v", err)
 		}

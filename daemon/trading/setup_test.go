@@ -17,7 +17,7 @@ import (
 	"warder/daemon/secrets"
 	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"
-	"warder/daemon/secrets/source"
+	"warder/daemon/secrets/rotation"
 	"warder/daemon/trading"
 	"warder/daemon/trading/exchangekey"
 	"warder/daemon/trading/lease"
@@ -61,7 +61,7 @@ func newServer(t testing.TB) *testServer {
 		core.NewPolicyService(p.Policies, p.Registry, rules.StoredReviewer(p.Registry, s.Credentials), nil),
 		secrets.NewCredentialService(s.Credentials.Store,
 			trading.Exchanges{Store: s.Credentials, Risk: s.Risk, Policies: p.Policies, Clock: time.Now},
-			p.Policies, p.Tokens, nil, consumer.New(consumer.Config{DB: p.DB}), &source.Store{DB: p.DB}, time.Now),
+			p.Policies, p.Tokens, nil, consumer.New(consumer.Config{DB: p.DB}), &rotation.Store{DB: p.DB}, time.Now),
 		trading.NewLeaseService(leases, s.Credentials, profiles, p.Policies, p.Tokens, p.Registry,
 			func(context.Context, ...string) []string { return nil }),
 		trading.NewJournalService(s.Risk, s.Credentials),

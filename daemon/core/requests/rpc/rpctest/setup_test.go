@@ -20,7 +20,7 @@ import (
 	"warder/daemon/secrets"
 	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"
-	"warder/daemon/secrets/source"
+	"warder/daemon/secrets/rotation"
 	"warder/daemon/signin"
 	"warder/daemon/trading"
 	"warder/daemon/trading/exchangekey"
@@ -56,7 +56,7 @@ func services(p *accesstest.Pipeline, credentials *exchangekey.Store) []*rpc.Ser
 		core.NewPlanService(nil, nil, nil, nil), core.NewChangeService(),
 		signin.NewIssuerService(nil, nil, nil, feature.Self{}, nil), signin.NewFactorService(nil, nil, nil, nil, "", nil),
 		secrets.NewCredentialService(credentials.Store, noExchanges{},
-			p.Policies, p.Tokens, nil, consumer.New(consumer.Config{DB: p.DB}), &source.Store{DB: p.DB}, time.Now),
+			p.Policies, p.Tokens, nil, consumer.New(consumer.Config{DB: p.DB}), &rotation.Store{DB: p.DB}, time.Now),
 		secrets.NewKeyService(nil, nil),
 		trading.NewLeaseService(nil, nil, nil, nil, nil, nil, nil),
 		trading.NewRiskService(nil, nil, nil, nil, nil, nil, nil, nil), trading.NewBotService(nil, nil, nil, nil, nil, nil, nil, nil),
