@@ -35,10 +35,11 @@ const (
 	maxWait = 25 * time.Second
 	// maxWaiting bounds the memory of a node's waiting requests. Each counts as its names and requestWeight more.
 	maxWaiting, requestWeight = 500_000, 40
-	// longestTurn is how long a woken program that does not wait again keeps the next one waiting.
-	longestTurn = 2 * time.Second
-	// refusedTurn is the turn of a program that is no longer authenticated. It cannot wait again, and connects anew after its refusal.
-	refusedTurn = 500 * time.Millisecond
+	// longestSlotTime is how long a woken program that does not wait again keeps the next one waiting.
+	longestSlotTime = 2 * time.Second
+	// refusedSlotTime is how long the slot is held for a program that is no longer authenticated.
+	// It cannot wait again, and connects anew after its refusal.
+	refusedSlotTime = 500 * time.Millisecond
 
 	// reportAfterHeader asks a woken program to report its new versions only after so many milliseconds.
 	reportAfterHeader = "Warder-Report-After"
@@ -102,8 +103,8 @@ type heldSecret struct {
 func (l *longPolls) WaitForSecrets(ctx context.Context, request *warderv1.WaitForSecretsRequest) (*warderv1.WaitForSecretsResponse, error) {
 	p := &longPoll{longPolls: l, request: request, consumer: consumer.Key{Identity: rpc.CallerOf(ctx).Principal, ID: request.GetConsumer()}}
 	l.consumers.Hear(p.consumer)
-	l.rotations.endTurn(p.consumer)
-	l.revocations.endTurn(p.consumer)
+	l.rotations.release(p.consumer)
+	l.revocations.release(p.consumer)
 	weight := int64(requestWeight + len(request.GetSecrets()))
 	if !l.waiting.TryAcquire(weight) {
 		return nil, errTooManyWaiting
@@ -175,7 +176,7 @@ func (p *longPoll) wait(ctx context.Context, changes <-chan struct{}) (*warderv1
 			return nil, err
 		}
 		response.Waited, hasNews = durationpb.New(waited), hasLaterNews
-		if hasNews && p.awaitTurn(untilEnd, response, changes) {
+		if hasNews && p.waitToRespond(untilEnd, response, changes) {
 			return response, nil
 		}
 		if untilEnd.Err() != nil {
@@ -184,19 +185,19 @@ func (p *longPoll) wait(ctx context.Context, changes <-chan struct{}) (*warderv1
 	}
 }
 
-// awaitTurn reports whether the node may send a response with news now. Otherwise, the request has ended, or must be checked again.
-func (p *longPoll) awaitTurn(ctx context.Context, response *warderv1.WaitForSecretsResponse, changes <-chan struct{}) bool {
+// waitToRespond reports whether the node may send a response with news now. Otherwise, the request has ended, or must be checked again.
+func (p *longPoll) waitToRespond(ctx context.Context, response *warderv1.WaitForSecretsResponse, changes <-chan struct{}) bool {
 	if len(response.GetReadAgain()) == 0 {
 		return true
 	}
-	queue, longest := p.rotations, longestTurn
+	queue, longest := p.rotations, longestSlotTime
 	if p.losesValue {
 		queue = p.revocations
 	}
 	if !p.isAuthenticated {
-		longest = refusedTurn
+		longest = refusedSlotTime
 	}
-	if !queue.awaitTurn(ctx, p.consumer, longest, changes) {
+	if !queue.acquire(ctx, p.consumer, longest, changes) {
 		return false
 	}
 	if delay := queue.reportDelay().Milliseconds(); delay > 0 {
@@ -248,7 +249,7 @@ func (p *longPoll) check(ctx context.Context) (response *warderv1.WaitForSecrets
 		if mayRead && active.Number == 0 {
 			p.losesValue = true
 		}
-		// A program that waits for its turn must also learn that its old version was destroyed.
+		// A program that waits for a slot must also learn that its old version was destroyed.
 		hasNews = hasNews || held.revision != 0 && held.revision != active.Revision
 		held.revision = active.Revision
 	}

@@ -107,7 +107,7 @@ func toReport(who identity.Principal, request *warderv1.ReportMemberRequest) gro
 		}
 	}
 	if t := request.GetTurn(); t != nil {
-		report.Turn = &group.Turn{Overdue: t.GetOverdue().AsDuration(), Spread: t.GetSpread().AsDuration(), IsUrgent: t.GetUrgent()}
+		report.Turn = &group.SwitchRequest{Overdue: t.GetOverdue().AsDuration(), Spread: t.GetSpread().AsDuration(), IsUrgent: t.GetUrgent()}
 	}
 	return report
 }

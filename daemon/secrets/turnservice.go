@@ -13,14 +13,14 @@ import (
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/core/requests/rpc"
-	"warder/daemon/secrets/turn"
+	"warder/daemon/secrets/stagger"
 )
 
-type turnService struct{ turns turn.Store }
+type turnService struct{ turns stagger.Store }
 
 // turnParts lets the replicas of a program restart one after another.
 func turnParts(n *feature.Node) feature.Parts {
-	s := turnService{turn.Store{DB: n.DB, Clock: n.Clock}}
+	s := turnService{stagger.Store{DB: n.DB, Clock: n.Clock}}
 	return feature.Parts{
 		Name: "turns",
 		Services: []*rpc.Service{rpc.NewService[warderv1connect.TurnServiceHandler](warderv1connect.NewTurnServiceHandler, s, rpc.Rows{
@@ -31,7 +31,7 @@ func turnParts(n *feature.Node) feature.Parts {
 }
 
 func (s turnService) TakeTurn(ctx context.Context, request *warderv1.TakeTurnRequest) (*warderv1.TakeTurnResponse, error) {
-	program := turn.Program{Group: request.GetGroup(), Name: request.GetProgram()}
+	program := stagger.Program{Group: request.GetGroup(), Name: request.GetProgram()}
 	wait, err := s.turns.Take(ctx, rpc.CallerOf(ctx).Principal.Namespace, program, request.GetWithin().AsDuration())
 	return &warderv1.TakeTurnResponse{Wait: durationpb.New(wait)}, err
 }

@@ -12,34 +12,34 @@ import (
 )
 
 const (
-	// turnsPerProcessor is how many woken programs may be sending their requests. More would delay other callers.
-	turnsPerProcessor = 64
-	// maxTurns leaves half of the lane for linearizable requests to other callers, however many processors there are.
-	maxTurns = 256
-	// timePerTurn is a generous estimate of the processor time in which a program is woken, reads a secret, and waits again.
-	timePerTurn = 2 * time.Millisecond
+	// slotsPerProcessor is how many woken programs may be sending their requests. More would delay other callers.
+	slotsPerProcessor = 64
+	// maxSlots leaves half of the lane for linearizable requests to other callers, however many processors there are.
+	maxSlots = 256
+	// timePerSlot is a generous estimate of the processor time in which a program is woken, reads a secret, and waits again.
+	timePerSlot = 2 * time.Millisecond
 )
 
-// wakeQueue wakes programs as fast as the node serves them. A program's turn lasts until it waits again.
+// wakeQueue wakes programs as fast as the node serves them. A program holds a slot until it waits again.
 type wakeQueue struct {
-	turns  chan struct{} // has one element for each turn; a program waits in line to send one
+	slots  chan struct{} // has one element for each slot; a program waits in line to send one
 	length atomic.Int64  // how many programs wait in line
 
 	mu    sync.Mutex
-	woken map[consumer.Key]*time.Timer // each timer ends its program's turn; guarded by mu
+	woken map[consumer.Key]*time.Timer // each timer frees its program's slot; guarded by mu
 }
 
 func newWakeQueue() *wakeQueue {
-	turns := min(turnsPerProcessor*runtime.GOMAXPROCS(0), maxTurns)
-	return &wakeQueue{turns: make(chan struct{}, turns), woken: map[consumer.Key]*time.Timer{}}
+	slots := min(slotsPerProcessor*runtime.GOMAXPROCS(0), maxSlots)
+	return &wakeQueue{slots: make(chan struct{}, slots), woken: map[consumer.Key]*time.Timer{}}
 }
 
-// awaitTurn reports whether a program has got its turn before ctx has ended, or changes has signalled. The turn ends after longest.
-func (q *wakeQueue) awaitTurn(ctx context.Context, program consumer.Key, longest time.Duration, changes <-chan struct{}) bool {
+// acquire reports whether a program has got a slot before ctx has ended, or changes has signalled. It is freed after longest.
+func (q *wakeQueue) acquire(ctx context.Context, program consumer.Key, longest time.Duration, changes <-chan struct{}) bool {
 	q.length.Add(1)
 	defer q.length.Add(-1)
 	select {
-	case q.turns <- struct{}{}:
+	case q.slots <- struct{}{}:
 	case <-changes:
 		return false
 	case <-ctx.Done():
@@ -54,25 +54,25 @@ func (q *wakeQueue) awaitTurn(ctx context.Context, program consumer.Key, longest
 		if q.woken[program] == timer {
 			delete(q.woken, program)
 		}
-		<-q.turns
+		<-q.slots
 	})
 	q.woken[program] = timer
 	return true
 }
 
-// endTurn ends a program's turn, if it has one.
-func (q *wakeQueue) endTurn(program consumer.Key) {
+// release frees a program's slot, if it has one.
+func (q *wakeQueue) release(program consumer.Key) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if timer := q.woken[program]; timer != nil && timer.Stop() {
 		delete(q.woken, program)
-		<-q.turns
+		<-q.slots
 	}
 }
 
 // reportDelay returns how long a woken program should keep its report back, so that those in line get the change first.
 // The reports are then spread over twice as long, because each costs a write.
 func (q *wakeQueue) reportDelay() time.Duration {
-	untilEmpty := time.Duration(q.length.Load()) * timePerTurn / time.Duration(runtime.GOMAXPROCS(0))
+	untilEmpty := time.Duration(q.length.Load()) * timePerSlot / time.Duration(runtime.GOMAXPROCS(0))
 	return untilEmpty + rand.N(2*untilEmpty+1) //nolint:gosec // it is no secret
 }

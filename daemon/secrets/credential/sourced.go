@@ -12,7 +12,7 @@ import (
 	"warder/keystore/kv"
 )
 
-// This file has the versions of a secret that package source rotates.
+// This file has the versions of a secret that package rotation rotates.
 
 // Manager is a package that sets some fields of secrets, and keeps its own records about them.
 type Manager interface {

@@ -149,8 +149,8 @@ type Report struct {
 	State           State
 	Limit           time.Duration // of one test
 	Secrets         map[string]Use
-	Rejection       *Rejection // or nil
-	Turn            *Turn      // nil unless its turn to switch has come
+	Rejection       *Rejection     // or nil
+	Turn            *SwitchRequest // nil unless its turn to switch has come
 }
 
 // Use is a member's use of one secret.

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Turn is a member's request to switch.
-type Turn struct {
+// SwitchRequest is a member's request to switch.
+type SwitchRequest struct {
 	Overdue time.Duration // since its turn came
 	Spread  time.Duration // over which the turns of one change lie
 	// IsUrgent means that half of the old value's remaining life is over. The member then waits only for the first one.
@@ -57,7 +57,7 @@ func (v View) wantedBy(r Report, advice map[string]Advice) map[string]Use {
 }
 
 // waitFor returns when a member should ask again, or 0 if it may switch now.
-func (v View) waitFor(m *Member, turn Turn, wanted map[string]Use) time.Duration {
+func (v View) waitFor(m *Member, turn SwitchRequest, wanted map[string]Use) time.Duration {
 	if m.State == Down { // it has nothing to lose
 		return 0
 	}

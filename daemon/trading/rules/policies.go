@@ -101,7 +101,7 @@ func lettersOf(name string) string {
 }
 
 // Policy names the parts of a stored policy that probably do not do what its author meant.
-func Policy(doc policy.Document, review policy.Review) diagnose.Findings {
+func Policy(doc policy.Document, review policy.Mistakes) diagnose.Findings {
 	r := diagnose.Report{Check: warderv1.Check_CHECK_RULES}
 	name := doc.Namespace.String() + "/" + doc.ID.String()
 	for _, p := range slices.Concat(review.Errors, review.Warnings) {

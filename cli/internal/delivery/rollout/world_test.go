@@ -262,7 +262,7 @@ func (w *world) serveReport(s *slot, key group.Key, sent *rollout.Report) rollou
 		report.Rejection = &group.Rejection{Attempt: r.Attempt, Versions: rejected, Cause: r.Cause, IsOfStart: r.IsOfStart, HasQuit: r.HasQuit}
 	}
 	if t := sent.Turn; t != nil {
-		report.Turn = &group.Turn{Overdue: t.Overdue, Spread: w.spread, IsUrgent: t.IsUrgent}
+		report.Turn = &group.SwitchRequest{Overdue: t.Overdue, Spread: w.spread, IsUrgent: t.IsUrgent}
 	}
 	view := w.view()
 	answer := view.Apply(report)

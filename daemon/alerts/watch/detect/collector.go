@@ -139,8 +139,8 @@ func (o *ListedOrder) Describe() string {
 	return text
 }
 
-// Review says that a review has listed all orders of an account up to a time.
-type Review struct {
+// Reconciliation says that a review has listed all orders of an account up to a time.
+type Reconciliation struct {
 	Time time.Time `json:"time"`
 	// Open has the IDs of orders that were open then. It is complete for Symbols.
 	Open    []string `json:"open,omitempty"`
@@ -171,10 +171,10 @@ type Activity struct {
 	Orders  []Order             `json:"orders,omitempty"` // the first accepted ones
 	Listed  []ListedOrder       `json:"listed,omitempty"`
 
-	Expected  []Expected   `json:"expected,omitempty"`
-	Cancelled []string     `json:"cancelled,omitempty"`
-	Review    *Review      `json:"review,omitempty"`
-	Agent     *AgentReport `json:"agent,omitempty"`
+	Expected  []Expected      `json:"expected,omitempty"`
+	Cancelled []string        `json:"cancelled,omitempty"`
+	Review    *Reconciliation `json:"review,omitempty"`
+	Agent     *AgentReport    `json:"agent,omitempty"`
 
 	LacksIDs     bool `json:"lacks_ids,omitempty"` // of orders that did not fit
 	SpawnsOrders bool `json:"spawns_orders,omitempty"`
@@ -366,7 +366,7 @@ func (c *Collector) AddReviewed(credential string, orders []ListedOrder, now tim
 }
 
 // EndReview notes a complete review, after its orders.
-func (c *Collector) EndReview(credential string, r Review) {
+func (c *Collector) EndReview(credential string, r Reconciliation) {
 	if len(r.Open) > maxStored {
 		r.Open, r.Symbols = nil, nil
 	}

@@ -80,7 +80,7 @@ func (a *account) list(id, symbol, side string, qty float64) {
 }
 
 func (a *account) review(open ...string) {
-	a.collector.EndReview("sim/grid", detect.Review{Time: a.now, Open: open, Symbols: []string{"BTC/USDT"}})
+	a.collector.EndReview("sim/grid", detect.Reconciliation{Time: a.now, Open: open, Symbols: []string{"BTC/USDT"}})
 }
 
 func TestWhatExcusesASale(t *testing.T) {

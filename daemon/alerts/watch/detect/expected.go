@@ -149,7 +149,7 @@ func (a *Account) noteCancelled(ids []string) {
 }
 
 // noteOpenStops narrows the time in which each stop can have fired: one that is open has not fired yet, and one that is gone will not fire later.
-func (a *Account) noteOpenStops(r *Review) {
+func (a *Account) noteOpenStops(r *Reconciliation) {
 	for i := range a.Expected {
 		e := &a.Expected[i]
 		isReviewed := slices.ContainsFunc(r.Symbols, func(name string) bool { return symbol.Key(name) == e.Symbol })

@@ -142,7 +142,7 @@ type review struct {
 	isExtra  bool // it is part of no round
 	round    int  // the accounts at an exchange are two rounds apart, so they have their turns one after the other
 	pace     accountspec.ReviewPace
-	complete detect.Review
+	complete detect.Reconciliation
 	findings []detect.Finding
 }
 

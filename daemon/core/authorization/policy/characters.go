@@ -12,7 +12,7 @@ import (
 var mixedAlphabets = lazy.Regexp(`[A-Za-z][\p{Cyrillic}\p{Greek}]|[\p{Cyrillic}\p{Greek}][A-Za-z]`)
 
 // reviewCharacters finds the characters with which a person reads another policy than Cedar does.
-func reviewCharacters(text string) (review Review) {
+func reviewCharacters(text string) (review Mistakes) {
 	add := func(list *[]Problem, offset int, message, hint string) {
 		if len(*list) < maxProblems {
 			line, column := position(text, offset)

@@ -46,8 +46,8 @@ type Inventory struct {
 // ResourceLister returns "namespace/name" of all resources of a type, if they are known.
 type ResourceLister func(ResourceType) (ids []string, areKnown bool)
 
-// Review lists the parts of a valid policy that probably do not do what its author meant.
-type Review struct {
+// Mistakes lists the parts of a valid policy that probably do not do what its author meant.
+type Mistakes struct {
 	// Errors are forbids that miss what they name, permits of "warder secret allow" for an unknown identity, and characters that mislead
 	// a reader. A node refuses to store such a policy, but keeps using a stored one.
 	Errors   []Problem
@@ -111,8 +111,8 @@ func (r *Reviewer) Check(doc Document) (warnings []Problem, coverage []string, e
 }
 
 // Reviews yields each valid policy of a set with its review, sorted by name.
-func (r *Reviewer) Reviews(s *Set) iter.Seq2[Document, Review] {
-	return func(yield func(Document, Review) bool) {
+func (r *Reviewer) Reviews(s *Set) iter.Seq2[Document, Mistakes] {
+	return func(yield func(Document, Mistakes) bool) {
 		byName := func(a, b *compiledDocument) int { return cmp.Compare(a.document.fullName(), b.document.fullName()) }
 		withoutToken := s.permitsWithoutToken(r.Identities)
 		r.Stored = s
@@ -125,7 +125,7 @@ func (r *Reviewer) Reviews(s *Set) iter.Seq2[Document, Review] {
 }
 
 // review checks one policy. The statements that excused has get only warnings. withoutToken is the result of [Set.permitsWithoutToken].
-func (r *Reviewer) review(d *compiledDocument, excused *Set, withoutToken map[cedar.PolicyID]identity.Principal) (review Review) {
+func (r *Reviewer) review(d *compiledDocument, excused *Set, withoutToken map[cedar.PolicyID]identity.Principal) (review Mistakes) {
 	review = reviewCharacters(d.document.Text)
 	list := make(cedar.PolicyList, len(d.statements))
 	for n, s := range d.statements {
@@ -161,7 +161,7 @@ type statementReviewer struct {
 	*Reviewer
 	statement statement
 	text      statementSource
-	found     *Review
+	found     *Mistakes
 }
 
 // add appends a problem at the position of a word, unless the list is full or has it already.

@@ -1,6 +1,6 @@
-// Package turn tells the replicas of a program when to restart, so that they do it one after another. With random delays, several would
+// Package stagger tells the replicas of a program when to restart, so that they do it one after another. With random delays, several would
 // often be down together.
-package turn
+package stagger
 
 import (
 	"context"

@@ -1,4 +1,4 @@
-package turn_test
+package stagger_test
 
 import (
 	"fmt"
@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"warder/daemon/core/authorization/identity"
-	"warder/daemon/secrets/turn"
+	"warder/daemon/secrets/stagger"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
 )
@@ -15,10 +15,10 @@ import (
 func TestTurnsLieApartWithinTheirBound(t *testing.T) {
 	db, _ := keystoretest.Open(t)
 	now, shop := time.Now(), identity.MustName("shop")
-	store := turn.Store{DB: db, Clock: func() time.Time { return now }}
+	store := stagger.Store{DB: db, Clock: func() time.Time { return now }}
 	take := func(namespace identity.Name, group string, replica int) time.Duration {
 		t.Helper()
-		wait, err := store.Take(t.Context(), namespace, turn.Program{Group: group, Name: fmt.Sprint(replica)}, time.Minute)
+		wait, err := store.Take(t.Context(), namespace, stagger.Program{Group: group, Name: fmt.Sprint(replica)}, time.Minute)
 		if err != nil || wait < 0 || wait > time.Minute {
 			t.Fatalf("replica %d waits %s: %v", replica, wait, err)
 		}
