@@ -144,7 +144,7 @@ simulate:
 .PHONY: simulate-rollouts
 # Check the rules of rollouts against simulated programs in 100,000 histories; HISTORIES= runs another number.
 simulate-rollouts:
-	GOGC=400 go test -vet=off -v -count 1 -timeout 0 -run TestSimulation ./cli/internal/delivery/rollout -histories $(or $(HISTORIES),100000)
+	GOGC=400 go test -vet=off -v -count 1 -timeout 0 -run TestSimulation ./cli/agent/delivery/rollout -histories $(or $(HISTORIES),100000)
 
 # The packages that start goroutines or share data between them. Package cli has the tests of the packages below cli/internal,
 # and the products test whole nodes.

@@ -11,7 +11,7 @@ import (
 	"syscall"
 
 	"warder/cli"
-	"warder/cli/internal/process"
+	"warder/cli/agent/process"
 	"warder/internal/gctuning"
 	"warder/internal/version"
 )

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"warder/api/client"
-	"warder/cli/internal/delivery"
+	"warder/cli/agent/delivery"
 	"warder/cli/internal/failure"
 	"warder/internal/dblogin"
 )

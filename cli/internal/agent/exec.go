@@ -16,13 +16,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"warder/api/client"
+	"warder/cli/agent/child"
+	"warder/cli/agent/delivery"
+	"warder/cli/agent/delivery/rollout"
+	"warder/cli/agent/process"
 	"warder/cli/internal/command"
-	"warder/cli/internal/delivery"
-	"warder/cli/internal/delivery/child"
-	"warder/cli/internal/delivery/rollout"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
-	"warder/cli/internal/process"
 	"warder/cli/internal/session"
 )
 

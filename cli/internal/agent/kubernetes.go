@@ -11,11 +11,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"warder/cli/agent/delivery"
+	"warder/cli/agent/kubernetes"
+	"warder/cli/agent/kubesecret"
 	"warder/cli/internal/command"
-	"warder/cli/internal/delivery"
-	"warder/cli/internal/delivery/kubesecret"
 	"warder/cli/internal/failure"
-	"warder/cli/internal/kubernetes"
 	"warder/cli/internal/session"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"sync"
 
-	"warder/cli/internal/delivery"
+	"warder/cli/agent/delivery"
 )
 
 // answerLockTests runs a probe whenever a rotation asks whether the program works, until stop is called. The result changes

@@ -14,8 +14,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"warder/cli/internal/mask"
-	"warder/cli/internal/process"
+	"warder/cli/agent/mask"
+	"warder/cli/agent/process"
 	"warder/cli/internal/session"
 )
 

@@ -6,8 +6,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"warder/api/client"
+	"warder/cli/agent/delivery"
 	"warder/cli/internal/command"
-	"warder/cli/internal/delivery"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/session"
 )

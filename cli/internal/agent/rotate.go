@@ -10,8 +10,8 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/cli/agent/delivery"
 	"warder/cli/internal/command"
-	"warder/cli/internal/delivery"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/session"
 )

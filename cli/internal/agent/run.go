@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"warder/cli/internal/delivery/child"
+	"warder/cli/agent/child"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/nodejs"
 	"warder/cli/internal/session"

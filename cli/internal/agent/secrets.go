@@ -12,10 +12,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"warder/api/client"
+	"warder/cli/agent/delivery"
+	secretfiles "warder/cli/agent/files"
 	"warder/cli/internal/certfile"
 	"warder/cli/internal/command"
-	"warder/cli/internal/delivery"
-	secretfiles "warder/cli/internal/delivery/files"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/session"
 )

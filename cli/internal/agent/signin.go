@@ -14,8 +14,8 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
+	"warder/cli/agent/delivery"
 	"warder/cli/internal/certfile"
-	"warder/cli/internal/delivery"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/session"
 	"warder/cli/internal/settings"

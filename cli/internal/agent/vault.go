@@ -13,9 +13,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"warder/cli/agent"
+	"warder/cli/agent/delivery"
 	"warder/cli/agent/vault"
 	"warder/cli/internal/certfile"
-	"warder/cli/internal/delivery"
 	"warder/cli/internal/failure"
 	"warder/internal/lazy"
 	"warder/internal/usertext"

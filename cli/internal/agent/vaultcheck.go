@@ -10,8 +10,8 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
+	"warder/cli/agent/delivery"
 	"warder/cli/agent/vault"
-	"warder/cli/internal/delivery"
 	"warder/cli/internal/input"
 )
 

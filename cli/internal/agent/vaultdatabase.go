@@ -5,9 +5,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"warder/cli/agent/delivery"
 	"warder/cli/agent/vault"
 	"warder/cli/internal/command"
-	"warder/cli/internal/delivery"
 	"warder/cli/internal/failure"
 )
 

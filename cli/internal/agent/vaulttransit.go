@@ -12,9 +12,9 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
+	"warder/cli/agent/delivery"
 	"warder/cli/agent/vault"
 	"warder/cli/internal/command"
-	"warder/cli/internal/delivery"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/session"
 )

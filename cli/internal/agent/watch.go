@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"warder/api/client"
+	"warder/cli/agent/delivery"
 	"warder/cli/internal/command"
-	"warder/cli/internal/delivery"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/output"
 	"warder/cli/internal/session"

@@ -6,9 +6,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"warder/cli/agent/kubernetes"
 	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
-	"warder/cli/internal/kubernetes"
 	"warder/cli/internal/session"
 	"warder/internal/wait"
 )

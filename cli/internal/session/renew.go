@@ -26,12 +26,12 @@ import (
 	"warder/api/client"
 	"warder/api/sessioncert"
 	warderv1 "warder/api/warder/v1"
+	"warder/cli/agent/process"
 	"warder/cli/devicekey"
 	"warder/cli/internal/certfile"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
-	"warder/cli/internal/process"
 	"warder/cli/internal/settings"
 )
 

@@ -7,7 +7,7 @@
 //   - There is a way back: the group keeps its last good versions, and a failure stops it (wayback.go).
 //   - Blame needs a comparison: a version has failed only if another one then works (blame.go).
 //
-// The members' side is cli/internal/delivery/rollout, which also has the simulation of both.
+// The members' side is cli/agent/delivery/rollout, which also has the simulation of both.
 package group
 
 import (
