@@ -170,7 +170,7 @@ REPETITIVE := FailoverTakesLessThanASecond|NodeWithAWrongClock|CrashBeforeEachDi
 # Run the race detector on replication, the audit log and the path of an order.
 race: deps-test
 	$(RACE) -skip '$(REPETITIVE)' ./cluster ./cluster/transport ./daemon/core/requests/audit \
-		./daemon/trading/gateway/... ./daemon/trading/risk/deadman ./daemon/trading/lease ./daemon/core/requests/ratelimit ./cli/agent
+		./daemon/trading/gateway/... ./daemon/trading/risk/deadman ./daemon/trading/lease ./daemon/core/requests/ratelimit ./cli/agent/botproxy
 	$(RACE) -run '$(CONCURRENT_RISK)' ./daemon/trading/risk
 
 # These tests send requests at the same time, or let them wait for each other.

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/cli/agent"
+	"warder/cli/agent/botproxy"
 	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/testnode"
 )
@@ -18,7 +18,7 @@ func TestProfilesDecideTheLinesForLibraries(t *testing.T) {
 		f.Warder("identity create workload:default/bot --out $DIR/bot")
 		f.Pipe(`permit (principal is Workload, action, resource);`, "policy put default/bot -")
 		base := "127.0.0.1:8450/"
-		if !agent.ChecksUsers {
+		if !botproxy.ChecksUsers {
 			base += "TOKEN/"
 		}
 		for i, c := range []struct {

@@ -5,7 +5,7 @@
 //
 //	server := vault.NewServer(token)
 //	err := server.Mount("secret", &vault.KV{…})
-//	err = agent.ServeOwnUser(ctx, listener, server, log)
+//	err = botproxy.ServeOwnUser(ctx, listener, server, log)
 //
 // Each engine has a file here, and its flags have one in cli/internal/agent.
 package vault
@@ -19,7 +19,7 @@ import (
 	"strings"
 	"time"
 
-	"warder/cli/agent"
+	"warder/cli/agent/botproxy"
 )
 
 // answerTimeout bounds the work for one request, so that the error still arrives before the connection's deadline.
@@ -92,7 +92,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *Server) answer(ctx context.Context, r *http.Request) (*Response, error) {
-	if agent.MayComeFromWebPage(r) {
+	if botproxy.MayComeFromWebPage(r) {
 		return nil, Errorf(http.StatusForbidden, "the agent refuses requests that may come from web pages; call 127.0.0.1 or localhost")
 	}
 	if r.Header.Get("X-Vault-Wrap-TTL") != "" { // the client would pass the secret on as if it were wrapped

@@ -21,7 +21,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/sync/errgroup"
 
-	"warder/cli/agent"
+	"warder/cli/agent/botproxy"
 	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/output"
@@ -151,7 +151,7 @@ func ignoreHangups(sess *session.Session) (stop func()) {
 
 // runningAgent is an agent that serves requests.
 type runningAgent struct {
-	agent   *agent.Agent
+	agent   *botproxy.Agent
 	address string
 	wait    func() error      // returns when the agent has stopped
 	bot     settings.BotFile  // zero without bot.json
@@ -213,11 +213,11 @@ func startAgent(ctx context.Context, sess *session.Session, o agentOptions) (*ru
 		exchangeKeys[bot.Exchange] = bot.LeaseKey
 	}
 	maps.Copy(exchangeKeys, o.leases)
-	served, err := agent.New(ctx, agent.Config{
+	served, err := botproxy.New(ctx, botproxy.Config{
 		Client: c.Client, Identity: id.String(), Dir: cmp.Or(o.dir, sess.Getenv("STATE_DIRECTORY"), agentDirectory(sess, id.Host+id.Path)),
 		LeaseTTL: o.leaseTTL, KeptKey: bot.LeaseKey, AnyUser: o.anyUser, SystemCAs: sess.Getenv("SSL_CERT_FILE"), Proxy: http.ProxyFromEnvironment, Log: sess.Noticef,
 		Credential: bot.Credential, ExchangeKeys: exchangeKeys, FIXHosts: routes.tlsHosts(), RefuseRealKeys: bot.Bot != "" && !o.allowRealKeys,
-		RequireToken: o.requireToken || agent.NeedsToken(strings.TrimPrefix(o.listen, "unix://")) || routes.needToken(),
+		RequireToken: o.requireToken || botproxy.NeedsToken(strings.TrimPrefix(o.listen, "unix://")) || routes.needToken(),
 		Network:      sess.Env.Network,
 	})
 	if err != nil {

@@ -9,14 +9,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"warder/cli/agent"
+	"warder/cli/agent/botproxy"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/session"
 )
 
 // fixRoute is one value of --fix.
 type fixRoute struct {
-	agent.FIXRoute
+	botproxy.FIXRoute
 	local, host string
 	listener    net.Listener
 }
@@ -59,7 +59,7 @@ func (routes fixRoutes) tlsHosts() (hosts []string) {
 }
 
 func (routes fixRoutes) needToken() bool {
-	return slices.ContainsFunc(routes, func(r *fixRoute) bool { return agent.NeedsToken(strings.TrimPrefix(r.local, "unix://")) })
+	return slices.ContainsFunc(routes, func(r *fixRoute) bool { return botproxy.NeedsToken(strings.TrimPrefix(r.local, "unix://")) })
 }
 
 // listen opens all listeners, or none.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"warder/cli/agent"
+	"warder/cli/agent/botproxy"
 	"warder/cli/agent/delivery"
 	"warder/cli/agent/vault"
 	"warder/cli/internal/certfile"
@@ -95,7 +95,7 @@ func (o vaultOptions) startVault(w *delivery.Source) (serve func(context.Context
 		var checking sync.WaitGroup
 		defer checking.Wait()
 		checking.Go(func() { o.warnOfWrongNames(ctx, w) })
-		return agent.ServeOwnUser(ctx, listener, server, w.Noticef)
+		return botproxy.ServeOwnUser(ctx, listener, server, w.Noticef)
 	}, nil
 }
 

@@ -18,7 +18,7 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
-	"warder/cli/agent"
+	"warder/cli/agent/botproxy"
 	"warder/cli/internal/certfile"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
@@ -188,7 +188,7 @@ func (s *botSetup) addLibraries(file settings.BotFile) {
 	if !file.TakesStakes && file.LoginGrant+file.FIXGateway == "" && !s.hints.GetNoCcxt() {
 		s.Next = append(s.Next, "ccxt ignores proxyUrl for WebSockets; docs/guides/websockets.md has the lines for those")
 	}
-	if !agent.ChecksUsers {
+	if !botproxy.ChecksUsers {
 		s.Next = append(s.Next, "replace TOKEN by the content of the file that the agent names when it starts")
 	}
 }
@@ -212,7 +212,7 @@ func createBotLease(ctx context.Context, c *session.Client, file settings.BotFil
 // libraryLines returns the settings for the usual libraries, by library.
 func libraryLines(file settings.BotFile, hints *warderv1.ClientHints, lease map[string]string) map[string]string {
 	base := agentURL
-	if !agent.ChecksUsers {
+	if !botproxy.ChecksUsers {
 		base += "TOKEN/"
 	}
 	socketBase := "ws" + strings.TrimPrefix(base, "http") + "x/"

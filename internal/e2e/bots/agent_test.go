@@ -20,7 +20,7 @@ import (
 	"github.com/coder/websocket"
 
 	"warder/api/client"
-	"warder/cli/agent"
+	"warder/cli/agent/botproxy"
 	"warder/internal/testkit/memnet"
 	"warder/internal/wsconn"
 )
@@ -28,7 +28,7 @@ import (
 // recordingAgent is an agent in the test's process. It records what bots send and get, which is readable unless they use TLS.
 type recordingAgent struct {
 	net.Listener
-	served *agent.Agent
+	served *botproxy.Agent
 	caFile string
 
 	mu    sync.Mutex
@@ -42,12 +42,12 @@ type recordedConn struct {
 }
 
 // startAgent starts an agent that reaches only the simulated exchanges.
-func (s *session) startAgent(configure ...func(*agent.Config)) *recordingAgent {
+func (s *session) startAgent(configure ...func(*botproxy.Config)) *recordingAgent {
 	t, roots := s.t, x509.NewCertPool()
 	authorities, err := os.ReadFile(s.caFile)
 	must(t, err)
 	roots.AppendCertsFromPEM(authorities)
-	config := agent.Config{
+	config := botproxy.Config{
 		Client: s.bot, Identity: "bot", Dir: t.TempDir(), LeaseTTL: time.Hour, KeptKey: string(s.leaseFields["api_key"]), AnyUser: true, Log: t.Logf,
 		Proxy: http.ProxyURL(&url.URL{Scheme: "http", Host: s.proxy}), Roots: roots, Network: memnet.Of(t),
 		ExchangeKeys: map[string]string{s.name: string(s.leaseFields["api_key"])},
@@ -55,7 +55,7 @@ func (s *session) startAgent(configure ...func(*agent.Config)) *recordingAgent {
 	for _, change := range configure {
 		change(&config)
 	}
-	served, err := agent.New(t.Context(), config)
+	served, err := botproxy.New(t.Context(), config)
 	must(t, err)
 	a := &recordingAgent{served: served, caFile: served.CAFile(), Listener: memnet.Listen(t)}
 	ctx, stop := context.WithCancel(context.Background())

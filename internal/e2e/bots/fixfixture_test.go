@@ -21,7 +21,7 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
-	"warder/cli/agent"
+	"warder/cli/agent/botproxy"
 	"warder/internal/testkit/seedtest"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/stubexchange/engine"
@@ -156,7 +156,7 @@ func (s *fixSession) startFIXAgent() *recordingAgent {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	must(s.t, err)
 	a, ended := &recordingAgent{Listener: listener, served: s.startAgent().served}, make(chan error, 1)
-	go func() { ended <- a.served.ServeFIX(s.t.Context(), a, agent.FIXRoute{Address: s.address}) }()
+	go func() { ended <- a.served.ServeFIX(s.t.Context(), a, botproxy.FIXRoute{Address: s.address}) }()
 	s.t.Cleanup(func() { must(s.t, <-ended) })
 	return a
 }

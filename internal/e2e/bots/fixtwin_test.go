@@ -16,7 +16,7 @@ import (
 	"github.com/quickfixgo/quickfix"
 	"github.com/quickfixgo/quickfix/config"
 
-	"warder/cli/agent"
+	"warder/cli/agent/botproxy"
 	"warder/internal/testkit/stubexchange/engine"
 	"warder/internal/testkit/stubexchange/fixexchange"
 )
@@ -97,9 +97,9 @@ func (w *fixTwin) useAgent(dir string) {
 	start := func() (stop func()) {
 		listener, err := net.Listen("tcp", "127.0.0.1:0")
 		must(w.t, err)
-		served, ended := w.startAgent(func(c *agent.Config) { c.Dir = dir }).served, make(chan error, 1)
+		served, ended := w.startAgent(func(c *botproxy.Config) { c.Dir = dir }).served, make(chan error, 1)
 		ctx, cancel := context.WithCancel(w.t.Context())
-		go func() { ended <- served.ServeFIX(ctx, listener, agent.FIXRoute{Address: w.address}) }()
+		go func() { ended <- served.ServeFIX(ctx, listener, botproxy.FIXRoute{Address: w.address}) }()
 		address.Store(listener.Addr().String())
 		stop = sync.OnceFunc(func() { cancel(); must(w.t, <-ended) })
 		w.t.Cleanup(stop)

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"warder/api/gateway"
-	"warder/cli/agent"
+	"warder/cli/agent/botproxy"
 	"warder/daemon/exchange/wire"
 	"warder/internal/testkit/memnet"
 )
@@ -44,7 +44,7 @@ func TestTheAgentReportsOrRefusesARealKey(t *testing.T) {
 		if text, err := os.ReadFile(filepath.Join(u.dir, "a", "bot.json")); !strings.Contains(string(text), `"refusesRealKeys": true`) {
 			t.Errorf("bot.json is %s, %v", text, err)
 		}
-		refusing := s.startAgent(func(c *agent.Config) { c.RefuseRealKeys = true })
+		refusing := s.startAgent(func(c *botproxy.Config) { c.RefuseRealKeys = true })
 		for _, m := range loadTwinMarkets(t) {
 			got := order(withRealKey(t, m, refusing.Addr().String()))
 			if got.outcome != gateway.Refused || !strings.Contains(got.body, "signed with a real key") {

@@ -14,7 +14,7 @@ import (
 	"warder/api/client"
 	"warder/api/gateway"
 	warderv1 "warder/api/warder/v1"
-	"warder/cli/agent"
+	"warder/cli/agent/botproxy"
 	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/stubexchange/engine"
@@ -42,7 +42,7 @@ func (s *session) dialAsBot(cfg client.Config) *client.Client {
 
 // relayThrough starts an agent whose client has these settings.
 func (r relayTest) relayThrough(cfg client.Config) *recordingAgent {
-	return r.startAgent(func(config *agent.Config) { config.Client = r.dialAsBot(cfg) })
+	return r.startAgent(func(config *botproxy.Config) { config.Client = r.dialAsBot(cfg) })
 }
 
 // asTwoNodes returns the settings of a bot's client that takes the node for two. It reaches the first one over the link.

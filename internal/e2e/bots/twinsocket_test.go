@@ -22,7 +22,7 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
-	"warder/cli/agent"
+	"warder/cli/agent/botproxy"
 	"warder/internal/sockets"
 	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubexchange"
@@ -189,7 +189,7 @@ func (w *streamTwins) startAgent() {
 	c, err := client.Dial(cfg)
 	must(w.t, err)
 	outside := w.transportToExchange(w.toExchange)
-	served, err := agent.New(w.t.Context(), agent.Config{
+	served, err := botproxy.New(w.t.Context(), botproxy.Config{
 		Client: c, Identity: "bot", Dir: w.agentDir, LeaseTTL: time.Hour, AnyUser: true, Log: func(string, ...any) {},
 		Network: sockets.Network{DialFunc: outside.DialContext}, Proxy: outside.Proxy, Roots: outside.TLSClientConfig.RootCAs,
 	})
