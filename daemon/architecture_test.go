@@ -18,13 +18,26 @@ const module = "warder"
 // The patterns match the paths of packages within the module.
 const (
 	testPackages    = `.*test|internal/(e2e|testkit)(/.*)?|hsm/wycheproof`
-	programPackages = `cli/(warder|manpages)(/.*)?` // they put the parts together
-	productPackages = `daemon/[a-z]+`               // they have the constructors and the services
+	programPackages = `cli/(warder|manpages)(/.*)?`                      // they put the parts together
+	servicePackages = `daemon/[a-z]+|daemon/core/(` + coreServices + `)` // they have the constructors and the services
 	frontEnds       = `daemon/(core/(requests/rpc|feature)|signin/oauth|trading/gateway/(rest|websocket|fix))`
 )
 
 // products are the folders of daemon. Each imports only those before it.
 const products = "core|signin|exchange|secrets|trading|devices|alerts"
+
+// coreServices are the groups of core that have services.
+const coreServices = "requests|authorization|custody|lifecycle"
+
+// coreImports has a row for each group of core, with the packages of other groups that its logic may import.
+var coreImports = map[string]string{
+	"requests": `authorization/(approval|identity|identity/registry|policy|token)|custody/(pki|seal)|` +
+		`lifecycle/(config|product)|storage/.*`,
+	"authorization": `requests/(access|audit|effect|problem)|custody/backup|lifecycle/upgrade|storage/.*`,
+	"custody":       `requests/(audit|problem)|authorization/(identity|identity/registry|singleuse)|lifecycle/(attention|migrate)|storage/.*`,
+	"lifecycle":     `requests/(audit|problem)|authorization/(identity|identity/registry|policy)|custody/seal|storage/.*`,
+	"storage":       `requests/problem`,
+}
 
 // exchangeOrder lists the packages below daemon/exchange. Each imports only those before it.
 const exchangeOrder = "money symbol syntax wire allowlist fixmsg framing wallet secretfield trade expr loginspec accountspec broker wsstream fixsession profiles catalog profile"
@@ -49,8 +62,17 @@ var layeringRules = []struct{ rule, from, exceptFrom, to, exceptTo string }{
 	{rule: "secrets imports only core and signin", from: within("secrets"), to: `daemon/.*`, exceptTo: within("core|signin|secrets")},
 	{rule: "trading imports neither devices nor alerts", from: within("trading"), to: within("devices|alerts")},
 	{rule: "devices imports neither exchange, trading nor alerts", from: within("devices"), to: within("exchange|trading|alerts")},
-	{rule: "the logic of a product knows no product's services", from: `daemon/[a-z]+/.*`, to: productPackages},
-	{rule: "the logic of a product imports no front end", from: `daemon/[a-z]+/.*`, exceptFrom: `daemon/core/(feature|requests/rpc/rpctest)`, to: frontEnds},
+	{rule: "the logic of a product knows no services", from: `daemon/[a-z]+/.*`, exceptFrom: servicePackages, to: servicePackages},
+	{
+		rule: "the logic of a product imports no front end",
+		from: `daemon/[a-z]+/.*`, exceptFrom: servicePackages + `|daemon/core/(feature|requests/rpc/rpctest)`, to: frontEnds,
+	},
+	{rule: "no group of core imports core's constructor", from: `daemon/core/.*`, to: `daemon/core`},
+	{rule: "the services of requests use no others", from: `daemon/core/requests`, to: servicePackages},
+	{
+		rule: "the services of authorization and custody use only those of requests",
+		from: `daemon/core/(authorization|custody)`, to: servicePackages, exceptTo: `daemon/core/requests`,
+	},
 	{rule: "only core uses the seal", from: within(products), exceptFrom: within("core"), to: `daemon/core/custody/seal`},
 	{rule: "rpc is a framework, and has no service", from: `daemon/core/requests/rpc`, to: `api/warder/v1/warderv1connect`},
 	{rule: "nothing imports the tools", from: `.*`, exceptFrom: `internal/tools/.*`, to: `internal/tools/.*`},
@@ -70,6 +92,14 @@ func brokenRules(importer, imported string) (broken []string) {
 	for _, r := range layeringRules {
 		if matches(r.from, importer) && !matches(r.exceptFrom, importer) && matches(r.to, imported) && !matches(r.exceptTo, imported) {
 			broken = append(broken, r.rule)
+		}
+	}
+	for group, allowed := range coreImports {
+		if !matches(`daemon/core/`+group+`/.*`, importer) || matches(testPackages, importer) {
+			continue
+		}
+		if matches(within("core"), imported) && !matches(`daemon/core/(`+group+`/.*|`+allowed+`)`, imported) {
+			broken = append(broken, "of the other groups of core, the logic of "+group+" imports only "+allowed)
 		}
 	}
 	place := func(name string) int {
@@ -93,6 +123,11 @@ func TestLayering(t *testing.T) {
 		if short, isInExchange := strings.CutPrefix(importer, "daemon/exchange/"); isInExchange && !slices.Contains(strings.Fields(exchangeOrder), short) {
 			t.Errorf("%s has no place in exchangeOrder", importer)
 		}
+		if short, isInCore := strings.CutPrefix(importer, "daemon/core/"); isInCore && short != "feature" {
+			if group, _, _ := strings.Cut(short, "/"); coreImports[group] == "" {
+				t.Errorf("%s belongs to none of the groups in coreImports", importer)
+			}
+		}
 		for _, imported := range imports {
 			for _, rule := range brokenRules(importer, imported) {
 				t.Errorf("%s imports %s, but the rule is: %s", importer, imported, rule)
@@ -105,10 +140,16 @@ func TestLayeringRulesRefuseWrongImports(t *testing.T) {
 	for _, wrong := range [][2]string{
 		{"hsm/pkcs11", "keystore"}, {"keystore/kv", "cluster"}, {"cluster", "api/reason"}, {"api/client", "hsm"},
 		{"internal/durable", "keystore/kv"}, {"cli/agent", "daemon/exchange/broker"}, {"cli", "keystore"}, {"daemon", "cli"},
-		{"daemon/trading/risk", "daemon"}, {"daemon/trading/risk", "daemon/core/requests/rpc"}, {"daemon/core/requests/rpc", "daemon/core"}, {"daemon/signin/oauth", "daemon/trading/gateway/rest"},
-		{"daemon/trading/risk", "daemon/secrets"}, {"daemon/core/requests/rpc", "api/warder/v1/warderv1connect"}, {"daemon/devices/ca", "daemon/trading/risk"},
+		{"daemon/trading/risk", "daemon"}, {"daemon/trading/risk", "daemon/core/requests/rpc"}, {"daemon/core/requests/rpc", "daemon/core"},
+		{"daemon/signin/oauth", "daemon/trading/gateway/rest"},
+		{"daemon/trading/risk", "daemon/secrets"}, {"daemon/core/requests/rpc", "api/warder/v1/warderv1connect"},
+		{"daemon/devices/ca", "daemon/trading/risk"},
 		{"daemon/exchange/expr", "daemon/exchange/broker"}, {"daemon/exchange/wire", "daemon/exchange/expr"}, {"daemon/exchange/broker", "daemon/exchange/catalog"},
 		{"cli", "internal/tools/stall"}, {"daemon/secrets", "daemon/core/custody/seal"}, {"daemon/secrets/credential", "daemon/exchange/broker"},
+		{"daemon/core/authorization/policy", "daemon/core/authorization"}, {"daemon/trading/risk", "daemon/core/custody"},
+		{"daemon/core/requests", "daemon/core/authorization"}, {"daemon/core/authorization", "daemon/core/lifecycle"},
+		{"daemon/core/lifecycle", "daemon/core"}, {"daemon/core/storage/kvread", "daemon/core/authorization/identity"},
+		{"daemon/core/authorization/token", "daemon/core/custody/seal"}, {"daemon/core/custody/backup", "daemon/core/requests/access"},
 		{"daemon", "hsm/hsmtest"}, // its RSA keys are public
 		{"cli/warder", "internal/testkit/stubexchange"}, {"daemon/core/authorization/token", "internal/testkit/virtualtime"},
 	} {

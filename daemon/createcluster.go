@@ -9,12 +9,12 @@ import (
 	"os"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core"
 	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/authorization/token"
 	"warder/daemon/core/custody/pki"
 	"warder/daemon/core/custody/seal"
+	"warder/daemon/core/lifecycle"
 	"warder/daemon/core/lifecycle/product"
 	"warder/daemon/core/lifecycle/upgrade"
 	"warder/daemon/core/requests/rpc"
@@ -136,7 +136,7 @@ func parseFirstOperator(request *warderv1.InitClusterRequest) (identity.Principa
 
 // newIdentity returns the first member's node.json.
 func (c *clusterCreation) newIdentity(ctx context.Context) (seal.NodeIdentity, error) {
-	hosts, err := core.CertificateHosts(c.cfg.Cluster.Advertise, c.apiURL())
+	hosts, err := lifecycle.CertificateHosts(c.cfg.Cluster.Advertise, c.apiURL())
 	if err != nil {
 		return seal.NodeIdentity{}, err
 	}

@@ -1,7 +1,7 @@
 package daemon
 
 import (
-	"warder/daemon/core"
+	"warder/daemon/core/lifecycle"
 	"warder/daemon/core/lifecycle/upgrade"
 	"warder/daemon/trading/outage"
 	"warder/internal/version"
@@ -18,7 +18,7 @@ func (m *member) describe() []byte {
 	description.WhyUnfit = m.whyUnfit()
 	description.Fit = description.WhyUnfit == ""
 	if token, err := m.keeper.Token(); err == nil {
-		description.SealType, description.RootKeyBits = core.SealType(token.Info()), token.Info().RootKeyBits()
+		description.SealType, description.RootKeyBits = lifecycle.SealType(token.Info()), token.Info().RootKeyBits()
 	}
 	return description.Encode()
 }

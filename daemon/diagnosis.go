@@ -8,9 +8,9 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core"
 	"warder/daemon/core/authorization/identity/registry"
 	"warder/daemon/core/custody/seal"
+	"warder/daemon/core/lifecycle"
 	"warder/daemon/core/lifecycle/attention"
 	"warder/daemon/core/lifecycle/diagnose"
 	"warder/daemon/core/requests/rpc"
@@ -18,13 +18,13 @@ import (
 	"warder/internal/roca"
 )
 
-// Diagnose implements [core.Examiner].
+// Diagnose implements [lifecycle.Examiner].
 func (m *member) Diagnose(ctx context.Context) (*warderv1.DiagnoseResponse, error) {
 	if full := m.fullDiskProblem(); full.Problem != "" {
 		return m.newDiagnosis(diagnose.FromConditions(warderv1.Check_CHECK_SERVICE, full), diagnose.Disk(m.cfg.DataDir)), nil
 	}
 	if m.WasRemoved() { // the other checks would advise to recover the quorum
-		return m.newDiagnosis(diagnose.FromConditions(warderv1.Check_CHECK_QUORUM, core.Removed)), nil
+		return m.newDiagnosis(diagnose.FromConditions(warderv1.Check_CHECK_QUORUM, lifecycle.Removed)), nil
 	}
 	members, err := m.raft.ProbeMembers(ctx)
 	if err != nil {
@@ -76,12 +76,12 @@ func (m *member) factorableKeys(ctx context.Context) (found []attention.Conditio
 	return found
 }
 
-// DebugData implements [core.Examiner].
+// DebugData implements [lifecycle.Examiner].
 func (m *member) DebugData() (*warderv1.GetDebugDataResponse, error) {
 	return diagnose.DebugData(m.cfg, m.recentLog, m.metrics.registry)
 }
 
-// Diagnose implements [core.Examiner].
+// Diagnose implements [lifecycle.Examiner].
 func (s *noCluster) Diagnose(ctx context.Context) (*warderv1.DiagnoseResponse, error) {
 	token, hsmErr := s.hsm.open(ctx)
 	if hsmErr == nil {
@@ -90,7 +90,7 @@ func (s *noCluster) Diagnose(ctx context.Context) (*warderv1.DiagnoseResponse, e
 	return s.newDiagnosis(diagnose.NoCluster(), diagnose.Disk(s.cfg.DataDir), diagnose.HSM(hsmErr, s.cfg.Dev), diagnose.Credentials(token)), nil
 }
 
-// DebugData implements [core.Examiner]. A node without a cluster has no metrics.
+// DebugData implements [lifecycle.Examiner]. A node without a cluster has no metrics.
 func (s *noCluster) DebugData() (*warderv1.GetDebugDataResponse, error) {
 	return diagnose.DebugData(s.cfg, s.recentLog, prometheus.NewRegistry())
 }

@@ -11,9 +11,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"warder/cluster"
-	"warder/daemon/core"
 	"warder/daemon/core/custody/seal"
 	"warder/daemon/core/feature"
+	"warder/daemon/core/lifecycle"
 	"warder/daemon/core/lifecycle/attention"
 	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/core/storage/kvread"
@@ -40,7 +40,7 @@ func (m *member) checkOwnHealth() (problems []string, unready error) {
 		}
 	}
 	if m.WasRemoved() {
-		report("removed", core.Removed.Warning())
+		report("removed", lifecycle.Removed.Warning())
 	}
 	why := m.keeper.WhySealed()
 	if why != nil {

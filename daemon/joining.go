@@ -15,9 +15,9 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core"
 	"warder/daemon/core/custody/pki"
 	"warder/daemon/core/custody/seal"
+	"warder/daemon/core/lifecycle"
 	"warder/daemon/core/requests/rpc"
 	"warder/internal/version"
 )
@@ -93,7 +93,7 @@ func (e *environment) requestAdmission(ctx context.Context, keys nodeKeys, reque
 		return seal.NodeIdentity{}, err
 	}
 	defer cluster.Close()
-	message := core.FromJoinRequest(admission)
+	message := lifecycle.FromJoinRequest(admission)
 	message.Features = version.Current().FeatureNames()
 	admitting, cancel := context.WithTimeout(ctx, admissionTimeout)
 	defer cancel()

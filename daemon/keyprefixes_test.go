@@ -42,8 +42,11 @@ func sourcesThatStore(t *testing.T) map[string]string {
 	sources := map[string]string{}
 	for _, root := range []string{"../daemon", "../keystore"} {
 		testnode.FailOn(t, filepath.WalkDir(root, func(path string, _ fs.DirEntry, err error) error {
-			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || strings.HasPrefix(path, "../daemon/core/lifecycle/migrate/") {
+			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
 				return err
+			}
+			if strings.HasPrefix(path, "../daemon/core/lifecycle/migrate/") {
+				return nil
 			}
 			text, err := os.ReadFile(path)
 			sources[filepath.Dir(path)] += string(text)

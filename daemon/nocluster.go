@@ -11,9 +11,9 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core"
 	"warder/daemon/core/custody/backup"
 	"warder/daemon/core/custody/seal"
+	"warder/daemon/core/lifecycle"
 	"warder/daemon/core/requests/listener"
 	"warder/hsm"
 	"warder/keystore/keyring"
@@ -46,7 +46,7 @@ var (
 
 func newNoCluster(env *environment) *noCluster {
 	s := &noCluster{environment: env, restorer: newRestorer(env), next: make(chan *member), ended: make(chan struct{})}
-	s.handler = core.NewBootstrapHandler(core.BootstrapConfig{
+	s.handler = lifecycle.NewBootstrapHandler(lifecycle.BootstrapConfig{
 		Init: s.initCluster, Join: s.joinCluster, Status: s.status, Examiner: s, Logger: s.logger,
 		Backup: s.cfg.Backup, Restorer: s.restorer, PlanRestore: s.planRestore, ApplyRestore: s.applyRestore,
 	})
@@ -113,7 +113,7 @@ func (s *noCluster) beginChange() (err error) {
 		}
 	}()
 	if _, err := seal.LoadNodeIdentity(s.cfg.DataDir); s.isMember || !errors.Is(err, seal.ErrNoNodeIdentity) {
-		return errors.Join(core.ErrMember, err)
+		return errors.Join(lifecycle.ErrMember, err)
 	}
 	return s.removeUnfinishedCluster()
 }
@@ -160,7 +160,7 @@ func (s *noCluster) status(ctx context.Context) (*warderv1.GetStatusResponse, er
 	status.Local.BecomingMember = s.changing.isHeld.Load()
 	// A slow HSM may take longer to open than the caller waits. The node continues, so that the next request succeeds.
 	token, err := s.hsm.open(context.WithoutCancel(ctx))
-	status.Hsm = core.HSMStatus(ctx, token, err)
+	status.Hsm = lifecycle.HSMStatus(ctx, token, err)
 	detail := status.GetHsm().GetDetail()
 	if s.hsmDetail.Swap(detail) != detail && !status.GetHsm().GetHealthy() {
 		s.logger.Warn("cannot use the HSM", "error", detail)

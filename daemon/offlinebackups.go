@@ -7,8 +7,8 @@ import (
 	archivestorage "warder/api/archive/storage"
 	"warder/api/recovery"
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core"
 	"warder/daemon/core/custody/backup"
+	"warder/daemon/core/requests"
 )
 
 // OfflineBackups reads backups with the recovery key, for commands that work without a cluster.
@@ -27,5 +27,5 @@ func (OfflineBackups) ReadAudit(ctx context.Context, store archivestorage.Store,
 	if err != nil {
 		return err
 	}
-	return archive.ReadAuditLogs(ctx, store, backupKey, node, core.VisitAsMessages(visit))
+	return archive.ReadAuditLogs(ctx, store, backupKey, node, requests.VisitAsMessages(visit))
 }

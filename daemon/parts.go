@@ -158,7 +158,7 @@ func (m *member) whenDue(ctx context.Context, name string, job feature.Job, runn
 	}
 }
 
-// Seal implements [core.Member].
+// Seal implements [lifecycle.Member].
 func (m *member) Seal() {
 	m.keeper.Seal()
 	for _, parts := range m.parts {

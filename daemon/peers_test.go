@@ -12,8 +12,8 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/cluster/transport"
-	"warder/daemon/core"
 	"warder/daemon/core/custody/seal"
+	"warder/daemon/core/lifecycle"
 	"warder/hsm/hsmtest"
 	"warder/hsm/softtoken"
 	"warder/internal/testkit/memnet"
@@ -48,7 +48,7 @@ func admitNode(t *testing.T, n *testnode.Node, name string) *tls.Certificate {
 	if asked.Signature, err = signer.Sign(t.Context(), asked.SigningDigest()); err != nil {
 		t.Fatal(err)
 	}
-	message := core.FromJoinRequest(asked)
+	message := lifecycle.FromJoinRequest(asked)
 	message.Features = version.Current().FeatureNames()
 	answer, err := n.Client.Cluster.JoinCluster(t.Context(), message)
 	if err != nil {

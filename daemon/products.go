@@ -13,11 +13,13 @@ import (
 	"warder/daemon/core/authorization/identity/registry"
 	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/authorization/token"
+	"warder/daemon/core/custody"
 	"warder/daemon/core/custody/erasure"
 	"warder/daemon/core/custody/inventory"
 	"warder/daemon/core/custody/pki"
 	"warder/daemon/core/custody/seal"
 	"warder/daemon/core/feature"
+	"warder/daemon/core/lifecycle"
 	"warder/daemon/core/lifecycle/config"
 	"warder/daemon/core/lifecycle/migrate"
 	"warder/daemon/core/lifecycle/product"
@@ -124,14 +126,14 @@ func (m *member) wire(self seal.NodeIdentity) error {
 		Member: m, WarnOfUnreached: trade.Risk.Reports.WarnOfUnreached, Upgrades: upgrades,
 		EndSession: sessions.End, InspectEnrolment: enrolled.Tokens.Admits,
 		PolicyReviewer: rules.StoredReviewer(identities, exchangeKeys), WrapDestination: m.program.WrapDestination,
-		ProductUses: core.ProductUses{product.Trading: credential.ExchangeKeys, product.Devices: devices.Uses(clock)},
+		ProductUses: lifecycle.ProductUses{product.Trading: credential.ExchangeKeys, product.Devices: devices.Uses(clock)},
 		Features:    func() []feature.Parts { return m.parts }, Inventory: m.inventory,
 	})
 	if err != nil {
 		return err
 	}
 	secretParts, secretKeys := secrets.New(n, stores, trade.Exchanges)
-	m.keyKinds = core.Inventory(n)
+	m.keyKinds = custody.Inventory(n)
 	for _, kinds := range []inventory.Kinds{signin.Inventory, enrolled.Inventory, trading.Inventory, secretKeys, alerts.Inventory} {
 		maps.Copy(m.keyKinds, kinds)
 	}

@@ -15,13 +15,13 @@ import (
 	"warder/api/warder/v1/warderv1connect"
 	"warder/cluster"
 	"warder/daemon/alerts/watch"
-	"warder/daemon/core"
 	"warder/daemon/core/authorization/identity/registry"
 	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/authorization/token"
 	"warder/daemon/core/custody/backup"
 	"warder/daemon/core/custody/pki"
 	"warder/daemon/core/custody/seal"
+	"warder/daemon/core/lifecycle"
 	"warder/daemon/core/lifecycle/upgrade"
 	"warder/daemon/core/requests/audit"
 	"warder/daemon/core/storage/kvread"
@@ -249,7 +249,7 @@ func (r *clusterRestore) replaceMembers(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("replace the members in the restored state: %w", err)
 	}
-	hosts, err := core.CertificateHosts(r.cfg.Cluster.Advertise, r.apiURL())
+	hosts, err := lifecycle.CertificateHosts(r.cfg.Cluster.Advertise, r.apiURL())
 	if err != nil {
 		return err
 	}

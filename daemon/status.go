@@ -10,8 +10,8 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/cluster"
-	"warder/daemon/core"
 	"warder/daemon/core/custody/seal"
+	"warder/daemon/core/lifecycle"
 	"warder/daemon/core/requests/audit"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/core/storage/kvread"
@@ -21,7 +21,7 @@ import (
 // hsmWait is how long the status waits for the HSM, which can need minutes to generate a key. "warder status" waits 3 seconds.
 const hsmWait = 2 * time.Second
 
-// Status implements [core.Member].
+// Status implements [lifecycle.Member].
 func (m *member) Status(ctx context.Context) (*warderv1.GetStatusResponse, error) {
 	self := m.shared.Self
 	leader, _ := m.raft.Leader()
@@ -79,7 +79,7 @@ func (m *member) hsmStatus(ctx context.Context) (status *warderv1.HsmStatus, war
 	wait, cancel := context.WithTimeout(ctx, hsmWait)
 	defer cancel()
 	token, err := m.keeper.Token()
-	status = core.HSMStatus(wait, token, errors.Join(err, m.keeper.HSMError()))
+	status = lifecycle.HSMStatus(wait, token, errors.Join(err, m.keeper.HSMError()))
 	isBusy := status.GetHealthy() && status.GetNodeKeyFingerprint() == ""
 	if isBusy {
 		status.Detail = fmt.Sprintf("it has not answered within %v, and may be generating a key", hsmWait)
@@ -145,10 +145,10 @@ func fromStaleness(stale time.Duration) *durationpb.Duration {
 	return durationpb.New(stale.Round(time.Millisecond))
 }
 
-// WasRemoved implements [core.Member].
+// WasRemoved implements [lifecycle.Member].
 func (m *member) WasRemoved() bool { return m.raft.WasRemoved() }
 
-// Members implements [core.Member].
+// Members implements [lifecycle.Member].
 func (m *member) Members(ctx context.Context) ([]*warderv1.Member, error) {
-	return core.Members(ctx, m.db, m.raft)
+	return lifecycle.Members(ctx, m.db, m.raft)
 }

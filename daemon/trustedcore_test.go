@@ -69,7 +69,8 @@ var trustedCore = []struct{ keys, use, packages string }{
 	{
 		"the keyring, the seal, the HSM, or the node's own keys",
 		`keyring\.(Holder|Keyring)\b|seal\.(Keeper|NodeIdentity)\b|hsm\.Token\b`,
-		`core core/custody/backup core/custody/peerproof core/custody/seal core/lifecycle/diagnose core/requests/admission daemon`,
+		`core core/custody core/custody/backup core/custody/peerproof core/custody/seal core/lifecycle core/lifecycle/diagnose
+		core/requests core/requests/admission daemon`,
 	},
 	{
 		"stored secrets and keys",

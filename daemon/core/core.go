@@ -1,23 +1,27 @@
 // Package core serves what every product needs: the cluster, identities, tokens, policies, approvals, recovery, backups and the audit log.
-// The packages below it have the logic. Start at [New].
+// Each folder below it is a group of packages, with its services at the top. Start at [New], which puts them together.
 package core
 
 import (
 	"context"
 
 	archivestorage "warder/api/archive/storage"
+	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/authorization"
 	"warder/daemon/core/authorization/approval"
 	"warder/daemon/core/authorization/identity/registry"
 	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/authorization/token"
+	"warder/daemon/core/custody"
 	"warder/daemon/core/custody/backup"
 	"warder/daemon/core/custody/inventory"
 	"warder/daemon/core/custody/pki"
 	"warder/daemon/core/custody/seal"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/lifecycle"
 	"warder/daemon/core/lifecycle/product"
 	"warder/daemon/core/lifecycle/upgrade"
+	"warder/daemon/core/requests"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/admission"
 	"warder/daemon/core/requests/rpc"
@@ -48,13 +52,13 @@ type Node struct {
 
 // Config has what core uses besides the node's shared state.
 type Config struct {
-	Member           Member
+	Member           lifecycle.Member
 	Upgrades         *upgrade.Manager
-	EndSession       EndSessionFunc
-	WarnOfUnreached  UnreachedFunc
+	EndSession       authorization.EndSessionFunc
+	WarnOfUnreached  authorization.UnreachedFunc
 	InspectEnrolment admission.InspectFunc
-	PolicyReviewer   ReviewerFunc
-	ProductUses      ProductUses
+	PolicyReviewer   authorization.ReviewerFunc
+	ProductUses      lifecycle.ProductUses
 	// Features returns the features of all products, once the node runs.
 	Features func() []feature.Parts
 	// Inventory returns their kinds of keys, in a new slice.
@@ -65,58 +69,38 @@ type Config struct {
 
 // New returns the features of core.
 func New(n *Node, cfg Config) ([]feature.Parts, error) {
-	backups, err := openBackups(n, cfg.WrapDestination)
+	backups, err := custody.OpenBackups(n.Node, n.Self, n.Holder, n.Keeper, cfg.WrapDestination)
 	if err != nil {
 		return nil, err
 	}
-	auditLog, err := auditParts(n, backups)
+	auditLog, err := requests.AuditParts(n.Node, n.Self, backups)
 	if err != nil {
 		return nil, err
 	}
-	auditLog.Services = append(auditLog.Services, newReviewService(n.Node, cfg.Features))
-	reviewer := func(ctx context.Context) (*policy.Reviewer, error) {
-		r, err := cfg.PolicyReviewer(ctx)
-		r.Others = n.Resources(ctx)
-		return r, err
-	}
-	held := heldSecretsOf(cfg.Features)
+	members := func(ctx context.Context) ([]*warderv1.Member, error) { return lifecycle.Members(ctx, n.DB, n.Cluster) }
+	auditLog.Services = append(auditLog.Services, authorization.NewReviewService(n.Node, cfg.Features, members))
+	backupParts := custody.BackupParts(n.Node, n.Keeper, backups)
+	backupParts.Services = append(backupParts.Services, lifecycle.NewRestoreService(n.Cluster))
 	return []feature.Parts{
 		{
 			Name: "cluster",
 			Services: []*rpc.Service{
-				NewSystemService(cfg.Member, n.Keeper, n.Authority, n.Identities, n.Self),
-				NewClusterService(n.Cluster, n.DB, n.Keeper, n.Authority, n.Identities, n.Self, cfg.WarnOfUnreached, cfg.Upgrades),
-				NewQuorumService(n.Cluster, n.Keeper, n.Self, cfg.Member.BeginQuorumRecovery, cfg.WarnOfUnreached),
-				NewDiagnosisService(cfg.Member),
-				NewUpgradeService(cfg.Upgrades),
-				newInventoryService(n.Node, cfg.Inventory),
+				lifecycle.NewSystemService(cfg.Member, n.Keeper, n.Authority, n.Identities, n.Self),
+				lifecycle.NewClusterService(n.Cluster, n.DB, n.Keeper, n.Authority, n.Identities, n.Self, cfg.WarnOfUnreached, cfg.Upgrades),
+				lifecycle.NewQuorumService(n.Cluster, n.Keeper, n.Self, cfg.Member.BeginQuorumRecovery, cfg.WarnOfUnreached),
+				lifecycle.NewDiagnosisService(cfg.Member),
+				lifecycle.NewUpgradeService(cfg.Upgrades),
+				custody.NewInventoryService(n.Node, cfg.Inventory),
 			},
 			Authenticators: []access.Authenticator{socket.NewAuthenticator(), admission.New(cfg.InspectEnrolment, n.Keeper, n.DB)},
 		},
-		identityParts(n, cfg.EndSession, cfg.WarnOfUnreached),
-		{
-			Name:     "tokens",
-			Services: []*rpc.Service{NewTokenService(n.Tokens, n.Identities)},
-			Loops:    []func(context.Context) error{n.Tokens.Run},
-			Jobs: []feature.Job{
-				{Every: token.SweepInterval, When: n.Current, Run: func(ctx context.Context) error { n.Tokens.Sweep(ctx); return nil }},
-			},
-			Attention: attention.Sources{clockJumpSource(n.Node)},
-		},
-		{
-			Name: "policies",
-			Services: []*rpc.Service{
-				NewPolicyService(n.Policies, n.Identities, reviewer, held), NewChangeService(),
-				NewPlanService(n.Policies, n.Identities, reviewer, held),
-			},
-			Resources: feature.Resources{policy.Policy: policy.IDs},
-			Judges:    policyService{n.Policies, n.Identities, reviewer, held}.lossJudges(),
-			Loops:     []func(context.Context) error{n.Policies.Run},
-		},
-		recoveryParts(n), backupParts(n, backups), approvalParts(n), auditLog, productParts(n, cfg.ProductUses),
+		authorization.IdentityParts(n.Node, cfg.EndSession, cfg.WarnOfUnreached),
+		authorization.TokenParts(n.Node),
+		authorization.PolicyParts(n.Node, cfg.PolicyReviewer, cfg.Features),
+		custody.RecoveryParts(n.Node, n.Keeper),
+		backupParts,
+		authorization.ApprovalParts(n.Node, n.Keeper.Sealed),
+		auditLog,
+		lifecycle.ProductParts(n.Node, cfg.ProductUses),
 	}, nil
 }
-
-// UnreachedFunc returns a warning for each node that may go on serving bots, because it lacks the changes that this node has. It asks the
-// members, unless the caller names the nodes.
-type UnreachedFunc func(ctx context.Context, nodes ...string) []string

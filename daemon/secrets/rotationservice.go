@@ -75,7 +75,9 @@ func (s rotationService) visible(ctx context.Context, namespace string) ([]keych
 	checks = slices.DeleteFunc(checks, func(k keycheck.KeyCheck) bool {
 		return hides(ctx, namespace, policy.Credential, k.Credential.Namespace, k.Credential.Name)
 	})
-	return checks, slices.DeleteFunc(schedules, func(s keyschedule.Schedule) bool { return hides(ctx, namespace, policy.Key, s.Namespace, s.Name) }), err
+	return checks, slices.DeleteFunc(schedules, func(s keyschedule.Schedule) bool {
+		return hides(ctx, namespace, policy.Key, s.Namespace, s.Name)
+	}), err
 }
 
 func (s rotationService) GetRotationStatus(ctx context.Context, request *warderv1.GetRotationStatusRequest) (*warderv1.GetRotationStatusResponse, error) {

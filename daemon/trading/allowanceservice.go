@@ -8,7 +8,7 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/daemon/core"
+	"warder/daemon/core/authorization"
 	"warder/daemon/core/authorization/approval"
 	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
@@ -82,7 +82,7 @@ func (s allowanceService) GetAllowance(ctx context.Context, _ *warderv1.GetAllow
 	}
 	latest, err := kvread.View(ctx, s.node.DB, func(tx *kv.Tx) (approval.Request, error) { return approval.LatestEntry(tx, caller.Principal) })
 	if latest.Entry != nil && latest.Credential() == rpc.AuthorizedResource(ctx) {
-		response.Approval = core.FromApproval(s.node.Approvals, latest)
+		response.Approval = authorization.FromApproval(s.node.Approvals, latest)
 	}
 	return response, err
 }

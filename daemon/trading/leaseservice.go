@@ -11,7 +11,7 @@ import (
 	"warder/api/verify"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/daemon/core"
+	"warder/daemon/core/authorization"
 	"warder/daemon/core/authorization/identity/registry"
 	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/authorization/token"
@@ -35,13 +35,13 @@ type leaseService struct {
 	policies    *policy.Store
 	tokens      *token.Service
 	identities  *registry.Registry
-	unreached   core.UnreachedFunc
+	unreached   authorization.UnreachedFunc
 }
 
 // NewLeaseService returns warder.v1.LeaseService.
 func NewLeaseService(
 	leases *lease.Service, credentials *exchangekey.Store, profiles *catalog.Registry, policies *policy.Store, tokens *token.Service,
-	identities *registry.Registry, unreached core.UnreachedFunc,
+	identities *registry.Registry, unreached authorization.UnreachedFunc,
 ) *rpc.Service {
 	s := leaseService{leases, credentials, profiles, policies, tokens, identities, unreached}
 	return rpc.NewService[warderv1connect.LeaseServiceHandler](warderv1connect.NewLeaseServiceHandler, s, rpc.Rows{
@@ -153,7 +153,7 @@ func (s leaseService) RevokeLease(ctx context.Context, request *warderv1.RevokeL
 	if err := s.leases.Revoke(ctx, rpc.CallerOf(ctx).Principal, request.GetId()); err != nil {
 		return nil, err
 	}
-	owner, onlyWithin, err := core.RevocationCoverage(ctx, s.identities, request.GetId())
+	owner, onlyWithin, err := authorization.RevocationCoverage(ctx, s.identities, request.GetId())
 	return &warderv1.RevokeLeaseResponse{Owner: owner, OnlyWithin: onlyWithin, Warnings: s.unreached(ctx)}, err
 }
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core"
+	"warder/daemon/core/authorization"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/access/accesstest"
 	"warder/daemon/core/requests/rpc"
@@ -57,8 +57,8 @@ func newServer(t testing.TB) *testServer {
 		return s.CancelOpen(ctx, by, of, profile, scope)
 	}
 	s.Server = rpctest.New(t, p,
-		core.NewTokenService(p.Tokens, p.Registry),
-		core.NewPolicyService(p.Policies, p.Registry, rules.StoredReviewer(p.Registry, s.Credentials), nil),
+		authorization.NewTokenService(p.Tokens, p.Registry),
+		authorization.NewPolicyService(p.Policies, p.Registry, rules.StoredReviewer(p.Registry, s.Credentials), nil),
 		secrets.NewCredentialService(s.Credentials.Store,
 			trading.Exchanges{Store: s.Credentials, Risk: s.Risk, Policies: p.Policies, Clock: time.Now},
 			p.Policies, p.Tokens, nil, consumer.New(consumer.Config{DB: p.DB}), &rotation.Store{DB: p.DB}, time.Now),

@@ -22,7 +22,8 @@ const (
 var (
 	ErrKeyRefused = problem.Public(problem.IllegalState, "the new key has failed its check, so the old one stays active",
 		problem.Hint("correct the key, its permissions or its list of addresses at the exchange; to store it anyway, add --no-check"))
-	errKeyUnproven = problem.Public(problem.IllegalState, "the exchange has given no clear answer about the new key, so the old one stays active",
+	errKeyUnproven = problem.Public(problem.IllegalState,
+		"the exchange has given no clear answer about the new key, so the old one stays active",
 		problem.Hint("try again later; if the old key has leaked, add --no-check"))
 	ErrNoCheck = problem.Public(problem.InvalidArgument, "Warder knows no harmless request for this credential")
 )
@@ -134,7 +135,8 @@ func (c *Checker) Rotate(ctx context.Context, h credential.Handle, change creden
 		return r, err
 	}
 	if old.Environment != "" && old.Environment != result.Environment {
-		r.Warnings = append(r.Warnings, fmt.Sprintf("the new key works in the environment %s, but the old one worked in %s", result.Environment, old.Environment))
+		r.Warnings = append(r.Warnings,
+			fmt.Sprintf("the new key works in the environment %s, but the old one worked in %s", result.Environment, old.Environment))
 	}
 	// The rotation is done. Without this record, the leader only checks the key again.
 	ctx = kv.WithCheck(ctx, func(*kv.Tx) error { return nil }) // the caller's check was about the former version

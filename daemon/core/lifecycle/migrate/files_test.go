@@ -28,7 +28,8 @@ func must(t *testing.T, err error) {
 func oldDataDir(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
-	must(t, exec.CommandContext(t.Context(), "tar", "--no-same-owner", "--exclude=*.wal", "-xzf", "../../../testdata/releases/3136432.tar.gz", "-C", dir,
+	must(t, exec.CommandContext(t.Context(), "tar", "--no-same-owner", "--exclude=*.wal",
+		"-xzf", "../../../testdata/releases/3136432.tar.gz", "-C", dir,
 		"./node.json", "./raft", "./state", "./audit").Run())
 	return dir
 }

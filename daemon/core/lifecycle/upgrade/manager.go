@@ -93,9 +93,11 @@ func (m *Manager) Warnings() []attention.Condition {
 	var found []attention.Condition
 	for _, feature := range state.unused(m.cfg.Build.Features) {
 		if feature.HeldBackBy(state.Hold) {
-			found = append(found, attention.New("run warder upgrade finish", "the feature %s is off, because the formats are held at %s", feature.Name, state.Hold))
+			found = append(found, attention.New("run warder upgrade finish",
+				"the feature %s is off, because the formats are held at %s", feature.Name, state.Hold))
 		} else {
-			found = append(found, attention.New("run warder upgrade check", "the feature %s is off until all nodes run %s and are ready", feature.Name, feature.Release))
+			found = append(found, attention.New("run warder upgrade check",
+				"the feature %s is off until all nodes run %s and are ready", feature.Name, feature.Release))
 		}
 	}
 	return found

@@ -5,11 +5,14 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core"
+	"warder/daemon/core/authorization"
 	"warder/daemon/core/authorization/identity/registry"
 	"warder/daemon/core/authorization/token"
+	"warder/daemon/core/custody"
 	"warder/daemon/core/custody/seal"
 	"warder/daemon/core/feature"
+	"warder/daemon/core/lifecycle"
+	"warder/daemon/core/requests"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/access/accesstest"
 	"warder/daemon/core/requests/audit/witness"
@@ -48,12 +51,14 @@ func newServer(t testing.TB, methods ...func(*registry.Registry, *token.Service)
 func services(p *accesstest.Pipeline, credentials *exchangekey.Store) []*rpc.Service {
 	var self seal.NodeIdentity
 	return []*rpc.Service{
-		core.NewSystemService(nil, nil, nil, nil, self), core.NewClusterService(nil, nil, nil, nil, nil, self, nil, nil), core.NewQuorumService(nil, nil, self, nil, nil),
-		core.NewDiagnosisService(nil), core.NewUpgradeService(nil), core.NewRecoveryService(nil), core.NewBackupService(nil),
-		core.NewRestoreService(nil),
-		core.NewAuditService(nil, nil, witness.Set{}, self, nil), core.NewIdentityService(nil, nil, nil, "", nil), core.NewTokenService(nil, nil),
-		core.NewPolicyService(nil, nil, nil, nil), core.NewApprovalService(nil),
-		core.NewPlanService(nil, nil, nil, nil), core.NewChangeService(),
+		lifecycle.NewSystemService(nil, nil, nil, nil, self), lifecycle.NewClusterService(nil, nil, nil, nil, nil, self, nil, nil),
+		lifecycle.NewQuorumService(nil, nil, self, nil, nil),
+		lifecycle.NewDiagnosisService(nil), lifecycle.NewUpgradeService(nil), custody.NewRecoveryService(nil), custody.NewBackupService(nil),
+		lifecycle.NewRestoreService(nil),
+		requests.NewAuditService(nil, nil, witness.Set{}, self, nil),
+		authorization.NewIdentityService(nil, nil, nil, "", nil), authorization.NewTokenService(nil, nil),
+		authorization.NewPolicyService(nil, nil, nil, nil), authorization.NewApprovalService(nil),
+		authorization.NewPlanService(nil, nil, nil, nil), authorization.NewChangeService(),
 		signin.NewIssuerService(nil, nil, nil, feature.Self{}, nil), signin.NewFactorService(nil, nil, nil, nil, "", nil),
 		secrets.NewCredentialService(credentials.Store, noExchanges{},
 			p.Policies, p.Tokens, nil, consumer.New(consumer.Config{DB: p.DB}), &rotation.Store{DB: p.DB}, time.Now),

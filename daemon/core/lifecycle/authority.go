@@ -1,0 +1,61 @@
+package lifecycle
+
+import (
+	"context"
+	"strconv"
+	"time"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/authorization"
+	"warder/daemon/core/custody/pki"
+	"warder/daemon/core/requests/rpc"
+	"warder/keystore/kv"
+)
+
+func (s clusterService) RotateAuthority(ctx context.Context, _ *warderv1.RotateAuthorityRequest) (*warderv1.RotateAuthorityResponse, error) {
+	if err := s.authority.StartRotation(ctx, s.identities); err != nil {
+		return nil, err
+	}
+	status, err := s.authorityRotationStatus(ctx)
+	return &warderv1.RotateAuthorityResponse{Rotation: status}, kv.WrapPostCommitReadError(err)
+}
+
+func (s clusterService) DropOldAuthority(ctx context.Context, _ *warderv1.DropOldAuthorityRequest) (*warderv1.DropOldAuthorityResponse, error) {
+	if err := s.authority.DropOld(ctx, rpc.CallerOf(ctx).Certificate); err != nil {
+		return nil, err
+	}
+	status, err := s.authorityRotationStatus(ctx)
+	return &warderv1.DropOldAuthorityResponse{Rotation: status}, kv.WrapPostCommitReadError(err)
+}
+
+// authorityRotationStatus returns the last rotation of the CA. It names only identities that the caller may list.
+func (s clusterService) authorityRotationStatus(ctx context.Context) (*warderv1.RotationStatus, error) {
+	rotation, err := s.authority.RotationStatus(ctx, s.identities)
+	if err != nil {
+		return nil, err
+	}
+	status := &warderv1.RotationStatus{
+		Id: strconv.FormatUint(rotation.Generation, 10), Kind: warderv1.RotationKind_ROTATION_KIND_AUTHORITY,
+		StartedAt: rpc.Timestamp(rotation.Started), UpdatedAt: rpc.Timestamp(rotation.Updated), WaitingFor: rotation.Nodes,
+		Done: uint64(rotation.Total - len(rotation.Nodes) - len(rotation.Callers)), Total: uint64(rotation.Total),
+	}
+	switch rotation.Phase {
+	case pki.PhaseNodes:
+		status.Phase, status.Detail = warderv1.RotationPhase_ROTATION_PHASE_CONFIRMING, "the nodes renew their certificates"
+	case pki.PhaseCallers:
+		status.Phase, status.Detail = warderv1.RotationPhase_ROTATION_PHASE_RENEWING, "the old authority stays trusted until "+rotation.DropAfter.Format(time.RFC3339)
+	case pki.PhaseDrop:
+		status.Phase, status.Detail = warderv1.RotationPhase_ROTATION_PHASE_DROPPING, "the nodes stop trusting the old authority"
+	case pki.PhaseDone:
+		status.Phase = warderv1.RotationPhase_ROTATION_PHASE_DONE
+	}
+	mayList := authorization.IdentityListFilter(rpc.PipelineOf(ctx), rpc.CallerOf(ctx))
+	for _, caller := range rotation.Callers {
+		if len(status.WaitingIdentities) < rpc.MaxNotices && mayList(caller.Namespace) {
+			status.WaitingIdentities = append(status.WaitingIdentities, rpc.FromPrincipal(caller))
+		} else {
+			status.MoreWaitingIdentities++
+		}
+	}
+	return status, nil
+}
