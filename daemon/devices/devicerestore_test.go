@@ -2,6 +2,8 @@ package devices_test
 
 import (
 	"crypto/tls"
+	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -132,22 +134,40 @@ func TestRestoreSearchesTheBackupsBeforeAnEarlierRestore(t *testing.T) {
 		passTime(f.Fixture, 0)
 		stolen, paused := f.enrolOverEST("stolen", "meters"), f.enrolOverEST("paused", "meters")
 		backup := f.BackUp("", "full")
+		f.Check(os.CopyFS(filepath.Join(f.Dir, "copy"), os.DirFS(filepath.Join(f.Dir, "backups"))))
 		f.Warder("device revoke plant/stolen --yes")
 		f.Warder("device suspend plant/paused")
 		f.BackUp("", "incremental")
-		before := f.crl()
 		f.LoseDisk()
-		restore := "backup restore " + backup + " --socket $SOCKET --from $DIR/backups --yes --readmit-devices"
-		f.Fails(restore, "--undo-revocations", "undoes +device plant/stolen", "!keeps")
-		f.Warder(restore + " --undo-revocations")
-		if f.crl().Number.Cmp(before.Number) <= 0 {
-			t.Error("the list's number has fallen")
-		}
+		f.Warder("backup restore "+backup+" --socket $SOCKET --from $DIR/copy --yes", "!keeps")
+		passTime(f.Fixture, 0)
 		first := stolen.certificate
 		f.Check(stolen.renewOverEST(""))
 		f.restoreKeeping(f.BackUp("", "full"), "keeps +device plant/stolen was revoked", "!paused")
 		f.wantRevoked(first, stolen.certificate)
 		f.Check(paused.renewOverEST(""))
+	})
+}
+
+func TestReadmittedDeviceOutlastsTheNextRestore(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := setUpFleet(testnode.NewBackupFixture(t), "")
+		passTime(f.Fixture, 0)
+		mistaken := f.enrolOverEST("mistaken", "meters")
+		backup := f.BackUp("", "full")
+		f.Warder("device revoke plant/mistaken --yes")
+		f.BackUp("", "incremental")
+		before := f.crl()
+		f.LoseDisk()
+		restore := "backup restore " + backup + " --socket $SOCKET --from $DIR/backups --yes --readmit-devices"
+		f.Fails(restore, "--undo-revocations", "undoes +device plant/mistaken", "!keeps")
+		f.Warder(restore + " --undo-revocations")
+		if f.crl().Number.Cmp(before.Number) <= 0 {
+			t.Error("the list's number has fallen")
+		}
+		f.Check(mistaken.renewOverEST(""))
+		f.restoreKeeping(f.BackUp("", "full"), "!mistaken")
+		f.Check(mistaken.renewOverEST(""))
 	})
 }
 
