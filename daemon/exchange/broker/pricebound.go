@@ -37,7 +37,7 @@ func (p *Profile) UsesKeysOf090() bool {
 		}
 	}
 	for _, attributes := range p.Attributes {
-		if strings.Contains(attributes.PriceBound, editSeparator) {
+		if strings.Contains(attributes.PriceBound, editSeparator) || attributes.NewClientID != "" {
 			return true
 		}
 	}
