@@ -13,7 +13,7 @@ CACHE := $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/warder-build
 # With the same flags, all go commands share one build cache. Only a debugger needs DWARF; for one, run `go build` yourself.
 # Packages compile a quarter faster without inlining. The standard library, releases and the targets below keep it: the last flag wins.
 export GOFLAGS := $(GOFLAGS) -trimpath '-gcflags=all=-dwarf=false -l' -gcflags=std=-dwarf=false
-bench benchmarks simulate simulate-rollouts race race-short race-long: GOFLAGS += -gcflags=all=-dwarf=false
+bench benchmarks simulate simulate-rollouts race race-long: GOFLAGS += -gcflags=all=-dwarf=false
 # The versions of all tools. actionlint, ruff and mypy are from conda-forge, and the others are built from source.
 BUF            := github.com/bufbuild/buf/cmd/buf@v1.75.0
 PROTOC_GEN_GO  := google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.12
@@ -38,6 +38,7 @@ TAGS := $(if $(filter 0,$(shell id -u)),-tags root)
 SEED ?= $(or $(WARDER_SEED),1)
 export WARDER_SEED := $(SEED)
 # Runs `go test -vet=off`, and ends with a summary of the failures. `make lint` runs go vet.
+# No makefile names a test. "-marked NAME" runs those with the line //suite:NAME in their comment, and "-unmarked NAME" the others.
 GOTEST := go run ./internal/tools/gotest
 # Without gcc's linker, a test program with the PKCS#11 binding links in a quarter less time. That is tested only on this platform.
 QUICK_LINK := $(if $(findstring Linux x86_64,$(shell uname -sm)),-ldflags=-linkmode=internal)
@@ -46,7 +47,7 @@ LESS_CPU := GOMAXPROCS=1 GOGC=1000 GOMEMLIMIT=2GiB GODEBUG=madvdontneed=0
 # .ci/run lowers the priority of the checks that need much processor time, and have no deadlines.
 NICE :=
 
-.PHONY: help deps deps-test deps-faults deps-clients deps-s3 build man demo-programs run demo tutorial test race tools lint alerts generate generated-check breaking fuzz e2e bench benchmarks ci clean
+.PHONY: help deps deps-test deps-clients deps-s3 build man demo-programs run demo tutorial test race tools lint alerts generate generated-check breaking fuzz bench benchmarks ci clean
 
 help:
 	@awk -F':.*## ' '/^[a-z0-9-]+:.*## / {printf "  %-9s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -61,17 +62,9 @@ deps-test: deps
 	@internal/tools/install-packages libnss3 libnss3-tools p11-kit p11-kit-modules iproute2 libtpm2-pkcs11-1 swtpm tpm2-tools libengine-pkcs11-openssl openssh-client
 	@internal/tools/install-postgresql
 
-# Install what the fault tests need.
-deps-faults: deps
-	@internal/tools/install-packages opensc strace iproute2 iptables e2fsprogs xfsprogs nbdkit libnbd-bin fuse3
-
-.PHONY: deps-browser
-# Install the browser that the end-to-end tests run.
-deps-browser:
+# Install the browser and the client libraries that the end-to-end tests run.
+deps-clients: internal/e2e/clients/node_modules/.package-lock.json
 	@internal/tools/install-packages chromium-headless-shell bsdutils
-
-# Install the client libraries that the end-to-end tests run.
-deps-clients: deps-browser internal/e2e/clients/node_modules/.package-lock.json
 	@internal/tools/install-packages libmbedtls-dev libwolfssl-dev gnutls-bin mosquitto mosquitto-clients strongswan-pki libstrongswan-standard-plugins libstrongswan-extra-plugins \
 		rauc squashfs-tools osslsigncode u-boot-tools device-tree-compiler swtpm-tools python3-cbor2 python3-cryptography python3-jwt
 
@@ -138,53 +131,31 @@ test-long: deps-test
 .PHONY: simulate
 # Check the limits against the truth in random histories for 20 minutes; HISTORIES=100000 runs that many instead.
 simulate:
-	$(IN_MEMORY) GOGC=400 go test -vet=off -v -count 1 -timeout 0 -run TestSimulation ./daemon/trading/simulation \
+	$(IN_MEMORY) GOGC=400 $(GOTEST) -marked simulation -v -count 1 -timeout 0 ./daemon/trading/simulation \
 		$(if $(HISTORIES),-histories $(HISTORIES),-duration 20m)
 
 .PHONY: simulate-rollouts
 # Check the rules of rollouts against simulated programs in 100,000 histories; HISTORIES= runs another number.
 simulate-rollouts:
-	GOGC=400 go test -vet=off -v -count 1 -timeout 0 -run TestSimulation ./cli/agent/delivery/rollout -histories $(or $(HISTORIES),100000)
+	GOGC=400 $(GOTEST) -marked simulation -v -count 1 -timeout 0 ./cli/agent/delivery/rollout -histories $(or $(HISTORIES),100000)
 
 # The packages that start goroutines or share data between them. Package cli has the tests of the packages below cli/internal,
 # and the products test whole nodes.
-CONCURRENT = $(sort ./cli/ $(addprefix ./daemon/,alerts/ devices/ secrets/ signin/ trading/) $(dir $(addprefix ./,$(shell grep -rlE --include='*.go' --exclude='*_test.go' --exclude='*.pb.go' --exclude-dir=e2e --exclude-dir=testkit --exclude-dir=tools \
+CONCURRENT = $(sort ./cli/ $(addprefix ./daemon/,alerts/ devices/ secrets/ signin/ trading/ trading/gateway/rest/) $(dir $(addprefix ./,$(shell grep -rlE --include='*.go' --exclude='*_test.go' --exclude='*.pb.go' --exclude-dir=e2e --exclude-dir=testkit --exclude-dir=tools \
 	'^\s*go [a-z]|"sync"|"sync/atomic"|errgroup' api cli cluster daemon hsm internal keystore))))
 
-# These tests repeat one step for every RPC, byte, name or test vector, or for years. `make test` runs them, and other tests use the same
-# code concurrently. Under the race detector, they would take many minutes.
-EXHAUSTIVE := TestEveryRPCCanNeedApproval|TestEveryRequestIsRecordedOnce|TestFailedRequestIssuesNothing|TestClusterRunsForYears
-EXHAUSTIVE := $(EXHAUSTIVE)|TestEveryChangedByte|TestChangedByteAfterTheMark|TestChangedRowsAreDetected|TestDamageAfterCrashIsDetected
-EXHAUSTIVE := $(EXHAUSTIVE)|TestSimilarParameterNames|TestSignatureCoverage|TestWycheproof|TestRestoreDoesNotKeepLargeValuesInMemory
-# The race detector also needs more memory than this test allows.
-EXHAUSTIVE := $(EXHAUSTIVE)|TestLargeInputIsRefusedWithinBounds
-
 # By default, the race detector lets each child process sleep for a second before it exits.
-RACE = $(IN_MEMORY) GOGC=400 GORACE=atexit_sleep_ms=0 $(NICE) $(GOTEST) $(TAGS) -race -short -timeout 30m
+RACE = $(IN_MEMORY) GOGC=400 GORACE=atexit_sleep_ms=0 $(NICE) $(GOTEST)
+RACE_FLAGS = $(TAGS) -race -short -timeout 30m
 
-# These tests of the limits send orders at the same time, or run a node's loops. `make race-long` also runs the others.
-CONCURRENT_RISK := CancelRatioCountsAllNodes|FloodOfOrders|RunningNode|NodeReturnsItsPart|TestLimitIsNeverExceeded
-# These repeat what other tests of their packages do concurrently, so they too are left to `make race-long`.
-REPETITIVE := FailoverTakesLessThanASecond|NodeWithAWrongClock|CrashBeforeEachDiskOperation|SearchReadsOnlyAPartAtOnce|OldAnchorsAreDeleted
-
-# Run the race detector on replication, the audit log and the path of an order.
+# Run the race detector on simultaneous requests in replication, the audit log and the path of an order.
 race: deps-test
-	$(RACE) -skip '$(REPETITIVE)' ./cluster ./cluster/transport ./daemon/core/requests/audit \
-		./daemon/trading/gateway/... ./daemon/trading/risk/deadman ./daemon/trading/lease ./daemon/core/requests/ratelimit ./cli/agent/botproxy
-	$(RACE) -run '$(CONCURRENT_RISK)' ./daemon/trading/risk
+	$(RACE) -marked race $(RACE_FLAGS) ./cluster/... ./daemon/core/... ./daemon/trading/...
+	$(RACE) $(RACE_FLAGS) ./cluster/transport ./daemon/trading/gateway/websocket
 
-# These tests send requests at the same time, or let them wait for each other.
-SIMULTANEOUS := Concurrent|Parallel|TestLinearizable|TestOverTLS|WhileWriting|NonceQueue|WaitingBatch|WaitForANonce|FullQueue
-
-.PHONY: race-short
-# Run the part of `make race` that fits into the gate.
-race-short: deps-test
-	$(RACE) -run '$(SIMULTANEOUS)|$(CONCURRENT_RISK)' ./cluster ./daemon/core/requests/audit $(addprefix ./daemon/trading/,gateway gateway/fix risk)
-	$(RACE) ./cluster/transport ./daemon/trading/gateway/websocket
-
-# Run the race detector on all packages with concurrency.
+# Run the race detector on all packages with concurrency; PKG= selects packages.
 race-long: deps-test
-	$(RACE) -count 1 -skip '$(EXHAUSTIVE)' $(CONCURRENT)
+	$(RACE) -unmarked norace $(RACE_FLAGS) -count 1 $(or $(PKG),$(CONCURRENT))
 
 # Build buf and its plugins.
 tools:
@@ -237,12 +208,13 @@ generated-check: generators
 	out=$$(mktemp -d) && trap 'rm -rf "$$out"' EXIT && $(BIN)/buf generate --output "$$out" && \
 		find "$$out" -type f -printf '%P\n' | xargs -I FILE diff -u FILE "$$out/FILE" || { echo "run make generate" >&2; exit 1; }
 
-BREAKING = PATH="$(BIN):$$PATH" $(IN_MEMORY) $(LESS_CPU) $(GOTEST) $(QUICK_LINK) -parallel 2 -tags breaking -count 1
+BREAKING = PATH="$(BIN):$$PATH" $(IN_MEMORY) $(LESS_CPU) $(GOTEST)
+BREAKING_FLAGS := $(QUICK_LINK) -parallel 2 -tags breaking -count 1
 
 # Fail if a change breaks the last release's RPCs, commands, keys, Go API or scripts, unless that is intended; needs the Git history.
 breaking: tools deps
-	$(BREAKING) ./internal/tools/breaking
-	$(BREAKING) -run '^TestBreaking' ./cli
+	$(BREAKING) $(BREAKING_FLAGS) ./internal/tools/breaking
+	$(BREAKING) -marked breaking $(BREAKING_FLAGS) ./cli
 
 .PHONY: baseline
 # Record the API and the stored data of this release; run it before you tag the release.
@@ -264,15 +236,7 @@ alerts: deps $(CACHE)/promtool
 fuzz:
 	internal/tools/fuzz $(FUZZTIME)
 
-include internal/tools/suites.mk internal/tools/faults.mk
-
-# Each suite is also a target.
-SUITES := short smoke packages workloads rotation certificates seals federation deploying mcp release-test faults $(FAULT_TARGETS) faults-rest
-SUITE  ?= short
-UNKNOWN_SUITE := $(filter-out $(SUITES),$(or $(SUITE),""))
-
-e2e: $(if $(UNKNOWN_SUITE),,$(SUITE)) ## run end-to-end tests; SUITE=short (default), smoke, packages, workloads, rotation, certificates, seals, federation, deploying, mcp, release-test or faults
-	@$(if $(UNKNOWN_SUITE),$(error there is no suite $(UNKNOWN_SUITE); choose from: $(SUITES)),echo "e2e: $(SUITE) passed")
+include internal/tools/suites.mk
 
 VERSION = $(shell sed -n 's/^const Release = "\(.*\)"$$/\1/p' internal/version/version.go)
 
@@ -289,7 +253,7 @@ bench: deps deps-workloads
 benchmarks:
 	go test -run '^$$' -bench . -benchmem ./...
 
-.PHONY: deps-release release release-test deploy-check
+.PHONY: deps-release release deploy-check
 # The Debian packages in the image. Many PKCS#11 libraries need libstdc++.
 IMAGE_PACKAGES := base-files ca-certificates gcc-12-base libc6 libgcc-s1 libstdc++6
 
@@ -306,11 +270,6 @@ release: $(if $(filter $(SIMPLE_FILES),$(FILE)),,deps-release) ## build a releas
 	rm -rf $(BUILD)/release && mkdir -p $(BUILD)
 	go run -C internal/tools/release . -source $(CURDIR) -debian $(CURDIR)/$(BUILD)/debian -out $(CURDIR)/$(BUILD)/release \
 		-time "$${SOURCE_DATE_EPOCH:-$$(git log -1 --format=%ct)}" $(if $(KEY),-key $(KEY)) -file '$(FILE)'
-
-# Build a release twice, install it and run it, as root; RUN= selects tests, SHORT=1 uses the build cache.
-release-test: deps deps-release
-	@internal/tools/install-packages mmdebstrap systemd-container skopeo umoci runc iproute2 socat qemu-user-static
-	$(ROOT) go test -C internal/tools/release -tags release $(if $(SHORT),-short) -count 1 -timeout 180m -v -run '$(RUN)' ./releasetest
 
 # Check the Kubernetes manifests, the systemd unit and the manual in the package.
 deploy-check:
@@ -330,32 +289,37 @@ console-check: cli/console/node_modules/.package-lock.json internal/e2e/clients/
 	cli/console/node_modules/.bin/tsc --project cli/console
 	cli/console/node_modules/.bin/eslint --max-warnings 0 --config cli/console/eslint.config.js cli/console/page internal/e2e/clients/console.mjs
 
-.PHONY: deps-python python-check
+.PHONY: python-check
 PYTHON_TOOLS := $(CACHE)/ruff-$(RUFF)-mypy-$(MYPY)
-deps-python:
-	@internal/tools/install-programs $(PYTHON_TOOLS) ruff=$(RUFF) mypy=$(MYPY)
 
 # Lint the example programs for rotations, and check their types; needs micromamba.
-python-check: deps-python
+python-check:
+	@internal/tools/install-programs $(PYTHON_TOOLS) ruff=$(RUFF) mypy=$(MYPY)
 	$(PYTHON_TOOLS)/bin/ruff check --no-cache deploy/rotation
 	$(PYTHON_TOOLS)/bin/mypy --strict --ignore-missing-imports --cache-dir $(PYTHON_TOOLS)/cache deploy/rotation
 
-.PHONY: linters checks ci-setup nightly
+.PHONY: linters checks ci-setup nightly nightly-parts
 # Check code, scripts, generated files, alert rules and manifests.
 linters: lint console-check python-check generated-check alerts deploy-check workflow-check
 
 # Run what .ci/run runs beside `make test`.
-checks: smoke breaking linters race-short
+checks: e2e-smoke breaking linters race
 
 ci-setup: deps-workflow demo-programs deps-clients cli/console/node_modules/.package-lock.json deps-test generators deps-lint
 
 ci: ## run the gate for each commit, .ci/run; needs micromamba
 	@.ci/run
 
-nightly: ## run what is too slow or too random for the gate, with a random seed; SEED= repeats a run
+# Each part is a target or a suite of e2e. The workflow nightly.yml runs each in a job of its own.
+PARTS := site clients-check test-long test-stalled simulate simulate-rollouts fuzz race-long short $(FOLDER_SUITES) mcp benchmarks
+
+nightly-parts:
+	@echo $(PARTS)
+
+nightly: ## run what is too slow or too random for the gate, with a random seed; SEED= repeats a run, PARTS= selects parts
 	@seed=$(if $(filter command environment,$(origin SEED)),$(SEED),$$((RANDOM * 32768 + RANDOM + 1))) && echo "to repeat: make nightly SEED=$$seed" && \
-		$(MAKE) --no-print-directory SEED=$$seed site clients-check test-long test-stalled simulate simulate-rollouts fuzz race-long short workloads rotation certificates seals federation deploying mcp benchmarks
-	@echo "nightly: all passed"
+		$(foreach part,$(PARTS),$(MAKE) --no-print-directory SEED=$$seed $(if $(filter $(part),$(SUITES)),e2e SUITE=)$(part) &&) \
+		echo "nightly: all passed"
 
 clean: ## delete the build and the demo's files
 	rm -rf $(BUILD) .demo internal/e2e/clients/node_modules internal/e2e/clients/mcp/node_modules cli/console/node_modules

@@ -12,6 +12,7 @@ import (
 	"warder/internal/testkit/virtualtime"
 )
 
+//suite:norace
 func TestLargeInputIsRefusedWithinBounds(t *testing.T) {
 	if testing.Short() {
 		t.Skip("testdata/toolarge.txtar checks the same limits with smaller files")

@@ -26,6 +26,8 @@ func init() {
 }
 
 // TestBreakingOldScripts runs the scripts of the last release against this source. Exactly the intended lines must fail.
+//
+//suite:breaking
 func TestBreakingOldScripts(t *testing.T) {
 	failures := scriptFailures{}
 	if scripts := readOldScripts(t); len(scripts) > 0 { // testscript refuses an empty folder
@@ -106,6 +108,7 @@ func withoutWording(script string) string {
 	return strings.Join(lines, "\n")
 }
 
+//suite:breaking
 func TestBreakingIgnoresOnlyWording(t *testing.T) {
 	var script, want []string
 	for _, line := range []struct {

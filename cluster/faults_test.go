@@ -96,6 +96,8 @@ func TestNodeWithADifferentStateStops(t *testing.T) {
 
 // TestConcurrentProposalsShareRaftEntries proposes 200 entries that exclude each other. Each must get its own result, and exactly
 // one must succeed.
+//
+//suite:race
 func TestConcurrentProposalsShareRaftEntries(t *testing.T) {
 	virtualtime.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 3)

@@ -155,6 +155,7 @@ func history(t *testing.T, seed uint64, barrier bool) []porcupine.Operation {
 	return r.history
 }
 
+//suite:race
 func TestLinearizable(t *testing.T) {
 	total, histories := 0, cmp.Or(*seeds, seedtest.Size(2, 8))
 	for seed := range uint64(histories) {

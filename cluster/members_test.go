@@ -83,6 +83,8 @@ func TestRemoveTheLeaderFromAFollower(t *testing.T) {
 
 // TestParallelRemovalsKeepAMajority removes two of four nodes at the same time, while a third is down. Each removal alone is safe,
 // but both together would leave one of two voters.
+//
+//suite:race
 func TestParallelRemovalsKeepAMajority(t *testing.T) {
 	virtualtime.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 4)

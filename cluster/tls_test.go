@@ -14,6 +14,8 @@ import (
 )
 
 // TestOverTLS runs three nodes with the real transport.
+//
+//suite:race
 func TestOverTLS(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		nodes, stop := startOverTLS(t, 3)

@@ -19,6 +19,8 @@ import (
 
 // TestEveryRPCCanNeedApproval demands an approval for everything. Each RPC that a plain forbid refuses must then wait for its
 // approval, show no secret, and run once.
+//
+//suite:norace
 func TestEveryRPCCanNeedApproval(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n, ctx := testnode.Start(t), t.Context()

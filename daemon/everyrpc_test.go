@@ -34,6 +34,8 @@ const longPoll, stepPoll = "ConsumerService/WaitForSecrets", "SourceService/Wait
 // TestEveryRequestIsRecordedOnce calls every RPC as callers of every kind. Each request of a known caller must leave exactly
 // one audit record, whether it succeeds or not. Each request of an unknown caller must be counted exactly once. A workload
 // without rights may only renew its own certificate and list the brokers.
+//
+//suite:norace
 func TestEveryRequestIsRecordedOnce(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.Start(t)

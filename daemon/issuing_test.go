@@ -239,6 +239,8 @@ func otherMethods() []string {
 //
 // The test then disconnects callers before the answer, and makes the audit log fail. It also fails if a method is neither in
 // issuingRequests nor in otherMethods.
+//
+//suite:norace
 func TestFailedRequestIssuesNothing(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		log := &faultyLog{}

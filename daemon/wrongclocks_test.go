@@ -8,10 +8,12 @@ import (
 	"warder/internal/testkit/testnode"
 )
 
+//suite:short-full
 func TestOneWrongClockOfThreeDestroysNothing(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) { checkWrongClocks(newWrongClocks(t, 3, 1), false) })
 }
 
+//suite:short-full
 func TestThreeWrongClocksDestroyNothing(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) { checkWrongClocks(newWrongClocks(t, 3, 3), true) })
 }

@@ -218,6 +218,8 @@ func (o *renewingOperator) tokenKeys(t *testing.T) (keys []string) {
 }
 
 // TestClusterRunsForYears leaves a cluster alone, except that an operator renews its own certificate and nodes are switched off and on.
+//
+//suite:norace
 func TestClusterRunsForYears(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		c := startAgingCluster(t)

@@ -9,6 +9,7 @@ import (
 	"testing"
 )
 
+//suite:short-full
 func TestPages(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "man1")
 	if err := run([]string{dir}); err != nil {

@@ -29,6 +29,8 @@ func (m *mock) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 // TestSetupWithStaleResponses runs the real commands and nodes. One response in ten about a young key is stale.
+//
+//suite:short-full
 func TestSetupWithStaleResponses(t *testing.T) {
 	for run := range uint64(20) {
 		t.Run(fmt.Sprint(run), func(t *testing.T) {

@@ -17,6 +17,8 @@ import (
 
 // TestOperationsWaitForKeyGeneration generates a root key for longer than the time limit of other calls. Calls that wait for the
 // token meanwhile must succeed afterwards. The module process must not be replaced, because that would lose the key.
+//
+//suite:short-full
 func TestOperationsWaitForKeyGeneration(t *testing.T) {
 	t.Parallel()
 	p := newProxy(t)
@@ -40,6 +42,8 @@ func TestOperationsWaitForKeyGeneration(t *testing.T) {
 // TestRunningOperationsEndBeforeChildIsReplaced lets one operation fail while another one is running, so that the child is replaced.
 // The running operation must end in the old child. SoftHSM rewrites the token's file at each login: if the child were killed at that
 // moment, the token would be lost.
+//
+//suite:short-full
 func TestRunningOperationsEndBeforeChildIsReplaced(t *testing.T) {
 	t.Parallel()
 	b := newProxiedToken(t, nil)
@@ -65,6 +69,8 @@ func TestRunningOperationsEndBeforeChildIsReplaced(t *testing.T) {
 
 // TestClosedTokenDoesNotLogIn closes the token while the next child process waits for the end of the previous one, in which a
 // signature hangs. The next child must not start: Close has wiped the PIN, and a login with a wiped PIN could lock the token.
+//
+//suite:short-full
 func TestClosedTokenDoesNotLogIn(t *testing.T) {
 	t.Parallel()
 	b := newProxiedToken(t, nil)
@@ -96,6 +102,7 @@ func TestClosedTokenDoesNotLogIn(t *testing.T) {
 	}
 }
 
+//suite:short-full
 func TestOnlyTheHangingCallTimesOut(t *testing.T) {
 	t.Parallel()
 	b := newProxiedToken(t, func(c *pkcs11.Config) { c.Timeout = 5 * time.Second })
@@ -121,6 +128,8 @@ func TestOnlyTheHangingCallTimesOut(t *testing.T) {
 }
 
 // A card has no temporary keys, so its first start generates two RSA keys. A node and "hsm check" have the same default limit.
+//
+//suite:short-full
 func TestSlowCardOpensWithinTheDefaultLimit(t *testing.T) {
 	t.Parallel()
 	p := newProxy(t)

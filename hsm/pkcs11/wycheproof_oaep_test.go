@@ -18,6 +18,8 @@ import (
 
 // TestWycheproofDecrypt runs vectors of RSA-OAEP on tokens. The vectors are for keys that cannot be imported, so moveOAEP
 // converts each vector to a key that the token has generated.
+//
+//suite:norace
 func TestWycheproofDecrypt(t *testing.T) {
 	t.Parallel()
 	t.Run("SoftHSM, SHA-1", func(t *testing.T) { decryptVectors(t, open(t, softToken(t)), hsm.SHA1) })

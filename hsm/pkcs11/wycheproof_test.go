@@ -70,6 +70,8 @@ func (c importedKEK) signs(t *testing.T, form byte, wrapped []byte) wycheproof.V
 }
 
 // TestWycheproofKWP runs vectors of AES-KWP (RFC 5649) on SoftHSM.
+//
+//suite:norace
 func TestWycheproofKWP(t *testing.T) {
 	t.Parallel()
 	c := importKnownKEK(t, open(t, softToken(t)))
@@ -88,6 +90,8 @@ func TestWycheproofKWP(t *testing.T) {
 
 // TestWycheproofKW runs vectors of AES-KW (RFC 3394) on NSS, which adds a padding of its own (see wrapPadded). Vectors with
 // 8-byte keys are not applicable.
+//
+//suite:norace
 func TestWycheproofKW(t *testing.T) {
 	skipSlowNSSKeys(t)
 	t.Parallel()

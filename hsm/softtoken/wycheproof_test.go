@@ -40,6 +40,8 @@ func rootOf(t *testing.T, pkcs8 []byte) hsm.RootKey {
 
 // TestWycheproofDecrypt runs vectors of RSA-OAEP on root keys, and encrypts each decrypted message again with [hsm.EncryptOAEP]. Warder
 // does not use labels, so root keys must refuse ciphertexts with a label.
+//
+//suite:norace
 func TestWycheproofDecrypt(t *testing.T) {
 	var key hsm.RootKey
 	expect := wycheproof.ExpectedResults{Valid: 10, Invalid: 19}

@@ -29,6 +29,8 @@ func TestNoRequestFailsWithoutFaults(t *testing.T) {
 
 // TestCrash kills nodes (kill -9) under load and restarts them. Every acknowledged change must survive on every node. The cluster
 // takes snapshots often, so that kills also interrupt those.
+//
+//suite:smoke leader
 func TestCrash(t *testing.T) {
 	t.Parallel()
 	cluster := testcluster.New(t, testcluster.Options{SnapshotEntries: 64})

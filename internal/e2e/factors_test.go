@@ -112,6 +112,8 @@ func scanQRCode(t *testing.T, screen string) []byte {
 }
 
 // TestPeopleSignInWithFactors follows docs/guides/sign-in.md with terminals, Chromium and a virtual security key.
+//
+//suite:smoke
 func TestPeopleSignInWithFactors(t *testing.T) {
 	t.Parallel()
 	const invitationPattern, passwordPattern = `wfi1\.\w{26}`, `wfp1\.\w{26}`

@@ -20,6 +20,8 @@ func readDocument(t *testing.T, path string) string {
 }
 
 // TestGuidesNameRealCommands checks the commands in sentences and tables, which no test runs.
+//
+//suite:smoke
 func TestGuidesNameRealCommands(t *testing.T) {
 	pages, err := filepath.Glob("../../docs/guides/*.md")
 	if err != nil || len(pages) == 0 {
@@ -50,6 +52,8 @@ func TestGuidesNameRealCommands(t *testing.T) {
 }
 
 // A hold of the new release itself would leave no way back.
+//
+//suite:smoke
 func TestChangelogHoldsThePreviousRelease(t *testing.T) {
 	releases := strings.Split(readDocument(t, "../../CHANGELOG.md"), "\n## ")
 	previous, _, _ := strings.Cut(releases[2], " ")

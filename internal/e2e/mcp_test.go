@@ -26,6 +26,8 @@ import (
 )
 
 // TestModelsPage enters the commands of the guide for models. OKX's unmodified MCP server runs from the printed entry, with a script as its model.
+//
+//suite:mcp
 func TestModelsPage(t *testing.T) {
 	o := newModelOwner(t)
 	text, err := os.ReadFile("../../docs/guides/models.md")
@@ -79,6 +81,8 @@ func TestModelsPage(t *testing.T) {
 }
 
 // TestMCPServerOfCCXT runs a second unmodified server, which takes the lease from its model.
+//
+//suite:mcp
 func TestMCPServerOfCCXT(t *testing.T) {
 	o := newModelOwner(t)
 	o.enter("warder bot add trading/model --mcp --exchange binance --symbols BTC/USDT --budget 1000 --approve-above 200 --field api_key=@api-key --field secret=@secret")

@@ -51,6 +51,8 @@ func readOperatorPages(t *testing.T) (sections []*runbook.Section) {
 }
 
 // TestInlineCommandsExist checks the names and flags of the commands in the running text of docs/operate.
+//
+//suite:smoke
 func TestInlineCommandsExist(t *testing.T) {
 	for _, section := range readOperatorPages(t) {
 		for _, command := range section.Inline {

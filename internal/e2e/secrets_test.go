@@ -18,6 +18,8 @@ import (
 )
 
 // TestProgramsGetTheirSecrets runs the commands for ordinary programs as processes, as a workload of a cluster of three nodes.
+//
+//suite:smoke
 func TestProgramsGetTheirSecrets(t *testing.T) {
 	t.Parallel()
 	cluster := testcluster.New(t, testcluster.Options{})

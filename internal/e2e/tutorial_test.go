@@ -21,6 +21,8 @@ import (
 )
 
 // TestTutorial enters the commands of the tutorial, and of the guides to secrets and policies, in the shell of "make tutorial".
+//
+//suite:smoke
 func TestTutorial(t *testing.T) {
 	t.Parallel()
 	enter := followPages(t, tutorialPage{"tutorial.md", ""}, tutorialPage{"guides/secrets.md", "web.cedar"})
@@ -64,6 +66,7 @@ func TestTutorialForSecrets(t *testing.T) {
 	followPagesIn(t, enter, tutorialPage{"first-secret.md", ""})
 }
 
+//suite:smoke
 func TestPagesAboutDevices(t *testing.T) {
 	t.Parallel()
 	enter := startTutorial(t)

@@ -22,6 +22,8 @@ func ringWith(t *testing.T, data, blinding []byte) *keyring.Keyring {
 
 // TestWycheproofOpen runs Wycheproof's AES-GCM vectors (256-bit keys, 96-bit nonces) through Keyring.Open, in the form in which
 // Seal would have written them with data key 1.
+//
+//suite:norace
 func TestWycheproofOpen(t *testing.T) {
 	wycheproof.Run(t, "aes_gcm", wycheproof.ExpectedResults{Valid: 39, Invalid: 27}, func(g wycheproof.Group, v wycheproof.Test) wycheproof.Verdict {
 		if g.KeySize != 256 || g.IVSize != 96 {
@@ -38,6 +40,8 @@ func TestWycheproofOpen(t *testing.T) {
 }
 
 // TestWycheproofDecrypt runs the same vectors through the function that decrypts the parts of a sealed keyring.
+//
+//suite:norace
 func TestWycheproofDecrypt(t *testing.T) {
 	wycheproof.Run(t, "aes_gcm", wycheproof.ExpectedResults{Valid: 39, Invalid: 27}, func(g wycheproof.Group, v wycheproof.Test) wycheproof.Verdict {
 		if g.KeySize != 256 || g.IVSize != 96 {
@@ -50,6 +54,8 @@ func TestWycheproofDecrypt(t *testing.T) {
 
 // TestWycheproofBlind runs Wycheproof's HMAC-SHA-256 vectors with 128-bit tags through Keyring.Blind. It splits each message
 // into parent and part at every place.
+//
+//suite:norace
 func TestWycheproofBlind(t *testing.T) {
 	wycheproof.Run(t, "hmac_sha256", wycheproof.ExpectedResults{Valid: 27, Invalid: 54}, func(g wycheproof.Group, v wycheproof.Test) wycheproof.Verdict {
 		if len(v.Key) != 32 || g.TagSize != 8*keyring.BlindSize {
@@ -69,6 +75,8 @@ func TestWycheproofBlind(t *testing.T) {
 // TestWycheproofDerive runs Wycheproof's HKDF-SHA-256 vectors through the function that derives keys. That function always
 // returns 32 bytes. A shorter output of HKDF is the start of a longer one, so the test compares the common part. The invalid
 // vectors request more bytes than HKDF can return, which does not apply here.
+//
+//suite:norace
 func TestWycheproofDerive(t *testing.T) {
 	wycheproof.Run(t, "hkdf_sha256", wycheproof.ExpectedResults{Valid: 83}, func(_ wycheproof.Group, v wycheproof.Test) wycheproof.Verdict {
 		if v.Result == "invalid" {

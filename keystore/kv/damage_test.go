@@ -199,6 +199,8 @@ func crashedStore(t *testing.T) (files tree, hash [32]byte) {
 
 // TestDamageAfterCrashIsDetected damages each file of a store that was not closed. Changes after the mark may be lost; applying
 // them again must lead to the same state.
+//
+//suite:norace
 func TestDamageAfterCrashIsDetected(t *testing.T) {
 	t.Parallel()
 	files, want := crashedStore(t)
@@ -233,6 +235,8 @@ func TestDamageAfterCrashIsDetected(t *testing.T) {
 }
 
 // TestChangedRowsAreDetected changes rows through Badger, so that all of Badger's checksums are correct.
+//
+//suite:norace
 func TestChangedRowsAreDetected(t *testing.T) {
 	t.Parallel()
 	files, _ := crashedStore(t)

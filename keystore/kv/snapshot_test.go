@@ -271,6 +271,7 @@ func TestRestoredStoreIsSynced(t *testing.T) {
 	_ = os.Remove(name) // exists only if the test has failed; closing the store would then block
 }
 
+//suite:norace
 func TestRestoreDoesNotKeepLargeValuesInMemory(t *testing.T) {
 	if testing.Short() {
 		t.Skip("only a snapshot that is much larger than Badger's own buffers shows the bound")

@@ -68,6 +68,8 @@ func showsSecret(s receivedRequest, secret string) bool {
 
 // Each profile must declare exactly the parts that its exchange's signature covers. The test changes every part of a signed
 // request in turn. A part is covered if the exchange refuses every change of it.
+//
+//suite:norace
 func TestSignatureCoverage(t *testing.T) {
 	k := newKeys(t)
 	fields := map[string][]byte{"api_key": []byte(testKey), "passphrase": []byte(testPassphrase), "client_id": []byte("12345"), "user_id": []byte("12345"), "secret": []byte(testSecret),

@@ -106,6 +106,8 @@ func moneyMovingCalls(t testing.TB) []testCall {
 
 // Some exchanges read "Qty" as "qty", or "amount" as "size". So an additional parameter with such a name must be refused, or must not
 // change what policies see. The test adds each name in upper and lower case, at every place of a request.
+//
+//suite:norace
 func TestSimilarParameterNames(t *testing.T) {
 	refused, harmless := 0, 0
 	try := func(c testCall, r wire.Request) {

@@ -28,6 +28,8 @@ func sign(expr, fieldType string, field, text []byte) ([]byte, error) {
 
 // TestWycheproofHMAC runs Wycheproof's HMAC vectors with the operation hmac. Some vectors have truncated tags. They are compared with
 // the beginning of the result, because the operation never truncates.
+//
+//suite:norace
 func TestWycheproofHMAC(t *testing.T) {
 	for name, expect := range map[string]wycheproof.ExpectedResults{
 		"sha1":   {Valid: 66, Invalid: 104},
@@ -48,6 +50,8 @@ func TestWycheproofHMAC(t *testing.T) {
 
 // TestWycheproofRSA runs Wycheproof's RSASSA-PKCS1-v1_5 vectors with the operation rsa_pkcs1. Wycheproof leaves it open whether SHA-1
 // and small public exponents are accepted. Warder accepts them, because the broker decides on the algorithm and the key.
+//
+//suite:norace
 func TestWycheproofRSA(t *testing.T) {
 	for name, expect := range map[string]wycheproof.ExpectedResults{
 		"rsa_pkcs1_2048_sig_gen": {Valid: 24, Acceptable: 11, AcceptableVerdict: wycheproof.Accepted},
@@ -69,6 +73,8 @@ func TestWycheproofRSA(t *testing.T) {
 }
 
 // TestWycheproofP256 runs Wycheproof's ECDSA vectors with the function that verifies a lease holder's signature.
+//
+//suite:norace
 func TestWycheproofP256(t *testing.T) {
 	expect := wycheproof.ExpectedResults{Valid: 173, Invalid: 89}
 	wycheproof.Run(t, "ecdsa_secp256r1_sha256_p1363", expect, func(g wycheproof.Group, v wycheproof.Test) wycheproof.Verdict {
@@ -86,6 +92,8 @@ func TestWycheproofP256(t *testing.T) {
 
 // TestWycheproofES256 runs Wycheproof's vectors for JSON web signatures (RFC 7518, section 3.4) with the same function. Some of their
 // signatures are longer than 64 bytes.
+//
+//suite:norace
 func TestWycheproofES256(t *testing.T) {
 	expect := wycheproof.ExpectedResults{Valid: 2, Invalid: 35}
 	wycheproof.Run(t, "json_web_signature", expect, func(g wycheproof.Group, v wycheproof.Test) wycheproof.Verdict {

@@ -113,6 +113,7 @@ func TestPolicyDeniesAWholeBatch(t *testing.T) {
 	})
 }
 
+//suite:race
 func TestHaltTakesTheEntriesOutOfAWaitingBatch(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		n := newTestNode(t, "kraken")

@@ -244,6 +244,8 @@ func TestAuditLogFailsWhileTheBrokerAnswers(t *testing.T) {
 }
 
 // An order keeps its reservation while it waits for a nonce. It is checked again afterwards, and does not count if it is refused.
+//
+//suite:race
 func TestRefusalAfterTheWaitForANonce(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		for name, change := range map[string]func(*testNode) (undo func()){
@@ -380,6 +382,8 @@ func TestReaderListsKeysButManagesNone(t *testing.T) {
 }
 
 // The node's reads may all have the same nonce. A bot's cancellation overtakes them, and the bot's own reads too.
+//
+//suite:race
 func TestCancellationOvertakesReadsInTheNonceQueue(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		n := newTestNode(t, "kraken")

@@ -57,6 +57,8 @@ func TestCancelRatio(t *testing.T) {
 }
 
 // A bot cannot hide its cancellations by sending them to another node.
+//
+//suite:race
 func TestCancelRatioCountsAllNodes(t *testing.T) {
 	virtualtime.Test(t, func(t *testing.T) {
 		db, _ := keystoretest.Open(t)

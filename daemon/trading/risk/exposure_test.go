@@ -229,6 +229,8 @@ func TestHugeOpenOrderDoesNotDamageTheLimit(t *testing.T) {
 }
 
 // Orders that wait for a listing occupy the node, and each listing uses the broker's rate limit. Cancellations need both.
+//
+//suite:race
 func TestFloodOfOrdersCausesOneListing(t *testing.T) {
 	virtualtime.Test(t, func(t *testing.T) {
 		n, _ := exposureNodes(t)

@@ -196,6 +196,8 @@ func TestLossDuringAHalt(t *testing.T) {
 }
 
 // A running node publishes its orders, gives back its allowance, and sees a loss although no bot sends anything.
+//
+//suite:race
 func TestRunningNode(t *testing.T) {
 	virtualtime.Test(t, func(t *testing.T) {
 		e, _ := openExchange(t)

@@ -200,6 +200,8 @@ func TestUnansweredReservations(t *testing.T) {
 }
 
 // TestStoppedNodeReturnsItsPart checks that other nodes can use what a stopped node had reserved.
+//
+//suite:race
 func TestStoppedNodeReturnsItsPart(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		db, _ := keystoretest.Open(t)
@@ -289,6 +291,8 @@ func (l *lossyLog) Propose(ctx context.Context, entry []byte) ([]byte, error) {
 
 // TestLimitIsNeverExceeded sends orders from many goroutines to several nodes, which lose answers, die and start again. The orders that are
 // allowed must never exceed a limit. Some requests are released, and do not count.
+//
+//suite:race
 func TestLimitIsNeverExceeded(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		const nodes, senders, lives = 4, 4, 5
@@ -409,6 +413,8 @@ func TestReleaseAfterTheLimitWasReplaced(t *testing.T) {
 }
 
 // TestIdleNodeReturnsItsPart checks that a running node reserves more before it needs it, and returns what it does not use.
+//
+//suite:race
 func TestIdleNodeReturnsItsPart(t *testing.T) {
 	virtualtime.Test(t, func(t *testing.T) {
 		db, log := keystoretest.Open(t)

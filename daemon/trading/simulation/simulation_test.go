@@ -85,6 +85,7 @@ func (t *tally) add(number uint64, o outcome) (toShrink []violation) {
 	return toShrink
 }
 
+//suite:simulation
 func TestSimulation(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(800)) // the heap is small, and the collector would take a tenth of the time
 	seed, began, accounts := seedtest.Seed(t), time.Now(), regexp.MustCompile(*onlyAccount)

@@ -157,6 +157,7 @@ func TestABadPriceRefusesEntries(t *testing.T) {
 	}
 }
 
+//suite:smoke
 func TestAReachedLossLimitSendsANotification(t *testing.T) {
 	f, receivers := newFixture(t), stubreceiver.New(t)
 	f.prepare = func(n *testnode.Node) { n.Config.Notify.PrivateNetworks = []string{"127.0.0.0/8"} }

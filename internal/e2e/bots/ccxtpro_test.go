@@ -13,6 +13,8 @@ import (
 )
 
 // TestCCXTPro watches and trades with unmodified ccxt pro, through the agent. With -short, it makes only the runs for CI.
+//
+//suite:short
 func TestCCXTPro(t *testing.T) {
 	f := newFixture(t)
 	f.startNode(t)

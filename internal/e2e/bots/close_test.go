@@ -501,6 +501,7 @@ func TestCloseOnLoss(t *testing.T) {
 	})
 }
 
+//suite:short
 func TestRootClosesWithoutQuorum(t *testing.T) {
 	forClosingMarkets(t, titled("binance-spot", "kraken-spot", "hyperliquid-futures"), func(t *testing.T, w *twin) {
 		c, owners := enterWithStop(t, w, 3, false), map[bool]float64{false: ownersCoins}[w.isFutures()]

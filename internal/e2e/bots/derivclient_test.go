@@ -9,6 +9,8 @@ import (
 )
 
 // TestDerivClient trades with unmodified @deriv/deriv-api, through the agent.
+//
+//suite:short-full
 func TestDerivClient(t *testing.T) {
 	u := newDerivUser(t)
 	for _, api := range []string{"legacy", "current"} {

@@ -23,6 +23,9 @@ import (
 )
 
 // TestFIXWithQuickFIXGo trades with unmodified quickfixgo at each exchange, through the agent.
+//
+//suite:smoke
+//suite:short
 func TestFIXWithQuickFIXGo(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -151,6 +154,8 @@ func (b *fixBot) halt() {
 }
 
 // TestFIXWithJSPureFIX trades with an engine that shares no code with the simulator.
+//
+//suite:short
 func TestFIXWithJSPureFIX(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -176,6 +181,8 @@ func TestFIXWithJSPureFIX(t *testing.T) {
 }
 
 // TestFIXLogons checks that Warder wants the lease's secret, and that each simulator wants the real one.
+//
+//suite:short
 func TestFIXLogons(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -219,6 +226,8 @@ func (s *fixSession) dialExchange() net.Conn {
 }
 
 // TestFIXGarbledMessages sends bad messages as the first message and after a Logon, while another session of the same bot trades.
+//
+//suite:short
 func TestFIXGarbledMessages(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

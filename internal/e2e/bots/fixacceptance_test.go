@@ -32,6 +32,8 @@ const definitionsEnv = "WARDER_FIX_DEFINITIONS"
 var differences = []string{"1c_", "1d_InvalidLogonBadSendingTime", "14e_", "19a_", "19b_", "21_"}
 
 // TestFIXAcceptance runs QuickFIX's definitions against an agent and a node. Only the Logon is changed: it gets the lease.
+//
+//suite:short
 func TestFIXAcceptance(t *testing.T) {
 	t.Parallel()
 	dir := os.Getenv(definitionsEnv)

@@ -16,6 +16,8 @@ import (
 )
 
 // TestHostileBotOverFIX sends valid and changed messages of every type that trades, and judges the limits by the exchange's books.
+//
+//suite:short
 func TestHostileBotOverFIX(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

@@ -23,6 +23,8 @@ import (
 const stopMoves = 200
 
 // TestHonestBot makes the calls of a freqtrade run with unmodified ccxt, through the agent. No call may fail.
+//
+//suite:short-full
 func TestHonestBot(t *testing.T) {
 	f := newFixture(t)
 	cluster := f.startCluster(t, 1)

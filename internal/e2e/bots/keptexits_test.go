@@ -210,6 +210,7 @@ func TestOwnersPositionGetsNoStopThatALossHaltHasCancelled(t *testing.T) {
 	})
 }
 
+//suite:short
 func TestLookupFreesTheCoinsOfALostExitWithoutQuorum(t *testing.T) {
 	longFormOf(t, TestAnswerSettlesAnEntryOfUnknownOutcome)
 	for name, c := range map[string]struct {

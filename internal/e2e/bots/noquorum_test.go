@@ -24,6 +24,7 @@ func (v *virtualNode) loseQuorum() {
 	time.Sleep(10 * time.Second)
 }
 
+//suite:short
 func TestRootResumesOnlyLocalHaltsWithoutQuorum(t *testing.T) {
 	forClosingMarkets(t, titled("binance-futures"), func(t *testing.T, w *twin) {
 		c, root := enterWithStop(t, w, 3, false), w.node.rootOperator()
@@ -68,6 +69,7 @@ func TestRootResumesOnlyLocalHaltsWithoutQuorum(t *testing.T) {
 	})
 }
 
+//suite:short
 func TestEntryWithoutQuorumGetsTheExchangesCodeForTryAgain(t *testing.T) {
 	forClosingMarkets(t, titled("binance-spot", "bybit-futures", "okx-spot", "kraken-spot", "gate-spot", "bitget-spot", "kucoin-spot"), func(t *testing.T, w *twin) {
 		c := enterWithStop(t, w, 3, false)
@@ -82,6 +84,7 @@ func TestEntryWithoutQuorumGetsTheExchangesCodeForTryAgain(t *testing.T) {
 	})
 }
 
+//suite:short
 func TestBotGetsTokensForSocketsWithoutQuorum(t *testing.T) {
 	skipIfShort(t)
 	requests := map[string][]string{

@@ -83,6 +83,7 @@ func withoutQuorum(d time.Duration) *warderv1.TradingLimit {
 	return &warderv1.TradingLimit{WithoutQuorum: durationpb.New(d), Rates: []*warderv1.TradingRate{{Kind: warderv1.TradingRateKind_TRADING_RATE_KIND_ORDERS_PER_MINUTE, Limit: "1000"}}}
 }
 
+//suite:short
 func TestExitsWithoutQuorum(t *testing.T) {
 	const shortTime = 20 * time.Second
 	o, receivers := newOutage(t, newFixture(t)), stubreceiver.New(t)
@@ -190,6 +191,7 @@ func TestExitsWithoutQuorum(t *testing.T) {
 	u.run("operator remove --yes --no-wait "+others[1].ID, "node "+others[1].ID+" may not learn of this")
 }
 
+//suite:short
 func TestConnectionsAndTimersWithoutQuorum(t *testing.T) {
 	const timeout = 10 * time.Second
 	f := newFixture(t)

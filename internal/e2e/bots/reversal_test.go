@@ -217,6 +217,7 @@ func TestReversalThatCannotFitClosesWithoutTryingAgain(t *testing.T) {
 	}
 }
 
+//suite:short
 func TestReversalOnlyClosesWithoutQuorum(t *testing.T) {
 	forClosingMarkets(t, titled("binance-futures", "bybit-futures", "okx-futures"), func(t *testing.T, w *twin) {
 		enterWithStop(t, w, 3, false)

@@ -41,6 +41,7 @@ type scene struct {
 	browser func(step string, args ...string) string
 }
 
+//suite:smoke
 func TestConsole(t *testing.T) {
 	s := scene{newFixture(t), startBrowser(t)}
 	s.run("identity create operator:system/alice --group admins")

@@ -12,6 +12,8 @@ import (
 )
 
 // TestConsoleApprovesAnEntry approves a bot's entry under the policy that demands a second factor for each change.
+//
+//suite:short-full
 func TestConsoleApprovesAnEntry(t *testing.T) {
 	s := scene{newFixture(t), startBrowser(t)}
 	const flags = "--budget 5000 --mcp --approve-above 200 --exchange binance --field api_key=env:API_KEY --field secret=env:SECRET"

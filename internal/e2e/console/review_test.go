@@ -4,6 +4,7 @@ package console_test
 
 import "testing"
 
+//suite:short-full
 func TestConsoleReviewsAndReplays(t *testing.T) {
 	s := scene{newFixture(t), startBrowser(t)}
 	for _, name := range []string{"db", "old-mail"} {

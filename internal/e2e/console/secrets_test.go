@@ -29,6 +29,7 @@ permit (principal == Operator::"system/dana", action in [Action::"credential.rea
 when { ["shop", "mail"].contains(resource.namespace) };
 permit (principal == Operator::"system/dana", action == Action::"credential.reveal", resource == Credential::"billing/cards");`
 
+//suite:short-full
 func TestConsoleShowsSecrets(t *testing.T) {
 	s := scene{newFixture(t), startBrowser(t)}
 	s.openAs(s.ContextFile())

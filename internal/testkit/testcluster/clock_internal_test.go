@@ -7,6 +7,7 @@ import (
 	"time"
 )
 
+//suite:short-full
 func TestShiftWallClockKeepsTheMonotonicClock(t *testing.T) {
 	now := time.Now()
 	for _, seconds := range []int64{0, 3600, -3600, 31 * 24 * 3600} {

@@ -10,6 +10,7 @@ import (
 	"warder/daemon/core/lifecycle/config"
 )
 
+//suite:short-full
 func TestNodesReachBrokersOnlyThroughALoopbackProxy(t *testing.T) {
 	c := &Cluster{options: Options{RoundTrip: "30ms", SnapshotEntries: 8192}}
 	for lines, want := range map[string]string{"dev: true\n": "127.0.0.1:", "dev: true\nbrokers:\n  proxy: 127.0.0.2:3128\n": "127.0.0.2:3128"} {

@@ -28,7 +28,7 @@ func NewFaultyDisk(t testing.TB, kind string, size int64) *Disk {
 	server := exec.Command("nbdfuse", d.image, "--socket-activation", "nbdkit", "--filter=error", "file", plain,
 		"error-pread=EIO", "error-pread-rate=100%", "error-pread-file="+d.failFile)
 	if err := server.Start(); err != nil {
-		t.Fatalf("start nbdfuse: %v; to install it, run: make deps-faults", err)
+		t.Fatalf("start nbdfuse: %v; make e2e SUITE=faults installs it", err)
 	}
 	exited := make(chan struct{})
 	go func() { defer close(exited); _ = server.Wait() }() // it exits when its file is unmounted

@@ -1,5 +1,8 @@
 // Gotest runs `go test -vet=off` with its arguments. After a failure, it ends with a summary that names each failed test, its message and the
 // command that repeats it. With -costs as its first argument, it also lists the packages that have taken the most CPU time.
+//
+// With "-marked NAME" as its first arguments, it runs only the tests that have the line "//suite:NAME" in their comment, and with
+// "-unmarked NAME" only the others.
 package main
 
 import (
@@ -31,6 +34,10 @@ func main() {
 }
 
 func run(args []string, withCosts bool) error {
+	args, err := applyMarks(os.DirFS("."), args)
+	if err != nil {
+		return err
+	}
 	command := exec.Command("go", append([]string{"test", "-json", "-fullpath", "-vet=off"}, args...)...)
 	command.Stderr = os.Stderr
 	events, err := command.StdoutPipe()

@@ -1,8 +1,6 @@
 package main
 
 import (
-	"go/build/constraint"
-	"io/fs"
 	"os"
 	"os/exec"
 	"path"
@@ -12,113 +10,124 @@ import (
 	"testing"
 )
 
-// testFunction is a test or fuzz target of this repository.
-type testFunction struct {
-	name, dir string
-	needs     constraint.Expr // nil without a build constraint
-}
+const repository = "../../.."
 
 // dryRun returns the commands that make would run.
 func dryRun(t *testing.T, args ...string) (string, error) {
-	command := exec.CommandContext(t.Context(), "make", append([]string{"-C", "../../..", "--dry-run"}, args...)...)
-	command.Env = append(os.Environ(), "MAKEFLAGS=", "RUN=")
+	command := exec.CommandContext(t.Context(), "make", append([]string{"-C", repository, "--dry-run"}, args...)...)
+	command.Env = append(os.Environ(), "MAKEFLAGS=", "RUN=", "PKG=")
 	out, err := command.CombinedOutput()
 	return string(out), err
 }
 
 func TestSuiteIsChosenByName(t *testing.T) {
 	t.Parallel()
-	if out, err := dryRun(t, "e2e", "SUITE=workloads"); err != nil || strings.Count(out, "gotest") != 1 || !strings.Contains(out, "e2e/workloads") {
+	out, err := dryRun(t, "e2e", "SUITE=workloads")
+	if err != nil || strings.Count(out, "gotest") != 1 || !strings.Contains(out, "e2e/workloads") {
 		t.Errorf("want only the suite workloads; got %v:\n%s", err, out)
 	}
 	for _, name := range []string{"", "clean", "smoke typo"} {
-		if out, err := dryRun(t, "e2e", "SUITE="+name); err == nil || !strings.Contains(out, "choose from: short smoke") || strings.Contains(out, "gotest") {
+		out, err := dryRun(t, "e2e", "SUITE="+name)
+		if err == nil || !strings.Contains(out, "choose from: short smoke") || strings.Contains(out, "gotest") {
 			t.Errorf("SUITE=%q: want only an error with the list; got %v:\n%s", name, err, out)
 		}
 	}
 }
 
-// TestEveryTestHasATarget also finds a name in the Makefile that selects no test.
+// TestEveryTestHasATarget also finds a makefile that selects tests by their names, and a mark without an effect.
 func TestEveryTestHasATarget(t *testing.T) {
 	t.Parallel()
-	// Root runs the tests with the tag root.
-	recipes, err := dryRun(t, "TAGS=-tags root", "test", "checks", "nightly", "faults", "bench", "release-test")
-	if err != nil {
-		t.Fatal(err, recipes)
-	}
-	tests, selected := testFunctions(t), map[testFunction]bool{}
-	for _, command := range regexp.MustCompile(`(go test|internal/tools/gotest) .*`).FindAllString(recipes, -1) {
-		words := strings.Fields(strings.ReplaceAll(strings.ReplaceAll(command, "-run ''", ""), "'", ""))
-		flag := func(name string) string {
-			if i := slices.Index(words, name); i >= 0 {
-				return words[i+1]
-			}
-			return ""
-		}
-		if flag("-bench") != "" {
-			continue
-		}
-		tags := append(strings.Split(flag("-tags"), ","), "unix", "linux", "cgo")
-		isNamed := map[string]bool{}
-		built := slices.DeleteFunc(slices.Clone(tests), func(f testFunction) bool {
-			if _, isKnown := isNamed[f.dir]; !isKnown {
-				isNamed[f.dir] = inPackages(f.dir, flag("-C"), words)
-			}
-			return !isNamed[f.dir] || f.needs != nil && !f.needs.Eval(func(tag string) bool { return slices.Contains(tags, tag) })
-		})
-		run, skip := regexp.MustCompile(flag("-run")), regexp.MustCompile(flag("-skip"))
-		for _, f := range built {
-			selected[f] = selected[f] || run.MatchString(f.name) && (flag("-skip") == "" || !skip.MatchString(f.name))
-		}
-		for _, name := range regexp.MustCompile(`[A-Z]\w+`).FindAllString(flag("-run")+" "+flag("-skip"), -1) {
-			if !slices.ContainsFunc(built, func(f testFunction) bool { return strings.Contains(f.name, name) }) {
-				t.Errorf("%s selects no test in: %s", name, command)
-			}
-		}
-	}
-	for _, f := range tests {
-		if !selected[f] {
-			t.Errorf("no target runs %s in %s", f.name, f.dir)
-		}
-	}
-}
-
-// inPackages reports whether a package pattern among the words matches dir. The patterns are relative to the module in moduleDir.
-func inPackages(dir, moduleDir string, words []string) bool {
-	matches := slices.ContainsFunc(words, func(word string) bool {
-		parent, recursive := strings.CutSuffix(path.Join(moduleDir, word), "...")
-		return strings.HasPrefix(word, "./") && (dir == parent || recursive && strings.HasPrefix(dir+"/", parent))
-	})
-	for inner := dir; matches && inner != path.Clean(moduleDir) && inner != "."; inner = path.Dir(inner) {
-		if _, err := os.Stat(path.Join("../../..", inner, "go.mod")); err == nil {
-			return false
-		}
-	}
-	return matches
-}
-
-func testFunctions(t *testing.T) (tests []testFunction) {
-	root, definition := os.DirFS("../../.."), regexp.MustCompile(`^func ((?:Test|Fuzz)\w+)\(\w+ \*testing\.[TF]\)`)
-	err := fs.WalkDir(root, ".", func(file string, entry fs.DirEntry, err error) error {
-		if err == nil && entry.IsDir() && file != "." && (entry.Name()[0] == '.' || entry.Name() == "testdata" || entry.Name() == "node_modules") {
-			return fs.SkipDir
-		}
-		if err != nil || !strings.HasSuffix(file, "_test.go") {
-			return err
-		}
-		source, err := fs.ReadFile(root, file)
-		var needs constraint.Expr
-		for line := range strings.Lines(string(source)) {
-			if constraint.IsGoBuild(line) && needs == nil {
-				needs, _ = constraint.Parse(line)
-			} else if match := definition.FindStringSubmatch(line); match != nil {
-				tests = append(tests, testFunction{match[1], path.Dir(file), needs})
-			}
-		}
-		return err
-	})
+	tests, err := findTests(os.DirFS(repository), []string{"./..."})
 	if err != nil || len(tests) == 0 {
 		t.Fatalf("found no tests: %v", err)
 	}
-	return tests
+	commands := testCommands(t)
+	for _, command := range commands {
+		if command.flag("-run") != "" || command.flag("-skip") != "" {
+			t.Errorf("give the tests a mark, instead of naming them in: %s", command.args)
+		}
+		named := slices.DeleteFunc(slices.Clone(tests), func(test testFunction) bool { return !command.names(test.dir) })
+		if _, err := withMark(named, command.flag("-marked")+command.flag("-unmarked")); err != nil {
+			t.Errorf("%s: %v", command.args, err)
+		}
+	}
+	for _, test := range tests {
+		building := slices.DeleteFunc(slices.Clone(commands), func(c testCommand) bool { return !c.builds(test) })
+		if !slices.ContainsFunc(building, func(c testCommand) bool { return c.selects(test) }) {
+			t.Errorf("no target runs %s in %s; docs/develop/testing.md lists the marks", test.name, test.dir)
+		}
+		for mark := range test.marks {
+			if !slices.ContainsFunc(building, func(c testCommand) bool { return c.flag("-marked") == mark || c.flag("-unmarked") == mark }) {
+				t.Errorf("no target reads the mark //suite:%s of %s in %s", mark, test.name, test.dir)
+			}
+		}
+	}
+}
+
+// testCommand is a call of go test, or of this program.
+type testCommand struct {
+	args  []string
+	named map[string]bool // caches the results of names
+}
+
+// testCommands returns the commands of all targets that run tests.
+func testCommands(t *testing.T) (commands []testCommand) {
+	for _, targets := range []string{"test checks nightly bench", "e2e SUITE=faults", "e2e SUITE=release-test"} {
+		// Root runs the tests with the tag root.
+		recipes, err := dryRun(t, append(strings.Fields(targets), "TAGS=-tags root")...)
+		if err != nil {
+			t.Fatal(err, recipes)
+		}
+		recipes = strings.NewReplacer("\\\n", " ", "-run ''", "").Replace(recipes)
+		for _, match := range regexp.MustCompile(`(?:go test|internal/tools/gotest) (.*)`).FindAllStringSubmatch(recipes, -1) {
+			command := testCommand{strings.Fields(match[1]), map[string]bool{}}
+			if command.flag("-bench") == "" {
+				commands = append(commands, command)
+			}
+		}
+	}
+	return commands
+}
+
+func (c testCommand) flag(name string) string {
+	if i := slices.Index(c.args, name); i >= 0 {
+		return c.args[i+1]
+	}
+	return ""
+}
+
+// names reports whether a package pattern of the command matches dir. The patterns are relative to the module that -C names.
+func (c testCommand) names(dir string) bool {
+	if isNamed, isKnown := c.named[dir]; isKnown {
+		return isNamed
+	}
+	module := path.Clean(c.flag("-C"))
+	c.named[dir] = slices.ContainsFunc(c.args, func(arg string) bool {
+		return isPackagePattern(arg) && matchesPackage("./"+path.Join(module, arg), dir)
+	})
+	for inner := dir; c.named[dir] && inner != module; inner = path.Dir(inner) {
+		if _, err := os.Stat(path.Join(repository, inner, "go.mod")); err == nil {
+			c.named[dir] = false
+		}
+	}
+	return c.named[dir]
+}
+
+// builds reports whether the command's packages and build tags include a test.
+func (c testCommand) builds(test testFunction) bool {
+	if !c.names(test.dir) {
+		return false
+	}
+	tags := append(strings.Split(c.flag("-tags"), ","), "unix", "linux", "cgo")
+	return test.needs == nil || test.needs.Eval(func(tag string) bool { return slices.Contains(tags, tag) })
+}
+
+// selects reports whether the command runs a test that it builds.
+func (c testCommand) selects(test testFunction) bool {
+	if mark := c.flag("-marked"); mark != "" {
+		_, isMarked := test.marks[mark]
+		return isMarked
+	}
+	_, isSkipped := test.marks[c.flag("-unmarked")]
+	return !isSkipped
 }

@@ -18,6 +18,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
+//suite:short-full
 func TestStall(t *testing.T) {
 	// The orphan has a session of its own, and ends when it is continued.
 	const orphan = `setsid --fork sh -c 'trap "echo continued; exit" CONT; for i in $(seq 100); do sleep 0.1; done' | grep continued`

@@ -374,6 +374,8 @@ func (w *world) live() {
 }
 
 // TestSimulation runs the real machine and the cluster's real rules in virtual time, and checks them against simulated programs.
+//
+//suite:simulation
 func TestSimulation(t *testing.T) {
 	seed, count := seedtest.Seed(t), *histories
 	if count == 0 {

@@ -64,6 +64,7 @@ func (s *simulation) explain(f *detect.Finding) (isExplained bool) {
 	return isExplained
 }
 
+//suite:short-full
 func TestReplay(t *testing.T) {
 	planted, found, falseAlerts := map[detect.Kind]int{}, map[detect.Kind]int{}, map[string]int{}
 	allPlanted, allFound, mostInOneRun := 0, 0, 0

@@ -92,6 +92,7 @@ func decodeJSON(t *testing.T, part string, into any) {
 	}
 }
 
+//suite:norace
 func TestEveryChangedByteIsRefused(t *testing.T) {
 	ofAnyKey := regexp.MustCompile(`^\{"alg":"EdDSA","kid":"[0-9a-f]{16}","typ":"wt\+jwt"\}$`)
 	c := newCluster(t)

@@ -20,6 +20,8 @@ import (
 )
 
 // TestWycheproofEd25519 runs Wycheproof's Ed25519 vectors through the verification of a token's signature.
+//
+//suite:norace
 func TestWycheproofEd25519(t *testing.T) {
 	expect := wycheproof.ExpectedResults{Valid: 88, Invalid: 63}
 	wycheproof.Run(t, "ed25519", expect, func(g wycheproof.Group, v wycheproof.Test) wycheproof.Verdict {
@@ -45,6 +47,8 @@ func (c *testCluster) checkRefused(t *testing.T, name, raw string) {
 
 // TestWycheproofJWS checks that the service refuses all JSON web signatures of Wycheproof's vectors, valid or not: this cluster
 // did not issue them. It also replaces one or two parts of each vector with those of a valid token.
+//
+//suite:norace
 func TestWycheproofJWS(t *testing.T) {
 	c := newCluster(t)
 	raw, _ := c.issue(t, newRequest())
@@ -78,6 +82,8 @@ func TestWycheproofJWS(t *testing.T) {
 
 // TestWycheproofAttacks changes a valid token in the ways that the comments of Wycheproof's vectors describe. Where an attack
 // needs a signature, it is made with what an attacker has: the cluster's public key and a key pair of the attacker.
+//
+//suite:norace
 func TestWycheproofAttacks(t *testing.T) {
 	c := newCluster(t)
 	raw, _ := c.issue(t, newRequest())

@@ -76,6 +76,8 @@ func readContent(t *testing.T, dir string) (c content) {
 
 // TestFaultAtEachStepOfTheErasure kills the process before each system call that changes a file, or lets that call and all later
 // ones of its kind fail as on a full disk. The next start must reach the same result as an undisturbed one.
+//
+//suite:short-full
 func TestFaultAtEachStepOfTheErasure(t *testing.T) {
 	original, work := filepath.Join(t.TempDir(), "data"), filepath.Join(t.TempDir(), "data")
 	copyTo := func(t *testing.T, from, to string) {

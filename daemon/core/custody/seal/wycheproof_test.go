@@ -14,6 +14,8 @@ import (
 )
 
 // TestWycheproofNodeSignature runs Wycheproof's ECDSA P-256 vectors through the function that verifies signatures of node keys.
+//
+//suite:norace
 func TestWycheproofNodeSignature(t *testing.T) {
 	expect := wycheproof.ExpectedResults{Valid: 174, Invalid: 310}
 	wycheproof.Run(t, "ecdsa_secp256r1_sha256", expect, func(g wycheproof.Group, v wycheproof.Test) wycheproof.Verdict {

@@ -176,6 +176,8 @@ func zeroFrom(path string, offset int64) error {
 
 // TestEveryChangedByteIsDetected flips a bit in each byte of the segment and the checkpoint. Open must name the file and must
 // not change it. The mark has two slots and the hashes can be rebuilt, so a single change to these files must not matter.
+//
+//suite:norace
 func TestEveryChangedByteIsDetected(t *testing.T) {
 	dir := keystoretest.TempDir(t)
 	l := open(t, testConfig(dir))
@@ -301,6 +303,8 @@ func TestRecordsAfterTheMarkAreKept(t *testing.T) {
 
 // TestChangedByteAfterTheMarkIsDetected flips a bit in each byte of two groups that the mark does not count. Nothing is
 // missing, so no change can be the result of an interrupted write.
+//
+//suite:norace
 func TestChangedByteAfterTheMarkIsDetected(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		dir, ends := crashedLog(t, 2)

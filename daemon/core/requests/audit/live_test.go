@@ -42,6 +42,8 @@ func appendInBackground(t *testing.T, l *audit.Log, each int) (acknowledged *ato
 }
 
 // TestVerifyWhileWriting verifies the log while records are appended and new segments begin.
+//
+//suite:race
 func TestVerifyWhileWriting(t *testing.T) {
 	cfg := testConfig(keystoretest.TempDir(t))
 	cfg.SegmentBytes = 1
@@ -57,6 +59,8 @@ func TestVerifyWhileWriting(t *testing.T) {
 
 // TestCloseWhileWriting closes the log while records are appended. Append must have accepted exactly the records that are in
 // the log.
+//
+//suite:race
 func TestCloseWhileWriting(t *testing.T) {
 	for range 10 {
 		dir := keystoretest.TempDir(t)

@@ -141,6 +141,7 @@ func TestRecordsSurviveRestart(t *testing.T) {
 	}
 }
 
+//suite:race
 func TestConcurrentAppendsGetDifferentIndexes(t *testing.T) {
 	l := open(t, testConfig(keystoretest.TempDir(t)))
 	defer closeLog(t, l)

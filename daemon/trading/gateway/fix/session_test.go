@@ -255,6 +255,7 @@ func TestASlowOrderHoldsUpOnlyWhatDependsOnIt(t *testing.T) {
 	})
 }
 
+//suite:race
 func TestAFullQueueRefusesOrdersButNoCancellation(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		n := newNode(t)

@@ -158,6 +158,7 @@ func TestOnlyOrdersCanWaitTooLong(t *testing.T) {
 	}
 }
 
+//suite:race
 func TestAFullQueueHasRoomForCancellations(t *testing.T) {
 	virtualtime.Test(t, func(t *testing.T) {
 		n := newMemoryNode(t)
