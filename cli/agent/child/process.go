@@ -1,4 +1,3 @@
-// Package child runs the user's programs. [Process] is the target that runs one again when its variables change.
 package child
 
 import (
@@ -13,8 +12,8 @@ import (
 
 	"warder/cli/agent/delivery"
 	"warder/cli/agent/delivery/rollout"
+	"warder/cli/agent/host"
 	"warder/cli/agent/process"
-	"warder/cli/internal/session"
 )
 
 // Starts has a variable for each start of a program. It finds the processes that have gone into the background with their secrets.
@@ -35,9 +34,9 @@ func (s *Starts) HaveSurvivors(except int) bool {
 	return len(left) > 0
 }
 
-// Process is the [delivery.Target] for a program that gets its secrets as variables. It sets the session's exit code.
+// Process is the [delivery.Target] for a program that gets its secrets as variables.
 type Process struct {
-	*session.Session
+	*host.Host
 	Runner      *Runner
 	Environment Environment
 	// NewProgram must mark each program in Starts.
@@ -45,6 +44,10 @@ type Process struct {
 	Starts     *Starts
 	Probe      delivery.Probe
 	Patience   time.Duration // between SIGTERM and SIGKILL
+	// IsSignalled reports whether the command has got SIGINT or SIGTERM.
+	IsSignalled func() bool
+	// ExitCode is that of the last start.
+	ExitCode int
 
 	first atomic.Pointer[[]string] // the variables of the first start, which the program must not lose
 	link  delivery.Link
@@ -119,8 +122,8 @@ func (p *Process) Run(ctx context.Context, link delivery.Link) error {
 
 // runOnce returns the next start, or nil if there is none.
 func (p *Process) runOnce(ctx context.Context, current *start) (next *start, err error) {
-	wasEnding := p.Context().Err() != nil // the program may have survived a SIGINT
-	isEnding := func() bool { return !wasEnding && p.Context().Err() != nil }
+	wasEnding := p.IsSignalled() // the program may have survived a SIGINT
+	isEnding := func() bool { return !wasEnding && p.IsSignalled() }
 	program, stop, exited := p.NewProgram(current.variables), make(chan struct{}), make(chan struct{})
 	p.describe(current.Values)
 	p.link.Send(current.Attempt, rollout.Started{})
@@ -215,7 +218,7 @@ func (p *Process) describe(given delivery.Values) {
 // probe waits until the program is ready. One that has failed, and has no values to return to, may still become ready.
 func (p *Process) probe(ctx context.Context, attempt uint64, isEnding func() bool) {
 	for p.Probe.Target != "" {
-		err := p.Probe.Await(ctx, p.Session)
+		err := p.Probe.Await(ctx, p.Host)
 		switch {
 		case ctx.Err() != nil:
 			return

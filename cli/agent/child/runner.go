@@ -11,10 +11,10 @@ import (
 	"syscall"
 	"time"
 
+	"warder/cli/agent/host"
 	"warder/cli/agent/process"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
-	"warder/cli/internal/session"
 )
 
 // Runner runs the user's programs, one at a time, and passes signals on to them.
@@ -27,10 +27,10 @@ type Runner struct {
 }
 
 // NewRunner takes over the signals until Close is called. So no signal is lost between two programs.
-func NewRunner(env session.Env) *Runner {
-	r := &Runner{signals: make(chan os.Signal, 32), wait: env.WaitForProgram, ignoresHangups: signal.Ignored(syscall.SIGHUP)}
+func NewRunner(h *host.Host) *Runner {
+	r := &Runner{signals: make(chan os.Signal, 32), wait: h.WaitForProgram, ignoresHangups: signal.Ignored(syscall.SIGHUP)}
 	signal.Notify(r.signals, process.EndingSignals...)
-	if env.Exit != nil { // the command has the process to itself
+	if h.OwnsProcess {
 		signal.Notify(r.signals, process.ForwardedSignals...)
 	}
 	return r
@@ -151,8 +151,8 @@ type startError struct{ cause error }
 
 func (e startError) Error() string { return "start the program: " + e.cause.Error() }
 
-// WithShellExitCode gives a startError the exit code of a shell: 127 if the program does not exist, and otherwise 126.
-func WithShellExitCode(err error) error {
+// withShellExitCode gives a startError the exit code of a shell: 127 if the program does not exist, and otherwise 126.
+func withShellExitCode(err error) error {
 	switch failed, ok := errors.AsType[startError](err); {
 	case !ok:
 		return err

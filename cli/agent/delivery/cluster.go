@@ -51,7 +51,7 @@ func (c *cluster) takeTurn(ctx context.Context, within time.Duration) rollout.Go
 	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
 	defer cancel()
 	request := &warderv1.TakeTurnRequest{Group: c.turnGroup, Program: c.turnName, Within: durationpb.New(within)}
-	reply, err := client.Service(c.source.Client.Client, warderv1connect.NewTurnServiceClient).TakeTurn(ctx, request)
+	reply, err := client.Service(c.source.Client, warderv1connect.NewTurnServiceClient).TakeTurn(ctx, request)
 	if err != nil {
 		return rollout.GotTurn{Wait: mathrand.N(within)} //nolint:gosec // it is no secret
 	}

@@ -7,7 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"warder/cli/internal/session"
+	"warder/cli/agent/host"
+	"warder/internal/wait"
 )
 
 // probeTimeout bounds one attempt of a probe.
@@ -31,21 +32,21 @@ func (p Probe) Limit(without time.Duration) time.Duration {
 func (p Probe) NotReady() string { return "--ready has not succeeded within " + p.Timeout.String() }
 
 // Await repeats the probe until it succeeds. It begins after a second, because a reload may only have sent a signal.
-func (p Probe) Await(ctx context.Context, sess *session.Session) error {
+func (p Probe) Await(ctx context.Context, h *host.Host) error {
 	ctx, cancel := context.WithTimeout(ctx, p.Timeout)
 	defer cancel()
 	err := context.Canceled
-	for err != nil && session.Sleep(ctx, time.Second) == nil {
-		err = p.Try(ctx, sess)
+	for err != nil && wait.Sleep(ctx, time.Second) == nil {
+		err = p.Try(ctx, h)
 	}
 	return err
 }
 
 // Try runs the probe once.
-func (p Probe) Try(ctx context.Context, sess *session.Session) error {
+func (p Probe) Try(ctx context.Context, h *host.Host) error {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	return RunOrRequest(ctx, sess, http.MethodGet, p.Target)
+	return RunOrRequest(ctx, h, http.MethodGet, p.Target)
 }
 
 // IsURL tells a URL from a shell's command.
@@ -54,9 +55,9 @@ func IsURL(text string) bool {
 }
 
 // RunOrRequest runs a shell's command, or sends a request to a URL.
-func RunOrRequest(ctx context.Context, sess *session.Session, method, target string) error {
+func RunOrRequest(ctx context.Context, h *host.Host, method, target string) error {
 	if !IsURL(target) {
-		return sess.RunShell(ctx, target)
+		return h.RunShell(ctx, target)
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
@@ -64,7 +65,7 @@ func RunOrRequest(ctx context.Context, sess *session.Session, method, target str
 	if err != nil {
 		return err
 	}
-	transport := &http.Transport{DialContext: sess.Env.Network.DialFunc, DisableKeepAlives: true} // no redirects, and no proxy
+	transport := &http.Transport{DialContext: h.Network.DialFunc, DisableKeepAlives: true} // no redirects, and no proxy
 	response, err := transport.RoundTrip(request)
 	if err != nil {
 		return err

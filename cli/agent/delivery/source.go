@@ -5,8 +5,10 @@
 package delivery
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -16,14 +18,15 @@ import (
 
 	"warder/api/client"
 	"warder/cli/agent/delivery/rollout"
+	"warder/cli/agent/host"
 	"warder/cli/internal/failure"
-	"warder/cli/internal/session"
 	"warder/internal/wait"
 )
 
 // Source has the latest values of a command's secrets. It is safe for concurrent use.
 type Source struct {
-	*session.Client
+	*host.Host
+	*host.Cluster
 	Store *client.SecretStore
 	// KeepsUsers means that a file or a Secret has the values, and outlasts the command. Otherwise Close ends the database users.
 	KeepsUsers atomic.Bool
@@ -35,6 +38,32 @@ type Source struct {
 	mu      sync.Mutex // guards the fields below
 	runners []chan struct{}
 	end     error
+}
+
+// Config describes a [Source].
+type Config struct {
+	Host    *host.Host
+	Cluster *host.Cluster
+	// Refresh is the longest time between two checks for changes.
+	Refresh time.Duration
+	// MaxAge is how long a secret is used that the cluster does not confirm. With 0, that is through any outage.
+	MaxAge time.Duration
+	// Spread is the time over which replicas spread their reads and restarts.
+	Spread time.Duration
+	// NewStore reads the secrets at the start. It is [client.NewSecretStore], unless there is a local copy.
+	NewStore func(context.Context, *client.Client, client.SecretStoreConfig) (*client.SecretStore, error)
+}
+
+// Open reads the secrets that an agent names in store, whose times come from config. The caller must close the source.
+func Open(ctx context.Context, config Config, store client.SecretStoreConfig) (*Source, error) {
+	store.Refresh, store.MaxAge, store.Spread = config.Refresh, config.MaxAge, cmp.Or(config.Spread, -1)
+	store.OnError = func(err error) { config.Host.Notice(Describe(err)) }
+	opened, err := config.NewStore(ctx, config.Cluster.Client, store)
+	if err != nil {
+		return nil, err
+	}
+	config.Host.HandleSignals()
+	return &Source{Host: config.Host, Cluster: config.Cluster, Store: opened}, nil
 }
 
 // Run keeps the secrets up to date until ctx ends.
@@ -92,10 +121,10 @@ func (s *Source) Latest(names []string) Values {
 	return latest
 }
 
-// Close ends the database users that nobody needs any more, and closes the store and the client.
-func (s *Source) Close() {
+// Close ends the database users that nobody needs any more, and closes the store. It does so even if ctx has ended.
+func (s *Source) Close(ctx context.Context) {
 	if !s.KeepsUsers.Load() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(s.Context()), 5*time.Second)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 		defer cancel()
 		if err := s.Store.ReleaseDatabaseUsers(ctx); err != nil {
 			s.Noticef("%s; the cluster ends the user when it expires, or at once if your identity is revoked", Describe(err))
@@ -106,7 +135,6 @@ func (s *Source) Close() {
 	} else {
 		s.Store.Close()
 	}
-	s.Client.Close()
 }
 
 // Describe returns an error on one line, without the details of the request.
@@ -120,4 +148,11 @@ func Describe(err error) string {
 // IsOutage tells a cluster that does not respond from one that refuses a request.
 func IsOutage(err error) bool {
 	return connect.CodeOf(err) != connect.CodeUnimplemented && (failure.IsTemporary(err) || errors.Is(err, context.DeadlineExceeded))
+}
+
+// WarnOfOnce says that --once leaves database users without renewals.
+func (s *Source) WarnOfOnce(names []string) {
+	if slices.ContainsFunc(names, client.IsDatabaseUser) {
+		s.Notice("with --once, nothing renews the database user: it ends after its role's --ttl")
+	}
 }

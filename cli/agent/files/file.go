@@ -15,9 +15,10 @@ import (
 	"text/template"
 
 	"warder/cli/agent/delivery"
+	"warder/cli/agent/host"
 	"warder/cli/internal/certfile"
 	"warder/cli/internal/failure"
-	"warder/cli/internal/session"
+	"warder/internal/slicesx"
 )
 
 // File is a file that the agent keeps up to date.
@@ -31,9 +32,9 @@ type File struct {
 }
 
 // Parse parses the flags --file and --template. The command also writes to otherPaths.
-func Parse(c *session.Client, plain, templates []string, otherPaths []string) (files []File, err error) {
+func Parse(h *host.Host, namespace string, plain, templates []string, otherPaths []string) (files []File, err error) {
 	for _, text := range plain {
-		path, from, err := delivery.ParseAssignment("--file", "/run/shop/password=shop/db:password", text, c.Settings.Namespace)
+		path, from, err := delivery.ParseAssignment("--file", "/run/shop/password=shop/db:password", text, namespace)
 		if err != nil {
 			return nil, err
 		}
@@ -49,39 +50,21 @@ func Parse(c *session.Client, plain, templates []string, otherPaths []string) (f
 		if path == "" || source == "" {
 			return nil, failure.New("write it as in --template /run/shop/app.conf=app.conf.tmpl", "--template must name a file and its template")
 		}
-		file, err := parseTemplate(c, path, source)
+		file, err := parseTemplate(h, namespace, path, source)
 		if err != nil {
 			return nil, err
 		}
 		files, sources = append(files, file), append(sources, source)
 	}
-	return files, CheckPaths(slices.Concat(pathsOf(files), otherPaths), sources)
-}
-
-// CheckPaths refuses a file that would replace another one, a template, or something that is not a regular file.
-func CheckPaths(paths, templates []string) error {
-	var taken []string
-	for i, path := range slices.Concat(templates, paths) {
-		absolute, err := filepath.Abs(path)
-		if err != nil {
-			return err
-		}
-		if i >= len(templates) {
-			if info, err := os.Lstat(path); slices.Contains(taken, absolute) || err == nil && !info.Mode().IsRegular() {
-				return failure.New("choose another path", "%s is named twice, or is not a regular file", path)
-			}
-		}
-		taken = append(taken, absolute)
-	}
-	return nil
+	return files, delivery.CheckPaths(slices.Concat(pathsOf(files), otherPaths), sources)
 }
 
 // maxTemplate is the size in bytes of the largest template.
 const maxTemplate = 4 << 20
 
 // parseTemplate reads a template. It runs it once without values, to learn which credentials it uses.
-func parseTemplate(c *session.Client, path, source string) (File, error) {
-	text, err := c.ReadLongText("template", source, maxTemplate)
+func parseTemplate(h *host.Host, namespace, path, source string) (File, error) {
+	text, err := h.ReadLongText("template", source, maxTemplate)
 	if err != nil {
 		return File{}, err
 	}
@@ -89,7 +72,7 @@ func parseTemplate(c *session.Client, path, source string) (File, error) {
 	var lookUp func(delivery.Field) (string, error) // nil during the run without values
 	parsed, err := template.New(source).Funcs(template.FuncMap{
 		"secret": func(credential, field string) (string, error) {
-			if credential = delivery.FullName(credential, c.Settings.Namespace); lookUp != nil {
+			if credential = delivery.FullName(credential, namespace); lookUp != nil {
 				return lookUp(delivery.Field{Credential: credential, Name: field})
 			}
 			file.credentials = append(file.credentials, credential)
@@ -129,11 +112,11 @@ func parseTemplate(c *session.Client, path, source string) (File, error) {
 }
 
 // reread returns the file as its template is now.
-func (f File) reread(c *session.Client) (File, error) {
+func (f File) reread(h *host.Host, namespace string) (File, error) {
 	if info, err := os.Stat(f.source); err != nil || !info.Mode().IsRegular() { // a pipe can be read only once
 		return f, nil //nolint:nilerr // the template that the agent has read still works
 	}
-	return parseTemplate(c, f.path, f.source)
+	return parseTemplate(h, namespace, f.path, f.source)
 }
 
 // Credentials returns the secrets that some files contain.
@@ -154,7 +137,7 @@ func DirectoryFor(files []File, credential string) (string, error) {
 }
 
 func pathsOf(files []File) []string {
-	return session.NamesOf(files, func(f File) string { return f.path })
+	return slicesx.Map(files, func(f File) string { return f.path })
 }
 
 // has reports whether the file exists with this content, mode and owner.
@@ -172,7 +155,7 @@ func (f File) has(content []byte, mode fs.FileMode, owner *certfile.Owner) bool 
 func DestinationOf(files []File) string {
 	host, _ := os.Hostname() // these three only tell agents apart
 	machine, _ := os.ReadFile("/etc/machine-id")
-	paths := session.NamesOf(files, func(f File) string {
+	paths := slicesx.Map(files, func(f File) string {
 		absolute, _ := filepath.Abs(f.path)
 		return absolute
 	})

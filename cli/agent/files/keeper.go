@@ -1,4 +1,3 @@
-// Package files is the target that keeps secrets in files, and tells their program to read them again.
 package files
 
 import (
@@ -14,23 +13,13 @@ import (
 	"warder/internal/slicesx"
 )
 
-// Config describes the files of a [Keeper].
-type Config struct {
-	Files []File
-	// Served are further secrets, which the command hands on in another way.
-	Served []string
-	Permissions
-	Reload string // a shell's command or a URL; may be empty
-	Probe  delivery.Probe
-	Once   bool
-	// Written is called after the files are written for the first time, and before their reload.
-	Written func() error
-}
-
 // Keeper is the [delivery.Target] for a set of files.
 type Keeper struct {
 	Config
 	*delivery.Source
+	// onWritten is called after the files are written for the first time, and before their reload.
+	onWritten func() error
+
 	disk  disk
 	found foundFiles
 
@@ -43,14 +32,14 @@ type Keeper struct {
 	reloader
 }
 
-// New returns an error if the latest versions lack a value.
-func New(source *delivery.Source, config Config) (*Keeper, error) {
-	k := &Keeper{Config: config, Source: source, fields: map[string][]string{}}
+// newKeeper returns an error if the latest versions lack a value.
+func newKeeper(source *delivery.Source, config Config, onWritten func() error) (*Keeper, error) {
+	k := &Keeper{Config: config, Source: source, onWritten: onWritten, fields: map[string][]string{}}
 	k.disk = newDisk(source, config)
 	k.found = k.disk.readProven()
 	k.wasInterrupted = k.disk.hasReloadMark()
 	k.needsReload = k.wasInterrupted
-	for _, name := range slices.Concat(config.Served, Credentials(config.Files)) {
+	for _, name := range slices.Concat(config.Vault.Secrets, Credentials(config.Files)) {
 		k.fields[name] = nil
 	}
 	for _, file := range config.Files {
@@ -128,7 +117,7 @@ func (k *Keeper) Run(ctx context.Context, link delivery.Link) error {
 	if err := k.writeFirst(); err != nil {
 		return err
 	}
-	if err := k.Written(); err != nil {
+	if err := k.onWritten(); err != nil {
 		return err
 	}
 	if k.Once {
@@ -141,7 +130,7 @@ func (k *Keeper) Run(ctx context.Context, link delivery.Link) error {
 		case order := <-link.Orders:
 			k.update(ctx, order)
 		case err := <-k.stepResult:
-			k.finishStep(err)
+			k.finishStep(ctx, err)
 		case <-ctx.Done():
 			return nil
 		}
@@ -228,7 +217,7 @@ func (k *Keeper) keepFoundVersions(file File) {
 // withEdits returns a file as its template is now, or as before if that cannot be used.
 func (k *Keeper) withEdits(ctx context.Context, i int) File {
 	file := k.Files[i]
-	edited, err := file.reread(k.Client)
+	edited, err := file.reread(k.Host, k.Namespace)
 	if err == nil && edited.text != file.text {
 		err = k.checkEdit(ctx, edited)
 	}

@@ -11,7 +11,6 @@ import (
 	"warder/cli/agent/delivery"
 	"warder/cli/agent/delivery/rollout"
 	"warder/cli/internal/failure"
-	"warder/cli/internal/session"
 	"warder/internal/wait"
 )
 
@@ -91,7 +90,7 @@ func (k *Keeper) proceed(ctx context.Context) {
 		patience := k.patience()
 		k.beginStep(ctx, true, func(running, current context.Context) error { return k.reloadPatiently(running, current, patience) })
 	case !k.isReady && k.Probe.Target != "":
-		k.beginStep(ctx, false, func(_, current context.Context) error { return k.Probe.Await(current, k.Session) })
+		k.beginStep(ctx, false, func(_, current context.Context) error { return k.Probe.Await(current, k.Host) })
 	default:
 		k.noteReady()
 	}
@@ -115,14 +114,14 @@ func (k *Keeper) beginStep(ctx context.Context, isReload bool, run func(running,
 	go func() { result <- run(running, current) }()
 }
 
-func (k *Keeper) finishStep(err error) {
+func (k *Keeper) finishStep(ctx context.Context, err error) {
 	step := k.step
 	step.abort()
 	k.step = nil
 	switch {
 	case step.isReload && err == nil:
 		k.loaded, k.reloadDoubt = step.versions, ""
-	case step.isOutdated, k.Context().Err() != nil:
+	case step.isOutdated, ctx.Err() != nil:
 		k.needsReload = k.needsReload || step.isReload
 	case step.isReload:
 		k.noteFailedReload(err)
@@ -170,14 +169,14 @@ func (k *Keeper) reloadPatiently(running, current context.Context, patience time
 		}
 		k.Notice(err.Error())
 		left := time.Until(end)
-		if left <= 0 || errors.Is(err, syscall.ECONNREFUSED) || session.Sleep(current, min(pause, left)) != nil {
+		if left <= 0 || errors.Is(err, syscall.ECONNREFUSED) || wait.Sleep(current, min(pause, left)) != nil {
 			return err
 		}
 	}
 }
 
 func (k *Keeper) reload(ctx context.Context) error {
-	err := delivery.RunOrRequest(ctx, k.Session, http.MethodPost, k.Reload)
+	err := delivery.RunOrRequest(ctx, k.Host, http.MethodPost, k.Reload)
 	if errors.Is(err, syscall.ECONNREFUSED) {
 		return failure.New("the files are up to date; start the program, or correct --reload", "--reload %q waits: %w", k.Reload, err)
 	} else if err != nil {
@@ -203,7 +202,7 @@ func (k *Keeper) reloadOnce(ctx context.Context) error {
 		return err
 	}
 	if k.needsReload && k.Probe.Target != "" {
-		if err := k.Probe.Await(ctx, k.Session); err != nil {
+		if err := k.Probe.Await(ctx, k.Host); err != nil {
 			return notReady(err)
 		}
 	}

@@ -1,7 +1,3 @@
-// Package kubesecret is the target of delivery that keeps Kubernetes Secrets, and restarts their readers.
-//
-// Each Secret is a target, and a group with one member. One [Keeper] serves them all, because they share workloads, lists and
-// the report. The package kubernetes decides which workload restarts next, and when one has failed.
 package kubesecret
 
 import (
@@ -16,17 +12,6 @@ import (
 	"warder/cli/agent/kubernetes"
 	"warder/internal/wait"
 )
-
-// Config describes a [Keeper].
-type Config struct {
-	API         *kubernetes.Client // only the keeper may use it
-	Secrets     []*Secret
-	MayRecreate bool // see [kubernetes.Client.Keep]
-	// WatchesPods makes the keeper test the values at the Secrets' readers, and report those. The next two fields need it.
-	WatchesPods bool
-	Restarts    bool
-	Margin      time.Duration // for which a kubelet may hand out old values
-}
 
 // Keeper carries out the orders of all Secrets, in rounds. It is not safe for concurrent use.
 type Keeper struct {

@@ -1,12 +1,17 @@
 // Package vault answers a part of Vault's HTTP API (https://developer.hashicorp.com/vault/api-docs), so that a program that was written for
 // Vault needs no change.
 //
-// A [Server] checks the token, and answers what clients ask at their start. It passes the other requests to the [Engine] of their mount:
+// It is a part of "warder agent secrets", and shares that agent's source of secrets:
 //
-//	server := vault.NewServer(token)
-//	err := server.Mount("secret", &vault.KV{…})
-//	err = botproxy.ServeOwnUser(ctx, listener, server, log)
+//	agent, err := vault.Listen(ctx, source, vault.Config{…})
+//	err = agent.Run(ctx)
 //
+// It is a part of "warder agent secrets", and shares that agent's source of secrets:
+//
+//	agent, err := vault.Listen(ctx, source, vault.Config{…})
+//	err = agent.Run(ctx)
+//
+// A [Server] checks the token, and answers what clients ask at their start. It passes the other requests to the [Engine] of their mount.
 // Each engine has a file here, and its flags have one in cli/internal/agent.
 package vault
 

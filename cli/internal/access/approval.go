@@ -10,6 +10,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/command"
 	"warder/cli/internal/output"
+	"warder/cli/internal/pages"
 	"warder/cli/internal/review"
 	"warder/cli/internal/session"
 )
@@ -44,7 +45,7 @@ func newApprovalListCmd(sess *session.Session) *cobra.Command {
 		Use: "list", Short: "List your own requests, and those that you may approve",
 		Example: "  warder approval list",
 		RunE: sess.Call(func(c *session.Client) error {
-			reply, err := session.FetchAllPages(c.Context(), c.Approvals.ListApprovals, &warderv1.ListApprovalsRequest{})
+			reply, err := pages.FetchAll(c.Context(), c.Approvals.ListApprovals, &warderv1.ListApprovalsRequest{})
 			return c.ShowResponse(reply, err, func(t *output.Table) {
 				t.Row("HASH", "REQUESTER", "ACTION", "RESOURCE", "EXPIRES", "STATE")
 				for _, r := range reply.GetApprovals() {

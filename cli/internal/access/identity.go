@@ -14,6 +14,7 @@ import (
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
+	"warder/cli/internal/pages"
 	"warder/cli/internal/review"
 	"warder/cli/internal/session"
 	"warder/cli/internal/settings"
@@ -117,7 +118,7 @@ func identityLister(c *session.Client, kind warderv1.PrincipalKind) session.List
 	return func(namespace string, namesOthers bool) (*warderv1.ListIdentitiesResponse, error) {
 		request := &warderv1.ListIdentitiesRequest{Namespace: namespace, Kind: kind, WithOtherNamespaces: namesOthers}
 		request.WithCreatedPeople = kind == warderv1.PrincipalKind_PRINCIPAL_KIND_OPERATOR
-		return session.FetchAllPages(c.Context(), c.Identities.ListIdentities, request)
+		return pages.FetchAll(c.Context(), c.Identities.ListIdentities, request)
 	}
 }
 

@@ -20,6 +20,7 @@ import (
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
+	"warder/cli/internal/pages"
 	"warder/cli/internal/review"
 	"warder/cli/internal/session"
 )
@@ -117,7 +118,7 @@ func newPolicyListCmd(sess *session.Session) *cobra.Command {
 		RunE: sess.Call(func(c *session.Client) error {
 			reply, err := session.ListNamespaces(c, all, func(namespace string, namesOthers bool) (*warderv1.ListPoliciesResponse, error) {
 				request := &warderv1.ListPoliciesRequest{Namespace: namespace, WithOtherNamespaces: namesOthers}
-				return session.FetchAllPages(c.Context(), c.Policies.ListPolicies, request)
+				return pages.FetchAll(c.Context(), c.Policies.ListPolicies, request)
 			})
 			return c.ShowResponse(reply, err, func(t *output.Table) {
 				t.Row("POLICY", "REVISION", "UPDATED")

@@ -2,27 +2,15 @@ package agent
 
 import (
 	"cmp"
-	"context"
-	"errors"
-	"os"
-	"os/exec"
 	"path/filepath"
-	"runtime"
-	"slices"
-	"strings"
-	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"warder/api/client"
 	"warder/cli/agent/child"
 	"warder/cli/agent/delivery"
-	"warder/cli/agent/delivery/rollout"
-	"warder/cli/agent/process"
 	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
-	"warder/cli/internal/input"
 	"warder/cli/internal/session"
 )
 
@@ -81,22 +69,7 @@ A new token replaces the file, and never restarts the program. The file is delet
   warder exec --env-from shop/app --copy app.copy --copy-key credential:copy-key -- ./server`,
 		RunE: func(_ *cobra.Command, args []string) error {
 			lockStderr(sess)
-			o.consumer = client.ConsumerConfig{
-				Program: cmp.Or(o.proof.program, filepath.Base(args[0])), Confirms: o.restart, KeepsFirstValues: !o.restart,
-				// Elsewhere, the program's children would outlive a command that is killed.
-				StopsAtMaxAge: runtime.GOOS == "linux" && !input.IsTerminal(sess.Stdin),
-			}
-			return o.withClient(sess, o.restart, func(c *session.Client) error {
-				return child.WithShellExitCode(execWithSecrets(c, &o, func(variables []string) *exec.Cmd {
-					program := exec.Command(args[0], args[1:]...)
-					program.Stdin, program.Stdout, program.Stderr = sess.Stdin, sess.Stdout, sess.Stderr
-					inherited := slices.DeleteFunc(os.Environ(), func(variable string) bool { return strings.HasPrefix(variable, "WARDER_TOKEN=") })
-					program.Env = append(inherited, variables...) // the last value of a name counts
-					process.StandIn(program)
-					o.waits = false // a later failure must not start the program again
-					return program
-				}))
-			})
+			return o.withClient(sess, o.restart, func(c *session.Client) error { return execWithSecrets(c, &o, args) })
 		},
 	}
 	f := cmd.Flags()
@@ -115,7 +88,7 @@ A new token replaces the file, and never restarts the program. The file is delet
 	return cmd
 }
 
-func execWithSecrets(c *session.Client, o *execOptions, newProgram func(variables []string) *exec.Cmd) (err error) {
+func execWithSecrets(c *session.Client, o *execOptions, args []string) error {
 	c.SharesStderr = true
 	if len(o.envFrom)+len(o.env)+len(o.tokens.assignments) == 0 {
 		return failure.New("add --env-from CREDENTIAL or --env NAME=CREDENTIAL:FIELD before the command", "no secret given")
@@ -140,106 +113,26 @@ func execWithSecrets(c *session.Client, o *execOptions, newProgram func(variable
 	if err != nil {
 		return err
 	}
-	dir, err := tokens.placeForProgram(c, wanted)
-	defer func() { _ = os.RemoveAll(dir) }() // removeAll reports a token that stays
-	if err != nil {
+	return o.runAgent(c, func(secrets delivery.Config) (err error) {
+		c.ExitCode, err = child.Run(c.Context(), child.Config{
+			Secrets: secrets, Copy: o.copy.file, Program: cmp.Or(o.proof.program, filepath.Base(args[0])),
+			Command: args, Environment: wanted, Tokens: tokens, Masking: chooseMasking(c, o.mask),
+			Restarts: o.restart, Probe: o.proof.probe, StopTimeout: o.stopTimeout,
+			OnStart: func() { o.waits = false }, // a later failure must not start the program again
+		})
 		return err
-	}
-	o.consumer.ID, o.consumer.IsGone = process.NewRunID(), process.IsGone
-	source, err := o.openSource(c, wanted.Credentials())
-	if err != nil {
-		return err
-	}
-	defer source.Close()
-	variables, err := wanted.Variables(source.Latest(wanted.Credentials()))
-	if err != nil && !o.restart { // otherwise the group may have a last good version
-		return err
-	}
-	own := "PGHOST=" + c.Getenv("PGHOST")
-	if own != "PGHOST=" && !slices.Contains(variables, own) && slices.ContainsFunc(wanted.Whole(), client.IsDatabaseUser) {
-		c.Notice("PGHOST is replaced; to send programs to a pooler, give its address to: warder database role put --address")
-	}
-	tokens.warnOfRivals(c, variables)
-	defer tokens.removeAll(c)
-	if err := tokens.writeAll(source.Client); err != nil {
-		return err
-	}
-	userNames := slices.DeleteFunc(wanted.Credentials(), func(name string) bool { return !client.IsDatabaseUser(name) })
-	users := newDatabaseUsers(source, userNames, o.stopTimeout)
-	if !o.restart {
-		defer keepRenewing(source, users, tokens)()
-	}
-	defer tokens.keep(source.Client)()
-	runner := child.NewRunner(c.Env)
-	defer runner.Close()
-	if err := c.Context().Err(); err != nil { // a signal has arrived before the runner took over
-		return err
-	}
-	hasProbe := o.proof.probe.Target != ""
-	observe, stopCopying := o.keepCopy(source, hasProbe)
-	defer stopCopying()
-	var started child.Starts
-	defer func() { source.LeavesValues.Store(started.HaveSurvivors(0)) }()
-	output := maskedOutput{c: c, masks: chooseMasking(c, o.mask)}
-	if output.masks != maskNothing {
-		defer func() { err = errors.Join(err, output.close()) }()
-		if err := output.open(); err != nil {
-			return err
-		}
-	}
-	newMarkedProgram := func(variables []string) *exec.Cmd {
-		program := newProgram(append(slices.Clip(variables), process.RunVariable(o.consumer.ID)))
-		if output.masks != maskNothing {
-			output.attach(program, variables)
-		}
-		return started.Mark(program)
-	}
-	if !o.restart {
-		end := o.followPlainRun(source, wanted.Credentials(), observe)
-		exit, err := runner.Run(newMarkedProgram(variables), users.stop, o.stopTimeout)
-		end(exit, err)
-		if exit.WasStopped {
-			return users.why
-		}
-		c.ExitCode = exit.Code
-		return err
-	}
-	target := &child.Process{
-		Session: c.Session, Runner: runner, Environment: wanted, NewProgram: newMarkedProgram, Starts: &started,
-		Probe: o.proof.probe, Patience: o.stopTimeout,
-	}
-	ctx := context.WithoutCancel(c.Context()) // a signal is for the program, which may go on
-	defer keepUpToDate(ctx, source)()
-	defer answerLockTests(ctx, source, o.proof.probe)()
-	return source.Deliver(ctx, delivery.Options{
-		IsMember: true, HasProbe: hasProbe, PassesByRunning: !hasProbe, Spread: o.spread, Observe: observe,
-		Limit: max(o.stopTimeout, 0) + o.proof.probe.Limit(rollout.PassTime),
-	}, target)
+	})
 }
 
-// keepRenewing renews the certificate and the database users of a program that keeps its values, until stop is called. Without a valid
-// certificate, the program could not start again.
-func keepRenewing(source *delivery.Source, users *databaseUsers, tokens tokenFiles) (stop func()) {
-	ctx, cancel := context.WithCancel(context.WithoutCancel(source.Context())) // a signal is for the program, which may go on
-	var watching sync.WaitGroup
-	if len(users.held) == 0 {
-		watching.Go(func() { source.Store.Run(ctx, nil) }) // it only reports that the program is running
-	}
+// chooseMasking masks stderr by default in the CI systems whose logs many people can read.
+func chooseMasking(c *session.Client, flag bool) child.Masking {
 	switch {
-	case len(users.held) > 0:
-		watching.Go(func() { users.keep(ctx) })
-	case len(tokens) > 0:
-		delay := time.Until(tokens[0].renewAt) / 2 // so that a short program gets no notices about the certificate
-		watching.Go(func() {
-			if session.Sleep(ctx, delay) != nil {
-				return
-			}
-			if err := stayAuthenticated(ctx, source.Client); err != nil {
-				source.Noticef("the program's tokens are renewed only until the certificate expires: %s", delivery.Describe(err))
-			}
-		})
-	default:
-		watching.Go(func() { source.RenewWhileRunning(ctx) })
+	case flag:
+		return child.MaskBoth
+	case c.Cmd.Flags().Changed("mask"):
+		return child.MaskNothing
+	case c.Getenv("GITHUB_ACTIONS") == "true", c.Getenv("GITLAB_CI") == "true":
+		return child.MaskStderr
 	}
-	return func() { cancel(); watching.Wait() }
+	return child.MaskNothing
 }

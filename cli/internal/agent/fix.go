@@ -65,7 +65,7 @@ func (routes fixRoutes) needToken() bool {
 // listen opens all listeners, or none.
 func (routes fixRoutes) listen(ctx context.Context, sess *session.Session) (err error) {
 	for i, r := range routes {
-		if r.listener, err = listenLocally(ctx, sess, "--fix", r.local); err != nil {
+		if r.listener, err = sess.Host().ListenLocally(ctx, "--fix", r.local); err != nil {
 			for _, earlier := range routes[:i] {
 				_ = earlier.listener.Close() // the first error says more
 			}

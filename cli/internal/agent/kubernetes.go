@@ -58,7 +58,6 @@ In a pod, the command uses the pod's service account. Elsewhere, run "kubectl pr
 			if err := o.checkPodFlags(cmd); err != nil {
 				return err
 			}
-			o.caDirectory = func(string) (string, error) { return "", nil } // the pods mount the field DATABASE_CA
 			lockStderr(sess)
 			defer ignoreHangups(sess)()
 			return o.withClient(sess, !o.once, func(c *session.Client) error { return keepKubernetesSecrets(c, o) })
@@ -174,34 +173,10 @@ func keepKubernetesSecrets(c *session.Client, o kubernetesOptions) error {
 	if err != nil {
 		return err
 	}
-	var names []string
-	for _, secret := range secrets {
-		names = append(names, secret.Credentials()...)
-	}
-	o.allowsRefusals = true // a credential may have been deleted while no agent ran
-	o.consumer = o.pods.consumerConfig(c)
-	source, err := o.openSource(c, names)
-	if err != nil {
-		return err
-	}
-	defer source.Close()
-	source.LeavesValues.Store(o.pods.watches)
-	keeper := kubesecret.New(source, kubesecret.Config{
-		API: api, Secrets: secrets, MayRecreate: o.recreate, WatchesPods: o.pods.watches, Restarts: o.pods.restarts, Margin: o.pods.margin,
+	return o.runAgent(c, func(source delivery.Config) error {
+		return kubesecret.Run(c.Context(), kubesecret.Config{
+			Source: source, API: api, Secrets: secrets, MayRecreate: o.recreate, Once: o.once,
+			WatchesPods: o.pods.watches, Restarts: o.pods.restarts, Margin: o.pods.margin,
+		})
 	})
-	ctx := c.Context()
-	defer keeper.Deliver(ctx)()
-	failed, err := keeper.Update(ctx)
-	switch {
-	case failed > 0 && (o.once || failed == len(secrets)):
-		return failure.New("see the messages above", "%d of %d Secrets were not written", failed, len(secrets))
-	case o.once:
-		warnOfOnce(c, names)
-		return err
-	}
-	defer keepUpToDate(ctx, source)()
-	for err == nil {
-		_, err = keeper.Update(ctx)
-	}
-	return source.WhyAbandoned() // the keeper has then deleted the Secrets
 }

@@ -5,11 +5,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"warder/api/client"
-	"warder/cli/agent/delivery"
 	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
-	"warder/cli/internal/session"
 )
 
 // podOptions are the flags with which "warder agent kubernetes" follows the readers of its Secrets.
@@ -37,22 +34,4 @@ func (o kubernetesOptions) checkPodFlags(cmd *cobra.Command) error {
 		return failure.New("leave out --recreate", "the agent cannot see when pods switch, because kubelets do not reread an immutable Secret")
 	}
 	return nil
-}
-
-// consumerConfig says how the agent reports. Unless it watches pods, it cannot see when they switch.
-func (o podOptions) consumerConfig(c *session.Client) client.ConsumerConfig {
-	config := client.ConsumerConfig{Program: "agent kubernetes", HandsOn: func(string) bool { return !o.watches }}
-	if !o.watches {
-		return config
-	}
-	config.Confirms, config.Destination = true, "kubernetes" // the copies tell agents apart
-	logged := ""
-	config.OnError = func(err error) {
-		text := "rotations wait, because the cluster refuses the report of pods: " + delivery.Describe(err)
-		if !delivery.IsOutage(err) && text != logged {
-			logged = text
-			c.Notice(text)
-		}
-	}
-	return config
 }

@@ -72,7 +72,7 @@ exchange's key stand for a lease that the command creates at each start. So the 
 					sess.Notice(warning)
 				}
 			}
-			runner := child.NewRunner(sess.Env)
+			runner := child.NewRunner(sess.Host())
 			defer runner.Close()
 			if err := sess.CheckInterrupted(); err != nil {
 				return err

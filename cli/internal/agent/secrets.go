@@ -2,16 +2,11 @@ package agent
 
 import (
 	"cmp"
-	"context"
 	"io/fs"
-	"slices"
 	"strconv"
-	"sync"
-	"time"
 
 	"github.com/spf13/cobra"
 
-	"warder/api/client"
 	"warder/cli/agent/delivery"
 	secretfiles "warder/cli/agent/files"
 	"warder/cli/internal/certfile"
@@ -23,7 +18,7 @@ import (
 // secretsOptions are the flags of "warder agent secrets".
 type secretsOptions struct {
 	watchOptions
-	vaultOptions
+	vault            vaultOptions
 	tokens           tokenOptions
 	proof            proofOptions
 	files, templates []string
@@ -83,7 +78,7 @@ The keys in --vault-signing-key sign as with "warder key sign", and verify. Sign
 	o.watchOptions.addFlags(cmd)
 	o.copy.addFlags(cmd)
 	o.proof.addFlags(cmd)
-	o.vaultOptions.addFlags(cmd, &o.maxAge)
+	o.vault.addFlags(cmd)
 	command.GroupFlags(cmd, "files", "file template federate federate-ttl mode owner reload ready ready-timeout program once ephemeral")
 	command.GroupFlags(cmd, "Vault's clients", "vault-listen vault-token-file vault-path vault-mount vault-key vault-signing-key vault-database")
 	return cmd
@@ -105,102 +100,29 @@ func keepSecrets(c *session.Client, o *secretsOptions) error {
 	if err != nil {
 		return err
 	}
-	files, err := secretfiles.Parse(c, o.files, o.templates, tokens.paths())
+	files, err := secretfiles.Parse(c.Host(), c.Settings.Namespace, o.files, o.templates, tokens.Paths())
 	if err != nil {
 		return err
 	}
-	served, err := o.parseVault(c.Settings.Namespace)
+	served, err := o.vault.parse(c.Settings.Namespace, o.maxAge)
 	switch {
 	case err != nil:
 		return err
-	case len(files)+len(tokens) == 0 && !o.servesVault():
+	case len(files)+len(tokens) == 0 && served.Address == "":
 		return failure.New("add --file, --template or --vault-path", "no secret given")
 	case o.proof.probe.Target != "" && o.reload == "":
 		return failure.New("for a program that rereads its files by itself, add --reload true", "--ready requires --reload")
 	case o.ephemeral && !o.once && o.reload == "":
 		return failure.New("add one, as in --reload http://127.0.0.1:8080/reload", "--ephemeral requires --reload, to see the program switch")
-	case o.once && o.servesVault():
+	case o.once && served.Address != "":
 		return failure.New("leave one of them out", "--once and --vault-listen exclude each other")
 	}
-	names := append(secretfiles.Credentials(files), served...)
-	seesSwitch := o.reload != "" || o.ephemeral
-	o.consumer = client.ConsumerConfig{
-		Program: cmp.Or(o.proof.program, "agent secrets"), Confirms: true,
-		HandsOn: func(name string) bool { return !seesSwitch || slices.Contains(served, name) },
-	}
-	if seesSwitch {
-		o.consumer.Destination = secretfiles.DestinationOf(files)
-	}
-	o.caDirectory = func(name string) (string, error) { return secretfiles.DirectoryFor(files, name) }
-	source, err := o.openSource(c, names)
-	if err != nil {
-		return err
-	}
-	defer source.Close()
-	config := secretfiles.Config{
-		Files: files, Served: served, Permissions: secretfiles.Permissions{Mode: fs.FileMode(mode), Owner: owner},
-		Reload: o.reload, Probe: o.proof.probe, Once: o.once,
-	}
-	return o.deliverFiles(source, config, tokens)
-}
-
-// deliverFiles writes the tokens and begins to serve Vault's API as soon as the files are written.
-func (o *secretsOptions) deliverFiles(source *delivery.Source, config secretfiles.Config, tokens tokenFiles) error {
-	serve, err := o.startVault(source)
-	if err != nil {
-		return err
-	}
-	ctx, stop := context.WithCancel(source.Context())
-	var beside sync.WaitGroup
-	defer beside.Wait()
-	defer stop()
-	config.Written = func() error {
-		if err := writeTokens(source.Client, tokens); err != nil {
-			return err
-		}
-		if o.once {
-			warnOfOnce(source.Client, append(secretfiles.Credentials(config.Files), config.Served...))
-			return nil
-		}
-		beside.Go(func() {
-			defer tokens.keep(source.Client)()
-			defer keepUpToDate(ctx, source)()
-			defer answerLockTests(ctx, source, config.Probe)()
-			if err := serve(ctx); err != nil {
-				source.Abandon(err)
-			}
-			<-ctx.Done()
+	return o.runAgent(c, func(secrets delivery.Config) error {
+		return secretfiles.Run(c.Context(), secretfiles.Config{
+			Secrets: secrets, Copy: o.copy.file, Program: cmp.Or(o.proof.program, "agent secrets"),
+			Files: files, Tokens: tokens, Permissions: secretfiles.Permissions{Mode: fs.FileMode(mode), Owner: owner}, Vault: served,
+			Reload: o.reload, Probe: o.proof.probe, TakesTurns: o.reload != "" || c.Cmd.Flags().Changed("spread"),
+			Once: o.once, IsEphemeral: o.ephemeral,
 		})
-		return nil
-	}
-	keeper, err := secretfiles.New(source, config)
-	if err != nil {
-		return err
-	}
-	observe, stopCopying := o.keepCopy(source, config.Probe.Target != "")
-	defer stopCopying()
-	options := delivery.Options{
-		IsMember: o.reload != "" && !o.once, HasProbe: config.Probe.Target != "",
-		Found: keeper.Found(), Limit: secretfiles.Limit(config.Probe), Observe: observe,
-	}
-	if o.reload != "" || source.Cmd.Flags().Changed("spread") { // the files' readers restart after a change
-		options.Spread = o.spread
-	}
-	err = source.Deliver(ctx, options, keeper)
-	if err == nil && o.ephemeral && !o.once { // after an error, the pod goes on
-		source.KeepsUsers.Store(false)
-		source.LeavesValues.Store(false)
-	}
-	return err
-}
-
-func writeTokens(c *session.Client, tokens tokenFiles) error {
-	tokens.warnOfRivals(c, nil)
-	if err := tokens.writeAll(c); err != nil {
-		return err
-	}
-	for _, f := range tokens {
-		c.Noticef("wrote %s, whose token lasts until %s", f.path, f.expires.UTC().Format(time.RFC3339))
-	}
-	return nil
+	})
 }

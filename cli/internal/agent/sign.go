@@ -25,6 +25,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
 	"warder/cli/agent/child"
+	"warder/cli/agent/host"
 	"warder/cli/agent/p11"
 	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
@@ -125,7 +126,7 @@ func runSigningTool(issuer *session.Client, o signOptions) error {
 		return reply.GetSignature(), err
 	}
 	c.HandleSignals()
-	switch c.ExitCode, err = runWithToken(c.Context(), c.Env, tool, module, key); {
+	switch c.ExitCode, err = runWithToken(c.Context(), c.Host(), tool, module, key); {
 	case err == nil && failed.Load() != nil:
 		return fmt.Errorf("a signature has failed: %w", *failed.Load())
 	case err == nil && c.ExitCode == 0 && made.Load() == 0:
@@ -144,7 +145,7 @@ func quoteIfNeeded(argument string) string {
 }
 
 // runWithToken runs the tool with a socket that only this user can reach, and returns its exit code.
-func runWithToken(ctx context.Context, env session.Env, tool *exec.Cmd, module string, key p11.Key) (int, error) {
+func runWithToken(ctx context.Context, h *host.Host, tool *exec.Cmd, module string, key p11.Key) (int, error) {
 	dir, err := os.MkdirTemp("", "warder-")
 	if err != nil {
 		return 0, err
@@ -162,7 +163,7 @@ func runWithToken(ctx context.Context, env session.Env, tool *exec.Cmd, module s
 	serving.Go(func() { p11.Serve(ctx, listener, key) })
 	tool.Env = slices.DeleteFunc(os.Environ(), func(variable string) bool { return strings.HasPrefix(variable, "WARDER_") })
 	tool.Env = append(tool.Env, "P11_KIT_SERVER_ADDRESS=unix:path="+socket, "PKCS11_MODULE_PATH="+module, "RAUC_PKCS11_MODULE="+module)
-	runner := child.NewRunner(env)
+	runner := child.NewRunner(h)
 	defer runner.Close()
 	exit, err := runner.Run(tool, nil, 0)
 	return exit.Code, err

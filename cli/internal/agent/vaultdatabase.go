@@ -43,7 +43,3 @@ func (o *databaseOptions) parse(namespace string) (secrets []string, _ error) {
 	}
 	return secrets, nil
 }
-
-func (o *databaseOptions) mount(w *delivery.Source, server *vault.Server) error {
-	return server.MountDatabases(w.Client.Client, w.Store.GetTagged, o.roles)
-}

@@ -1,22 +1,14 @@
 package agent
 
 import (
-	"cmp"
-	"context"
-	"errors"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
-	"warder/api/client"
-	warderv1 "warder/api/warder/v1"
 	"warder/cli/agent/delivery"
 	"warder/cli/agent/vault"
 	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
-	"warder/cli/internal/input"
-	"warder/cli/internal/session"
 	"warder/internal/lazy"
 )
 
@@ -24,7 +16,6 @@ import (
 type kvOptions struct {
 	paths, mounts []string
 	engines       map[string]*vault.KV // by their mounts
-	maxAge        *time.Duration       // the value of --max-age
 }
 
 func (o *kvOptions) addFlags(cmd *cobra.Command) {
@@ -90,80 +81,4 @@ func (o *kvOptions) engineFor(fullPath string) (engine *vault.KV, path string) {
 		o.engines[mount] = &vault.KV{MayNest: true, Listed: map[string]string{}, Folders: map[string]string{}}
 	}
 	return o.engines[mount], path
-}
-
-func (o *kvOptions) mount(w *delivery.Source, server *vault.Server) error {
-	for mount, engine := range o.engines {
-		engine.Credentials, engine.MaxAge = kvCredentials{w.Store, w.Client}, cmp.Or(*o.maxAge, client.Forever)
-		if err := server.Mount(mount, engine); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// kvCredentials implements [vault.Credentials].
-type kvCredentials struct {
-	*client.SecretStore
-	cluster *session.Client
-}
-
-func (k kvCredentials) RevealAt(ctx context.Context, fullName, path string) (client.Secret, error) {
-	ctx = client.ForProgram(ctx)
-	secret, err := k.cluster.ReadCredentialAt(client.Linearizable(ctx), fullName, path)
-	if errors.Is(err, client.ErrInvalidArgument) { // the path may be too long
-		return k.cluster.ReadCredential(client.Linearizable(ctx), fullName)
-	}
-	return secret, err
-}
-
-func (k kvCredentials) Reveal(ctx context.Context, fullName string, version uint32) (client.Secret, error) {
-	namespace, name := input.SplitName(fullName, "")
-	c, err := k.cluster.DialWithGrant(session.NewGrant("credential.reveal", "credential", namespace, name), time.Minute)
-	if err != nil {
-		return client.Secret{}, err
-	}
-	defer c.Close()
-	ctx = client.ForProgram(ctx)
-	reply, err := c.Credentials.RevealCredential(client.Linearizable(ctx), &warderv1.RevealCredentialRequest{Namespace: namespace, Name: name, Version: version})
-	secret := client.Secret{Version: reply.GetVersion(), Fields: map[string]string{}}
-	for _, field := range reply.GetFields() {
-		secret.Fields[field.GetName()] = string(field.GetValue())
-	}
-	return secret, err
-}
-
-func (k kvCredentials) Describe(ctx context.Context, fullName string) (*warderv1.Credential, error) {
-	namespace, name := input.SplitName(fullName, "")
-	c, err := k.cluster.DialWithGrant(session.NewGrant("credential.read", "credential", namespace, name), time.Minute)
-	if err != nil {
-		return nil, err
-	}
-	defer c.Close()
-	reply, err := c.Credentials.GetCredential(ctx, &warderv1.GetCredentialRequest{Namespace: namespace, Name: name})
-	return reply.GetCredential(), err
-}
-
-func (k kvCredentials) List(ctx context.Context, namespace, mount, folder string) ([]string, error) {
-	c, err := k.cluster.DialWithGrant(session.NewGrant("credential.read", "namespace", namespace, ""), time.Minute)
-	if err != nil {
-		return nil, err
-	}
-	defer c.Close()
-	reply, err := session.FetchAllPages(ctx, c.Credentials.ListVaultFolder, &warderv1.ListVaultFolderRequest{Namespace: namespace, Mount: mount, Folder: folder})
-	return reply.GetKeys(), err
-}
-
-// checkNamespace returns an error unless the agent can list a namespace, and finds a credential there.
-func (k kvCredentials) checkNamespace(ctx context.Context, namespace string) error {
-	c, err := k.cluster.DialWithGrant(session.NewGrant("credential.read", "namespace", namespace, ""), time.Minute)
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	reply, err := c.Credentials.ListCredentials(ctx, &warderv1.ListCredentialsRequest{Namespace: namespace, PageSize: 1})
-	if err == nil && len(reply.GetCredentials()) == 0 {
-		return errEmptyNamespace
-	}
-	return err
 }

@@ -13,6 +13,7 @@ import (
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
+	"warder/cli/internal/pages"
 	"warder/cli/internal/session"
 )
 
@@ -50,7 +51,7 @@ func newListCmd(sess *session.Session) *cobra.Command {
 			if !all {
 				request.State = warderv1.AlertState_ALERT_STATE_OPEN
 			}
-			reply, err := session.FetchAllPages(c.Context(), alertsOf(c).ListAlerts, request)
+			reply, err := pages.FetchAll(c.Context(), alertsOf(c).ListAlerts, request)
 			return c.ShowResponse(reply, err, func(t *output.Table) {
 				t.Row("ALERT", "RAISED", "KIND", "STATE", "SUMMARY")
 				for _, a := range reply.GetAlerts() {
@@ -70,7 +71,7 @@ func findNamespace(c *session.Client) (namespace, id string) {
 		return cmp.Or(given, c.Settings.Namespace), id
 	}
 	// After an error, the request for the alert itself says what is wrong.
-	reply, _ := session.FetchAllPages(c.Context(), alertsOf(c).ListAlerts, &warderv1.ListAlertsRequest{Namespace: c.Settings.Namespace, AllNamespaces: true})
+	reply, _ := pages.FetchAll(c.Context(), alertsOf(c).ListAlerts, &warderv1.ListAlertsRequest{Namespace: c.Settings.Namespace, AllNamespaces: true})
 	if at := slices.IndexFunc(reply.GetAlerts(), func(a *warderv1.Alert) bool { return a.GetId() == id }); at >= 0 {
 		return reply.GetAlerts()[at].GetNamespace(), id
 	}

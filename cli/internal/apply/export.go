@@ -21,6 +21,7 @@ import (
 	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/output"
+	"warder/cli/internal/pages"
 	"warder/cli/internal/session"
 )
 
@@ -157,7 +158,7 @@ func (c *cluster) readNamespace(ctx context.Context, all objects, namespace stri
 		return err
 	}
 	fleet := client.Service(c.Client.Client, warderv1connect.NewFleetServiceClient)
-	inventory, err := session.FetchAllPages(ctx, fleet.ListDevices, &warderv1.ListDevicesRequest{Namespace: namespace})
+	inventory, err := pages.FetchAll(ctx, fleet.ListDevices, &warderv1.ListDevicesRequest{Namespace: namespace})
 	if errors.Is(err, client.ErrProductOff) { // all devices are revoked
 		maps.DeleteFunc(all, func(r ref, _ *object) bool { return r.kind == device && existing[r] == nil })
 	} else if err != nil {

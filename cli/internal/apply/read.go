@@ -18,6 +18,7 @@ import (
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
+	"warder/cli/internal/pages"
 	"warder/cli/internal/session"
 )
 
@@ -136,7 +137,7 @@ func (c *cluster) listKind(ctx context.Context, all objects, namespace string, k
 			return c.add(all, ref{k, namespace, s.GetName(), ""}, &object{settings: s.GetSettings()})
 		})
 	case source:
-		reply, err := session.FetchAllPages(ctx, c.Sources.ListSources, &warderv1.ListSourcesRequest{Namespace: namespace})
+		reply, err := pages.FetchAll(ctx, c.Sources.ListSources, &warderv1.ListSourcesRequest{Namespace: namespace})
 		return each(reply.GetSources(), err, func(s *warderv1.Source) error {
 			return c.add(all, ref{k, namespace, s.GetName(), ""}, &object{settings: s.GetSettings(), needsAttention: s.GetRemedy() != ""})
 		})
@@ -144,7 +145,7 @@ func (c *cluster) listKind(ctx context.Context, all objects, namespace string, k
 		reply, err := c.Risk.ListLimits(ctx, &warderv1.ListLimitsRequest{Namespace: namespace})
 		return each(reply.GetLimits(), err, func(l *warderv1.TradingLimit) error { return c.addLimit(all, l) })
 	case policy:
-		reply, err := session.FetchAllPages(ctx, c.Policies.ListPolicies, &warderv1.ListPoliciesRequest{Namespace: namespace})
+		reply, err := pages.FetchAll(ctx, c.Policies.ListPolicies, &warderv1.ListPoliciesRequest{Namespace: namespace})
 		return each(reply.GetPolicies(), err, func(p *warderv1.Policy) error { return c.fetch(ctx, all, ref{k, namespace, p.GetName(), ""}) })
 	case issuer:
 		reply, err := c.Issuers.ListIssuers(ctx, &warderv1.ListIssuersRequest{Namespace: namespace})
@@ -156,7 +157,7 @@ func (c *cluster) listKind(ctx context.Context, all objects, namespace string, k
 		})
 	}
 	only, _ := input.ParseEnum[warderv1.PrincipalKind]("kind", string(k)) // the remaining kinds are those of identities
-	reply, err := session.FetchAllPages(ctx, c.Identities.ListIdentities, &warderv1.ListIdentitiesRequest{Namespace: namespace, Kind: only})
+	reply, err := pages.FetchAll(ctx, c.Identities.ListIdentities, &warderv1.ListIdentitiesRequest{Namespace: namespace, Kind: only})
 	return each(reply.GetIdentities(), err, func(i *warderv1.Identity) error { return c.addIdentity(all, i) })
 }
 

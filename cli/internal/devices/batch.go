@@ -16,6 +16,7 @@ import (
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
+	"warder/cli/internal/pages"
 	"warder/cli/internal/session"
 	"warder/internal/slicesx"
 )
@@ -48,7 +49,7 @@ func (s *selector) listIn(
 		}
 	}
 	request.Namespace, request.Labels, request.AdmittedBy = namespace, s.labels, s.admittedBy
-	return session.FetchAllPages(client.Linearizable(c.Context()), fleetService(c).ListDevices, request)
+	return pages.FetchAll(client.Linearizable(c.Context()), fleetService(c).ListDevices, request)
 }
 
 // batch has the selected devices to which a command applies, and the others.

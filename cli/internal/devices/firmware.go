@@ -13,6 +13,7 @@ import (
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
+	"warder/cli/internal/pages"
 	"warder/cli/internal/session"
 )
 
@@ -32,7 +33,7 @@ func newFirmwareListCmd(sess *session.Session) *cobra.Command {
 		RunE: func(_ *cobra.Command, args []string) error {
 			return sess.WithScopedToken(args[0], "key.read", "key", func(c *session.Client, namespace, name string) error {
 				request := &warderv1.ListSignaturesRequest{Namespace: namespace, Name: name}
-				reply, err := session.FetchAllPages(client.Linearizable(c.Context()), firmwareService(c).ListSignatures, request)
+				reply, err := pages.FetchAll(client.Linearizable(c.Context()), firmwareService(c).ListSignatures, request)
 				if reply.GetIncomplete() {
 					c.Notice("this key is older than the list; find earlier requests with: warder audit search --action key.sign")
 				}

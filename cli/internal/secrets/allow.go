@@ -13,6 +13,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/output"
+	"warder/cli/internal/pages"
 	"warder/cli/internal/review"
 	"warder/cli/internal/secretpermit"
 	"warder/cli/internal/session"
@@ -164,5 +165,5 @@ shows who did. A workload whose permit applies, but that may not get a token for
 
 func listReaders(c *session.Client, namespace, name, only string) (*warderv1.ListSecretReadersResponse, error) {
 	request := &warderv1.ListSecretReadersRequest{Namespace: namespace, Name: name, Only: only}
-	return session.FetchAllPages(client.Linearizable(c.Context()), secretService(c).ListSecretReaders, request)
+	return pages.FetchAll(client.Linearizable(c.Context()), secretService(c).ListSecretReaders, request)
 }

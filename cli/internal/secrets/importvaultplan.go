@@ -13,6 +13,7 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/output"
+	"warder/cli/internal/pages"
 	"warder/cli/internal/session"
 	"warder/cli/internal/vaultsource"
 	"warder/internal/vaultorigin"
@@ -144,7 +145,7 @@ func (v *vaultImport) readDeleted() (map[string]bool, error) {
 		return nil, err
 	}
 	defer c.Close()
-	reply, err := session.FetchAllPages(client.Linearizable(v.cluster.Context()), c.Credentials.ListVaultFolder, request)
+	reply, err := pages.FetchAll(client.Linearizable(v.cluster.Context()), c.Credentials.ListVaultFolder, request)
 	if err != nil {
 		return nil, err
 	}

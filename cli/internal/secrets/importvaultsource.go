@@ -11,6 +11,7 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
+	"warder/cli/internal/pages"
 	"warder/cli/internal/session"
 	"warder/internal/vaultorigin"
 )
@@ -25,7 +26,7 @@ func (v *vaultImport) readSources(stored map[string]*storedCredential) error {
 		return err
 	}
 	defer c.Close()
-	reply, err := session.FetchAllPages(client.Linearizable(v.cluster.Context()), c.Sources.ListSources, request)
+	reply, err := pages.FetchAll(client.Linearizable(v.cluster.Context()), c.Sources.ListSources, request)
 	if err != nil {
 		return err
 	}

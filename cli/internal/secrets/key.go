@@ -15,6 +15,7 @@ import (
 	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/output"
+	"warder/cli/internal/pages"
 	"warder/cli/internal/session"
 )
 
@@ -91,7 +92,7 @@ func listKeys(issuer *session.Client, request *warderv1.ListKeysRequest) (*warde
 		return nil, err
 	}
 	defer c.Close()
-	return session.FetchAllPages(c.Context(), c.Keys.ListKeys, request)
+	return pages.FetchAll(c.Context(), c.Keys.ListKeys, request)
 }
 
 func newKeyShowCmd(sess *session.Session) *cobra.Command {

@@ -11,6 +11,7 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/output"
+	"warder/cli/internal/pages"
 	"warder/cli/internal/session"
 )
 
@@ -117,7 +118,7 @@ func listUsable(c *session.Client, request *warderv1.ListSecretsRequest) (usable
 		}
 	}()
 	if isFiltered || isOperator(c) {
-		usable, err = session.FetchAllPages(c.Context(), secretService(c).ListSecrets, request)
+		usable, err = pages.FetchAll(c.Context(), secretService(c).ListSecrets, request)
 		isComplete := len(usable.GetSecrets()) > 0 && !usable.GetNeedsFurtherSteps()
 		if isFiltered || isComplete || err != nil {
 			return usable, err
@@ -156,5 +157,5 @@ func listCredentials(
 	}
 	defer c.Close()
 	request := &warderv1.ListCredentialsRequest{Namespace: namespace, WithOtherNamespaces: namesOthers}
-	return session.FetchAllPages(ctx, c.Credentials.ListCredentials, request)
+	return pages.FetchAll(ctx, c.Credentials.ListCredentials, request)
 }

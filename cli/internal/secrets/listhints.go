@@ -8,6 +8,7 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/output"
+	"warder/cli/internal/pages"
 	"warder/cli/internal/session"
 	"warder/internal/slicesx"
 )
@@ -36,7 +37,7 @@ func noteMatchingFields(c *session.Client, namespace, search string) {
 	if c.JSON() || !isOperator(c) {
 		return
 	}
-	usable, _ := session.FetchAllPages(c.Context(), secretService(c).ListSecrets, &warderv1.ListSecretsRequest{Namespace: namespace})
+	usable, _ := pages.FetchAll(c.Context(), secretService(c).ListSecrets, &warderv1.ListSecretsRequest{Namespace: namespace})
 	var found []string
 	for _, item := range usable.GetSecrets() {
 		stored := item.GetCredential()

@@ -16,6 +16,7 @@ import (
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
+	"warder/cli/internal/pages"
 )
 
 // AddKeyVersionFlag adds --key-version.
@@ -60,7 +61,7 @@ func (c *Client) NoticeSignatures(key *warderv1.Key, versions ...uint32) {
 	var history *warderv1.ListSignaturesResponse
 	err := c.withKeyReader(key.GetNamespace(), key.GetName(), func(reader *Client) (err error) {
 		list := client.Service(reader.Client, warderv1connect.NewFirmwareServiceClient).ListSignatures
-		history, err = FetchAllPages(client.Linearizable(c.Context()), list, &warderv1.ListSignaturesRequest{Namespace: key.GetNamespace(), Name: key.GetName()})
+		history, err = pages.FetchAll(client.Linearizable(c.Context()), list, &warderv1.ListSignaturesRequest{Namespace: key.GetNamespace(), Name: key.GetName()})
 		return err
 	})
 	if errors.Is(err, client.ErrProductOff) {

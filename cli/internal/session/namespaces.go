@@ -6,6 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/proto"
+
+	"warder/cli/internal/pages"
 )
 
 // AddAllNamespacesFlag adds the flag for [ListNamespaces].
@@ -52,7 +54,7 @@ func ListNamespaces[List NamespaceList](c *Client, all bool, list ListFunc[List]
 func FetchCompletions[Request proto.Message, List NamespaceList](
 	ctx context.Context, list func(context.Context, Request) (List, error), request Request,
 ) (List, error) {
-	setField(request, "page_size", uint32(CompletionPage))
-	setField(request, "with_other_namespaces", true)
+	pages.SetField(request, "page_size", uint32(CompletionPage))
+	pages.SetField(request, "with_other_namespaces", true)
 	return list(ctx, request)
 }

@@ -18,6 +18,7 @@ import (
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
+	"warder/cli/internal/pages"
 	"warder/cli/internal/secrets"
 	"warder/cli/internal/session"
 )
@@ -140,7 +141,7 @@ func otherNamespaces(ctx context.Context, c *session.Client) []string {
 	if c.Flags.Namespace != "" {
 		return nil
 	}
-	reply, err := session.FetchAllPages(ctx, c.Credentials.ListCredentials, &warderv1.ListCredentialsRequest{Namespace: c.Settings.Namespace, WithOtherNamespaces: true})
+	reply, err := pages.FetchAll(ctx, c.Credentials.ListCredentials, &warderv1.ListCredentialsRequest{Namespace: c.Settings.Namespace, WithOtherNamespaces: true})
 	if err != nil && !errors.Is(err, client.ErrPermissionDenied) {
 		c.LogWarnings([]string{"the bots of other namespaces are missing: " + failure.Summary(err)})
 	}
@@ -263,7 +264,7 @@ func showBot(c *session.Client) (err error) {
 
 // blocked returns what the open alerts say about the bot's refused exits and entries, and about its sales in doubt. A caller who may not read alerts gets nothing.
 func (b tradingBot) blocked(ctx context.Context, c *session.Client) ([]string, error) {
-	open, err := session.FetchAllPages(ctx, client.Service(c.Client, warderv1connect.NewAlertServiceClient).ListAlerts,
+	open, err := pages.FetchAll(ctx, client.Service(c.Client, warderv1connect.NewAlertServiceClient).ListAlerts,
 		&warderv1.ListAlertsRequest{Namespace: b.namespace, State: warderv1.AlertState_ALERT_STATE_OPEN})
 	summaries := []string{}
 	if errors.Is(err, client.ErrPermissionDenied) {

@@ -24,8 +24,6 @@ type Config struct {
 	HasProbe bool
 	// Refresh is the longest time between two confirmations.
 	Refresh time.Duration
-	// IsCutOff means that the program has started from the copy.
-	IsCutOff bool
 }
 
 // Keeper keeps a copy up to date while its command runs. Of the commands that share a file, one keeps it at a time.
@@ -33,7 +31,6 @@ type Keeper struct {
 	file   *File
 	source *delivery.Source
 	period time.Duration
-	stop   func()
 
 	mu       sync.Mutex // guards the next two
 	passes   passes
@@ -56,10 +53,13 @@ type Keeper struct {
 	hasNews   bool // this run has changed the file's versions, and has not reported that
 }
 
-// Keep starts a keeper. The caller must close it before the source.
-func (f *File) Keep(source *delivery.Source, config Config) *Keeper {
+// Keep keeps the copy up to date with what observe gets. Call stop before the source is closed. A nil file keeps nothing.
+func (f *File) Keep(ctx context.Context, source *delivery.Source, config Config) (observe func(delivery.State), stop func()) {
+	if f == nil {
+		return func(delivery.State) {}, func() {}
+	}
 	k := &Keeper{
-		file: f, source: source, period: min(config.Refresh, maxPeriod), isCutOff: config.IsCutOff,
+		file: f, source: source, period: min(config.Refresh, maxPeriod), isCutOff: f.isUsed,
 		passes: passes{hasProbe: config.HasProbe},
 		consumer: consumer{
 			service: source.Consumers, store: source.Store, program: "copy for " + config.Program, maxAge: f.maxAge,
@@ -68,11 +68,15 @@ func (f *File) Keep(source *delivery.Source, config Config) *Keeper {
 	}
 	k.takeFile() // before the first call of Observe, so that a pass with the file's values is no news
 	// A signal is for the program, which may go on.
-	ctx, cancel := context.WithCancel(context.WithoutCancel(source.Context()))
+	ctx = context.WithoutCancel(ctx)
+	keeping, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
-	running.Go(func() { k.run(ctx) })
-	k.stop = func() { cancel(); running.Wait() }
-	return k
+	running.Go(func() { k.run(keeping) })
+	return k.Observe, func() {
+		cancel()
+		running.Wait()
+		k.finish(ctx)
+	}
 }
 
 // Observe tells the keeper what the program does. It does not wait.
@@ -84,16 +88,15 @@ func (k *Keeper) Observe(state delivery.State) {
 	}
 }
 
-// Close brings the file and the cluster up to date, and waits at most [delivery.CallTimeout] for the cluster.
-func (k *Keeper) Close() {
-	k.stop()
+// finish brings the file and the cluster up to date, and waits at most [delivery.CallTimeout] for the cluster.
+func (k *Keeper) finish(ctx context.Context) {
 	if !k.takeFile() {
 		return
 	}
 	defer k.file.unlock()
 	k.store()
 	if !k.isCutOff {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(k.source.Context()), delivery.CallTimeout)
+		ctx, cancel := context.WithTimeout(ctx, delivery.CallTimeout)
 		defer cancel()
 		k.exchange(ctx, 0)
 	}

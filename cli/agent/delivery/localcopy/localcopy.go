@@ -1,6 +1,6 @@
 // Package localcopy keeps a program's last good values in an encrypted file, so that it can start during an outage.
 //
-// A start asks the cluster first, and calls [File.Load] in case that does not respond. While the command runs, a [Keeper]
+// A start asks the cluster first, and uses the file in case that does not respond. While the command runs, a [Keeper]
 // follows these rules:
 //
 //   - The file has only values with which the program has passed (passes.go).
@@ -23,10 +23,9 @@ import (
 
 	"warder/api/client"
 	"warder/cli/agent/delivery"
+	"warder/cli/agent/host"
 	"warder/cli/internal/certfile"
 	"warder/cli/internal/failure"
-	"warder/cli/internal/session"
-	"warder/cli/internal/settings"
 	"warder/internal/durable"
 	"warder/internal/durationtext"
 	"warder/internal/pinsource"
@@ -45,21 +44,37 @@ var errMissing = errors.New("there is none; it is written when the program has p
 type File struct {
 	Path string
 
-	sess     *session.Session
-	settings settings.Context
-	key      []byte
-	maxAge   time.Duration
-	lock     *flock.Flock
+	// SignInErr is why the workload has not signed in, or nil.
+	SignInErr error
+
+	host    *host.Host
+	caller  Caller
+	key     []byte
+	maxAge  time.Duration
+	timeout time.Duration
+	lock    *flock.Flock
+
+	isUsed  bool      // the program starts from the copy
+	shownAt time.Time // when the user last saw why it cannot; --wait tries every second
+}
+
+// FileConfig describes a [File].
+type FileConfig struct {
+	Host   *host.Host
+	Caller Caller
+	Path   string
+	// KeySource says where the key is, as in "env:NAME".
+	KeySource string
+	// MaxAge is how long after the cluster's last confirmation the copy can be used.
+	MaxAge time.Duration
+	// Timeout is how long a start waits for the cluster, if it could use the copy instead.
+	Timeout time.Duration
 }
 
 // Open reads the key, and takes it out of the environment. It does not touch the file.
-func Open(ctx context.Context, sess *session.Session, path, keySource string, maxAge time.Duration) (*File, error) {
+func Open(ctx context.Context, config FileConfig) (*File, error) {
 	const hint = "make a key with: openssl rand -hex 32; see docs/reference/secrets.md"
-	s, err := sess.ReadSettings()
-	if err != nil {
-		return nil, err
-	}
-	read, err := pinsource.Parse(keySource, "Key of the copy: ")
+	read, err := pinsource.Parse(config.KeySource, "Key of the copy: ")
 	if err != nil {
 		return nil, failure.New(hint, "--copy-key: %w", err)
 	}
@@ -70,11 +85,13 @@ func Open(ctx context.Context, sess *session.Session, path, keySource string, ma
 	if len(key) < minKeySize {
 		return nil, failure.New(hint, "--copy-key: the key has fewer than %d characters", minKeySize)
 	}
-	if variable, isVariable := strings.CutPrefix(keySource, "env:"); isVariable {
+	if variable, isVariable := strings.CutPrefix(config.KeySource, "env:"); isVariable {
 		_ = os.Unsetenv(variable) // it was set, so its name is valid
 	}
-	lock := flock.New(path+".lock", flock.SetFlag(os.O_RDONLY))
-	return &File{Path: path, sess: sess, settings: s, key: key, maxAge: maxAge, lock: lock}, nil
+	return &File{
+		Path: config.Path, host: config.Host, caller: config.Caller, key: key, maxAge: config.MaxAge, timeout: config.Timeout,
+		lock: flock.New(config.Path+".lock", flock.SetFlag(os.O_RDONLY)),
+	}, nil
 }
 
 // Load returns the copy's values, or says why a program with these secrets may not start with them.
@@ -123,7 +140,7 @@ func (f *File) readBytes() ([]byte, error) {
 }
 
 func (f *File) check(c contents) error {
-	caller, err := findOwner(f.sess, f.settings)
+	caller, err := findOwner(f.caller)
 	if err != nil {
 		return err
 	}
@@ -157,7 +174,7 @@ func (f *File) write(h header, c contents) (err error) {
 	if err := f.checkNotForeign(); err != nil {
 		return err
 	}
-	if c.Owner, err = findOwner(f.sess, f.settings); err != nil {
+	if c.Owner, err = findOwner(f.caller); err != nil {
 		return err
 	}
 	data, err := encode(f.key, h, c)
@@ -187,15 +204,15 @@ func (f *File) tryLock() (isLocked bool, err error) {
 
 func (f *File) unlock() { _ = f.lock.Unlock() } // the end of the process releases it too
 
-// Discard deletes the copy after a refusal, and tells the cluster that no rotation must wait for it any more.
-func (f *File) Discard(c *session.Client, refusal error) {
+// discard deletes the copy after a refusal, and tells the cluster that no rotation must wait for it any more.
+func (f *File) discard(ctx context.Context, c *client.Client, refusal error) {
 	h, _, _ := f.read() // without a header, the consumer expires by itself
 	if !f.Delete(delivery.Describe(refusal)) || h == (header{}) {
 		return
 	}
 	if isLocked, _ := f.tryLock(); isLocked { // otherwise another command reports for it
 		defer f.unlock()
-		ctx, cancel := context.WithTimeout(c.Context(), delivery.CallTimeout)
+		ctx, cancel := context.WithTimeout(ctx, delivery.CallTimeout)
 		defer cancel()
 		left := consumer{service: c.Consumers}
 		left.continueFrom(h)
@@ -212,9 +229,9 @@ func (f *File) Delete(why string) bool {
 	switch {
 	case err == nil:
 		_ = durable.Sync(filepath.Dir(f.Path)) // not every file system can
-		f.sess.Noticef("deleted the copy %s: %s", f.Path, why)
+		f.host.Noticef("deleted the copy %s: %s", f.Path, why)
 	case !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, errForeign):
-		f.sess.Noticef("the copy %s may no longer be used, but cannot be deleted: %s", f.Path, err)
+		f.host.Noticef("the copy %s may no longer be used, but cannot be deleted: %s", f.Path, err)
 		return false
 	}
 	return true

@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"warder/cli/internal/certfile"
-	"warder/cli/internal/session"
 	"warder/cli/internal/settings"
 	"warder/internal/usertext"
 )
@@ -24,7 +23,15 @@ type Owner struct {
 	Proof    string `json:"proof,omitempty"`
 }
 
-func findOwner(sess *session.Session, s settings.Context) (Owner, error) {
+// Caller says how the agent authenticates.
+type Caller struct {
+	Settings settings.Context
+	// Issuer and Proof are the issuer's full name and the value of --proof. They are empty without --sign-in.
+	Issuer, Proof string
+}
+
+func findOwner(caller Caller) (Owner, error) {
+	s := caller.Settings
 	owner := Owner{TrustDomain: s.TrustDomain}
 	roots, err := usertext.ReadFile(s.CA)
 	if err != nil {
@@ -35,9 +42,8 @@ func findOwner(sess *session.Session, s settings.Context) (Owner, error) {
 			owner.Authorities = append(owner.Authorities, fmt.Sprintf("%x", sha256.Sum256(root.RawSubjectPublicKeyInfo)))
 		}
 	}
-	if sess.Workload != nil {
-		issuer, proof := sess.SignInSource(s)
-		owner.Identity, owner.Proof = "a sign-in at "+issuer, proof
+	if caller.Issuer != "" {
+		owner.Identity, owner.Proof = "a sign-in at "+caller.Issuer, caller.Proof
 		return owner, nil
 	}
 	own, err := certfile.Read(s.Certificate)

@@ -1,4 +1,4 @@
-package agent
+package child
 
 import (
 	"context"
@@ -49,7 +49,7 @@ func (d *databaseUsers) keep(ctx context.Context) {
 	defer watching.Wait()
 	keepCertificate := sync.OnceFunc(func() { // not from the start, so that a short program gets no notices about it
 		watching.Go(func() {
-			if err := stayAuthenticated(ctx, d.source.Client); err != nil {
+			if err := d.source.Identity.StayAuthenticated(ctx); err != nil {
 				d.source.Noticef("the program's database users are renewed only until the certificate expires: %s", delivery.Describe(err))
 			}
 		})

@@ -1,7 +1,8 @@
-package agent
+package child
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -14,37 +15,25 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"warder/cli/agent/host"
 	"warder/cli/agent/mask"
 	"warder/cli/agent/process"
-	"warder/cli/internal/session"
 )
 
-// masking says which of a program's streams are masked.
-type masking int
+// Masking says which of a program's streams are masked.
+type Masking int
 
+// The streams that can be masked.
 const (
-	maskNothing masking = iota
-	maskStderr          // where "set -x" writes; stdout may be a dump, which must stay whole
-	maskBoth
+	MaskNothing Masking = iota
+	MaskStderr          // where "set -x" writes; stdout may be a dump, which must stay whole
+	MaskBoth
 )
-
-// chooseMasking masks stderr by default in the CI systems whose logs many people can read.
-func chooseMasking(c *session.Client, flag bool) masking {
-	switch {
-	case flag:
-		return maskBoth
-	case c.Cmd.Flags().Changed("mask"):
-		return maskNothing
-	case c.Getenv("GITHUB_ACTIONS") == "true", c.Getenv("GITLAB_CI") == "true":
-		return maskStderr
-	}
-	return maskNothing
-}
 
 // maskedOutput passes on the output of all starts of a program, without the values that any of them has got.
 type maskedOutput struct {
-	c              *session.Client
-	masks          masking
+	host           *host.Host
+	masks          Masking
 	values         mask.Values
 	stdout, stderr *os.File // the program's ends of the pipes, or nil
 	pipes          []*outputPipe
@@ -53,13 +42,13 @@ type maskedOutput struct {
 
 // open makes its own pipes. With those of [exec.Cmd], a program would count as running until its last child has ended.
 func (m *maskedOutput) open() (err error) {
-	m.values.InGitHubActions = m.c.Getenv("GITHUB_ACTIONS") == "true"
+	m.values.InGitHubActions = m.host.Getenv("GITHUB_ACTIONS") == "true"
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // a closed output must end the program, not the command that follows it
-	if m.stderr, err = m.openPipe(m.c.Stderr); err != nil {
+	if m.stderr, err = m.openPipe(m.host.Stderr); err != nil {
 		return err
 	}
-	if m.masks == maskBoth {
-		if m.stdout, err = m.openPipe(m.c.Stdout); err != nil {
+	if m.masks == MaskBoth {
+		if m.stdout, err = m.openPipe(m.host.Stdout); err != nil {
 			return err
 		}
 	}
@@ -87,26 +76,26 @@ func (m *maskedOutput) openPipe(to io.Writer) (*os.File, error) {
 // attach redirects a program's output. variables are NAME=VALUE.
 func (m *maskedOutput) attach(program *exec.Cmd, variables []string) {
 	program.Stderr = m.stderr
-	if m.masks == maskBoth {
+	if m.masks == MaskBoth {
 		program.Stdout = m.stdout
 	}
 	for _, variable := range variables {
 		name, value, _ := strings.Cut(variable, "=")
 		m.values.Add(value)
 		isTooShort := value != "" && len(strings.TrimSpace(value)) < mask.MinLength
-		if isTooShort && m.masks == maskBoth {
-			m.c.LogWarnings([]string{name + " is too short for --mask to hide it"})
+		if isTooShort && m.masks == MaskBoth {
+			m.host.LogWarnings([]string{name + " is too short for --mask to hide it"})
 		}
 	}
 }
 
 // close waits for the output of the program, and with --mask for that of its children. After a signal, it gives them a second.
-func (m *maskedOutput) close() error {
+func (m *maskedOutput) close(ctx context.Context) error {
 	if err := process.RedirectInit(os.Stdout, os.Stderr); err != nil { // otherwise process 1 keeps the pipes open
 		return err
 	}
 	_, _ = m.stdout.Close(), m.stderr.Close() // this process has written nothing to them
-	if m.masks == maskStderr {
+	if m.masks == MaskStderr {
 		for _, pipe := range m.pipes {
 			pipe.endSoon()
 		}
@@ -116,7 +105,7 @@ func (m *maskedOutput) close() error {
 	var err error
 	select {
 	case err = <-copied:
-	case <-m.c.Context().Done():
+	case <-ctx.Done():
 		select {
 		case err = <-copied:
 		case <-time.After(time.Second):

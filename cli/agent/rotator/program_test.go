@@ -1,4 +1,4 @@
-package agent
+package rotator
 
 import (
 	"encoding/json"

@@ -1,4 +1,4 @@
-package agent
+package vault
 
 import (
 	"context"
@@ -11,21 +11,21 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/agent/delivery"
-	"warder/cli/agent/vault"
 	"warder/cli/internal/input"
 )
 
 // This file finds misspelt names in the flags for Vault's API. They only get a warning, because the object may be created later.
 
 // warnOfWrongNames asks the cluster for each namespace, key and role. It is silent if the cluster does not answer.
-func (o vaultOptions) warnOfWrongNames(ctx context.Context, w *delivery.Source) {
-	for _, engine := range o.engines {
-		engine.checkNames(ctx, w, func(flag, name string, err error) {
-			if isWrongName(err) {
-				w.Noticef("warning: %s: programs cannot use %s: %s; check its spelling, and the policies", flag, name, delivery.Describe(err))
-			}
-		})
+func (a *Agent) warnOfWrongNames(ctx context.Context) {
+	report := func(flag, name string, err error) {
+		if isWrongName(err) {
+			a.source.Noticef("warning: %s: programs cannot use %s: %s; check its spelling, and the policies", flag, name, delivery.Describe(err))
+		}
 	}
+	a.checkNamespaces(ctx, report)
+	a.checkKeys(ctx, report)
+	a.checkRoles(ctx, report)
 }
 
 // reportName gets the result of a request for the object that a flag names.
@@ -38,22 +38,22 @@ func isWrongName(err error) bool {
 		client.Reason(err) == warderv1.Reason_REASON_NAMESPACE_FOREIGN
 }
 
-// checkNames leaves out the agent's own namespace: it exists, and a program may read its secrets without the right to list them.
-func (o *kvOptions) checkNames(ctx context.Context, w *delivery.Source, report reportName) {
+// checkNamespaces leaves out the agent's own namespace: it exists, and a program may read its secrets without the right to list them.
+func (a *Agent) checkNamespaces(ctx context.Context, report reportName) {
 	var namespaces []string
-	for _, engine := range o.engines {
+	for _, engine := range a.config.KV {
 		namespaces = slices.AppendSeq(namespaces, maps.Values(engine.Folders))
 	}
 	for _, namespace := range input.Unique(namespaces) {
-		if namespace == w.Settings.Namespace {
+		if namespace == a.source.Namespace {
 			continue
 		}
-		report("--vault-path", namespace, kvCredentials{w.Store, w.Client}.checkNamespace(ctx, namespace))
+		report("--vault-path", namespace, kvCredentials{a.source.Store, a.source.Cluster}.checkNamespace(ctx, namespace))
 	}
 }
 
-func (o *transitOptions) checkNames(ctx context.Context, _ *delivery.Source, report reportName) {
-	for _, engine := range o.engines {
+func (a *Agent) checkKeys(ctx context.Context, report reportName) {
+	for _, engine := range a.config.Transit {
 		for _, key := range engine.Keys {
 			report("--vault-key", key, tryKey(ctx, engine.Cluster, key))
 		}
@@ -66,7 +66,7 @@ func (o *transitOptions) checkNames(ctx context.Context, _ *delivery.Source, rep
 }
 
 // tryKey encrypts nothing. For a program that may only decrypt, it sends a ciphertext that no key can open.
-func tryKey(ctx context.Context, cluster vault.Encrypter, key string) error {
+func tryKey(ctx context.Context, cluster Encrypter, key string) error {
 	namespace, name := input.SplitName(key, "")
 	_, err := cluster.Encrypt(ctx, &warderv1.EncryptRequest{Namespace: namespace, Name: name})
 	if errors.Is(err, client.ErrPermissionDenied) {
@@ -77,13 +77,13 @@ func tryKey(ctx context.Context, cluster vault.Encrypter, key string) error {
 	return err
 }
 
-// checkNames renews a user that does not exist, because a new one would count against the role's --max-users.
-func (o *databaseOptions) checkNames(ctx context.Context, w *delivery.Source, report reportName) {
-	for path, role := range o.roles {
-		if _, _, isStatic := vault.CutDatabasePath(path); isStatic {
+// checkRoles renews a user that does not exist, because a new one would count against the role's --max-users.
+func (a *Agent) checkRoles(ctx context.Context, report reportName) {
+	for path, role := range a.config.Databases {
+		if _, _, isStatic := CutDatabasePath(path); isStatic {
 			continue
 		}
-		_, err := w.RenewDatabaseUser(ctx, role, "-", 0)
+		_, err := a.source.RenewDatabaseUser(ctx, role, "-", 0)
 		if !errors.Is(err, client.ErrNotFound) || strings.Contains(err.Error(), "no such database") {
 			report("--vault-database", role, err)
 		}

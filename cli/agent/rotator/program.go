@@ -1,4 +1,4 @@
-package agent
+package rotator
 
 import (
 	"bytes"
@@ -38,13 +38,13 @@ func (r rotator) runProgram(
 	ctx context.Context, step *warderv1.ClaimRotationStepResponse, deadline time.Time, report *warderv1.ReportRotationStepRequest,
 ) (string, error) {
 	input, err := json.Marshal(map[string]any{
-		"step": step.GetStep(), "secret": r.namespace + "/" + r.name, "rotation": step.GetRotation(), "deadline": deadline.Unix(),
+		"step": step.GetStep(), "secret": r.Namespace + "/" + r.Name, "rotation": step.GetRotation(), "deadline": deadline.Unix(),
 		"active": fieldMap(step.GetActive()), "value": fieldMap(step.GetValue()),
 		"password": step.GetPassword(), "remove_orphans": step.GetRemoveOrphans(),
 	})
 	var stdout, stderr limitedOutput
 	if err == nil {
-		err = r.RunProgram(ctx, r.Args[1:], time.Until(deadline), bytes.NewReader(append(input, '\n')), &stdout, &stderr)
+		err = r.Host.RunProgram(ctx, r.Command, time.Until(deadline), bytes.NewReader(append(input, '\n')), &stdout, &stderr)
 	}
 	if parseErr := parseResult(step.GetStep(), stdout, report); err == nil {
 		err = parseErr

@@ -1,0 +1,81 @@
+package child
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"warder/cli/agent/delivery"
+	"warder/cli/agent/delivery/rollout"
+	"warder/cli/agent/tokenfile"
+	"warder/internal/wait"
+)
+
+// keepRenewing renews the certificate and the database users of a program that keeps its values, until stop is called. Without a valid
+// certificate, the program could not start again.
+func keepRenewing(ctx context.Context, source *delivery.Source, users *databaseUsers, tokens tokenfile.Files) (stop func()) {
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx)) // a signal is for the program, which may go on
+	var watching sync.WaitGroup
+	if len(users.held) == 0 {
+		watching.Go(func() { source.Store.Run(ctx, nil) }) // it only reports that the program is running
+	}
+	switch {
+	case len(users.held) > 0:
+		watching.Go(func() { users.keep(ctx) })
+	case len(tokens) > 0:
+		delay := time.Until(tokens[0].RenewAt) / 2 // so that a short program gets no notices about the certificate
+		watching.Go(func() {
+			if wait.Sleep(ctx, delay) != nil {
+				return
+			}
+			if err := source.Identity.StayAuthenticated(ctx); err != nil {
+				source.Noticef("the program's tokens are renewed only until the certificate expires: %s", delivery.Describe(err))
+			}
+		})
+	default:
+		watching.Go(func() { source.Identity.RenewQuietly(ctx) })
+	}
+	return func() { cancel(); watching.Wait() }
+}
+
+// followPlainRun tells observe how a program without --restart fares. Like a replica without a probe, it passes by running.
+// Call end when it has exited.
+func followPlainRun(
+	ctx context.Context, source *delivery.Source, names []string, observe func(delivery.State),
+) (end func(Exit, error)) {
+	const steadyTime = time.Minute
+	values := source.Latest(names)
+	enter := func(phase rollout.Phase) {
+		if source.WhyAbandoned() == nil {
+			observe(delivery.State{Phase: phase, Values: values})
+		}
+	}
+	enter(rollout.Starting)
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	var following sync.WaitGroup
+	following.Go(func() {
+		if wait.Sleep(ctx, rollout.PassTime) == nil {
+			enter(rollout.Passed)
+		}
+		if wait.Sleep(ctx, steadyTime) == nil {
+			enter(rollout.Steady)
+		}
+	})
+	following.Go(func() {
+		if err := source.KeepSignedIn(ctx); err != nil {
+			source.Abandon(err)
+			observe(delivery.State{Values: source.Latest(names)})
+		}
+	})
+	return func(exit Exit, err error) {
+		cancel()
+		following.Wait()
+		switch {
+		case exit.WasSignalled:
+		case err == nil && exit.Code == 0:
+			enter(rollout.Finished)
+		default:
+			enter(rollout.Crashed)
+		}
+	}
+}
