@@ -1,4 +1,4 @@
-// Package agent is the group of commands that runs beside a user's program: it passes on a bot's requests, and hands over secrets.
+// Package agent has the commands that start the agents of cli/agent. They parse the flags, and keep the caller signed in.
 package agent
 
 import (
@@ -7,9 +7,6 @@ import (
 	"errors"
 	"io"
 	"io/fs"
-	"maps"
-	"net"
-	"net/http"
 	"os"
 	"os/signal"
 	"path/filepath"
@@ -21,7 +18,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/sync/errgroup"
 
-	"warder/cli/agent/botproxy"
+	"warder/cli/agent/botagent"
 	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/output"
@@ -51,10 +48,6 @@ type agentOptions struct {
 	fix           []string
 	out           string
 	once          bool
-	// prefersPrinted makes the agent try the address that "bot add" has printed before listen.
-	prefersPrinted bool
-	// needsNewLease makes the agent create a lease for the credential in bot.json.
-	needsNewLease bool
 	hasLeaseTTL   func() bool // reports whether the user has set leaseTTL
 }
 
@@ -73,7 +66,8 @@ func (o *agentOptions) addFlags(cmd *cobra.Command, address, addressHelp string)
 		}
 		return nil
 	})
-	addFIXFlag(cmd, &o.fix)
+	f.StringArrayVar(&o.fix, "fix", nil,
+		"`LISTEN=HOST:PORT` takes FIX sessions for an exchange's address on a loopback address; tls://LISTEN offers TLS (repeatable)")
 	_ = cmd.MarkFlagDirname("dir") // the flag exists
 }
 
@@ -115,15 +109,7 @@ expires. The key stays in memory, unless --out asks for a context that other pro
 				return signInOnce(sess, o.out)
 			}
 			defer ignoreHangups(sess)()
-			running, err := startAgent(cmd.Context(), sess, o)
-			if err != nil {
-				return err
-			}
-			sess.Notice("the agent listens on " + running.address + "; its CA certificate is " + running.agent.CAFile())
-			if running.agent.Token() != "" {
-				sess.Notice("bots must call http://" + running.address + "/TOKEN/…, with the token in " + running.agent.TokenFile())
-			}
-			return running.wait()
+			return o.runAgent(sess, func(config botagent.Config) error { return botagent.Run(cmd.Context(), config) })
 		},
 	}
 	o.addFlags(cmd, "127.0.0.1:8450", "address for bots: a loopback address, or unix:///path")
@@ -149,102 +135,54 @@ func ignoreHangups(sess *session.Session) (stop func()) {
 	return func() { signal.Stop(hangups); close(hangups); logging.Wait() }
 }
 
-// runningAgent is an agent that serves requests.
-type runningAgent struct {
-	agent   *botproxy.Agent
-	address string
-	wait    func() error      // returns when the agent has stopped
-	bot     settings.BotFile  // zero without bot.json
-	lease   map[string]string // the fields of the new lease, if one was wanted
-}
-
-// startAgent starts an agent that runs until ctx ends. It also keeps renewing the client certificate from the context file, or signing in.
-func startAgent(ctx context.Context, sess *session.Session, o agentOptions) (*runningAgent, error) {
+// runAgent checks the flags and the context, and calls run with a client that lasts as long as the agent.
+func (o *agentOptions) runAgent(sess *session.Session, run func(botagent.Config) error) error {
 	lockStderr(sess)
 	if o.leaseTTL < 10*time.Minute || o.leaseTTL > 30*output.Day {
-		return nil, failure.New("choose 10m to 30d", "--lease-ttl: %s is out of range", o.leaseTTL)
+		return failure.New("choose 10m to 30d", "--lease-ttl: %s is out of range", o.leaseTTL)
 	}
-	routes, err := parseFIXRoutes(o.fix)
+	routes, err := botagent.ParseFIXRoutes(o.fix)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	s, err := sess.ReadSettings()
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if s.Certificate == "" && sess.Workload == nil {
-		return nil, failure.New("choose the context file of the bot's identity: --context FILE", "the context names no certificate")
+		return failure.New("choose the context file of the bot's identity: --context FILE", "the context names no certificate")
 	}
 	own, err := sess.OwnCertificate(s)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if len(own.URIs) != 1 {
-		return nil, failure.New("choose the context file of the bot's identity: --context FILE",
+		return failure.New("choose the context file of the bot's identity: --context FILE",
 			"certificate %s does not have exactly one SPIFFE ID", s.Certificate)
 	}
 	contextPath, _ := sess.ContextPath()
 	bot, err := settings.ReadBotFile(filepath.Dir(contextPath))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
+		return err
 	}
 	config, err := sess.ConfigWithoutToken(s)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	config.CAFile = s.CA // renewals update the file while the agent runs
 	c, err := sess.NewClient(s, config)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	var lease map[string]string
-	if o.needsNewLease {
-		if lease, err = createLease(ctx, c, bot, o.leaseTTL); err != nil {
-			c.Close()
-			return nil, err
-		}
-		bot.LeaseKey = lease["api_key"]
-	}
-	if bot.ForModel && !o.hasLeaseTTL() { // an MCP server runs only while somebody talks to its model
-		o.leaseTTL = 30 * output.Day
-	}
-	id, exchangeKeys := own.URIs[0], map[string]string{}
-	if bot.LeaseKey != "" {
-		exchangeKeys[bot.Exchange] = bot.LeaseKey
-	}
-	maps.Copy(exchangeKeys, o.leases)
-	served, err := botproxy.New(ctx, botproxy.Config{
-		Client: c.Client, Identity: id.String(), Dir: cmp.Or(o.dir, sess.Getenv("STATE_DIRECTORY"), agentDirectory(sess, id.Host+id.Path)),
-		LeaseTTL: o.leaseTTL, KeptKey: bot.LeaseKey, AnyUser: o.anyUser, SystemCAs: sess.Getenv("SSL_CERT_FILE"), Proxy: http.ProxyFromEnvironment, Log: sess.Noticef,
-		Credential: bot.Credential, ExchangeKeys: exchangeKeys, FIXHosts: routes.tlsHosts(), RefuseRealKeys: bot.Bot != "" && !o.allowRealKeys,
-		RequireToken: o.requireToken || botproxy.NeedsToken(strings.TrimPrefix(o.listen, "unix://")) || routes.needToken(),
-		Network:      sess.Env.Network,
+	defer c.Close()
+	id := own.URIs[0]
+	return run(botagent.Config{
+		Host: sess.Host(), Client: c.Client, Identity: id.String(), BotFile: bot,
+		KeepCertificate: func(ctx context.Context) error { return keepCertificate(ctx, sess, s, o.out) },
+		Address:         o.listen, FIX: routes, Dir: cmp.Or(o.dir, sess.Getenv("STATE_DIRECTORY"), agentDirectory(sess, id.Host+id.Path)),
+		LeaseTTL: o.leaseTTL, HasLeaseTTL: o.hasLeaseTTL(), Leases: o.leases,
+		AnyUser: o.anyUser, RequireToken: o.requireToken, AllowRealKeys: o.allowRealKeys,
 	})
-	if err != nil {
-		c.Close()
-		return nil, err
-	}
-	listener, err := o.openListener(ctx, sess, bot.Agent)
-	if err != nil {
-		c.Close()
-		return nil, err
-	}
-	if err := routes.listen(ctx, sess); err != nil {
-		c.Close()
-		return nil, errors.Join(err, listener.Close())
-	}
-	group, ctx := errgroup.WithContext(ctx)
-	for _, route := range routes {
-		group.Go(func() error { return served.ServeFIX(ctx, route.listener, route.FIXRoute) })
-	}
-	group.Go(func() error { return served.Serve(ctx, listener) })
-	group.Go(func() error { return keepCertificate(ctx, sess, s, o.out) })
-	sess.HandleSignals() // requests that are under way get their answers
-	wait := func() error {
-		defer c.Close()
-		return group.Wait()
-	}
-	return &runningAgent{agent: served, address: listener.Addr().String(), wait: wait, bot: bot, lease: lease}, nil
 }
 
 // keepCertificate keeps the caller's certificate valid until ctx ends. After a sign-in, it also keeps the context in dir up to date.
@@ -262,18 +200,6 @@ func keepCertificate(ctx context.Context, sess *session.Session, s settings.Cont
 func agentDirectory(sess *session.Session, identity string) string {
 	state := cmp.Or(sess.Getenv("XDG_STATE_HOME"), filepath.Join(sess.Home(), ".local", "state"))
 	return filepath.Join(state, "warder", "agent", identity)
-}
-
-// openListener listens on the printed address if that is preferred and free, and otherwise on that of --listen.
-func (o *agentOptions) openListener(ctx context.Context, sess *session.Session, printed string) (net.Listener, error) {
-	if o.prefersPrinted && printed != "" {
-		listener, err := sess.Host().ListenLocally(ctx, "--listen", printed)
-		if err == nil {
-			return listener, nil
-		}
-		sess.Noticef("the agent uses another port, so a bot must take its address from WARDER_AGENT or HTTPS_PROXY, and not call %s (%v)", printed, err)
-	}
-	return sess.Host().ListenLocally(ctx, "--listen", o.listen)
 }
 
 // lockStderr makes the session's stderr safe for concurrent use. A file is safe already, and must stay a file for prompts and child processes.

@@ -8,13 +8,11 @@ import (
 	"encoding/pem"
 	"fmt"
 	"io/fs"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -24,8 +22,6 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/cli/agent/child"
-	"warder/cli/agent/host"
 	"warder/cli/agent/p11"
 	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
@@ -76,7 +72,7 @@ The exit code is the tool's. It is not 0 if a signature has failed, or if the to
 func runSigningTool(issuer *session.Client, o signOptions) error {
 	args := issuer.Args[1:]
 	tool := exec.Command(args[0], args[1:]...) //nolint:gosec // the user's own command
-	module, err := findClientModule(o.module)
+	module, err := p11.FindClientModule(o.module)
 	if err := cmp.Or(tool.Err, err); err != nil { // before an approval is used up
 		return failure.New("check the command, and install p11-kit's modules or give --module", "%w", err)
 	}
@@ -126,7 +122,7 @@ func runSigningTool(issuer *session.Client, o signOptions) error {
 		return reply.GetSignature(), err
 	}
 	c.HandleSignals()
-	switch c.ExitCode, err = runWithToken(c.Context(), c.Host(), tool, module, key); {
+	switch c.ExitCode, err = p11.Run(c.Context(), p11.Config{Host: c.Host(), Tool: tool, Module: module, Key: key}); {
 	case err == nil && failed.Load() != nil:
 		return fmt.Errorf("a signature has failed: %w", *failed.Load())
 	case err == nil && c.ExitCode == 0 && made.Load() == 0:
@@ -142,44 +138,6 @@ func quoteIfNeeded(argument string) string {
 		return argument
 	}
 	return output.ShellQuote(argument)
-}
-
-// runWithToken runs the tool with a socket that only this user can reach, and returns its exit code.
-func runWithToken(ctx context.Context, h *host.Host, tool *exec.Cmd, module string, key p11.Key) (int, error) {
-	dir, err := os.MkdirTemp("", "warder-")
-	if err != nil {
-		return 0, err
-	}
-	defer func() { _ = os.RemoveAll(dir) }()
-	socket := filepath.Join(dir, "pkcs11")
-	listener, err := (&net.ListenConfig{}).Listen(ctx, "unix", socket)
-	if err != nil {
-		return 0, failure.New("set TMPDIR to a short path", "listen: %w", err)
-	}
-	ctx, stop := context.WithCancel(context.WithoutCancel(ctx))
-	var serving sync.WaitGroup
-	defer serving.Wait()
-	defer stop()
-	serving.Go(func() { p11.Serve(ctx, listener, key) })
-	tool.Env = slices.DeleteFunc(os.Environ(), func(variable string) bool { return strings.HasPrefix(variable, "WARDER_") })
-	tool.Env = append(tool.Env, "P11_KIT_SERVER_ADDRESS=unix:path="+socket, "PKCS11_MODULE_PATH="+module, "RAUC_PKCS11_MODULE="+module)
-	runner := child.NewRunner(h)
-	defer runner.Close()
-	exit, err := runner.Run(tool, nil, 0)
-	return exit.Code, err
-}
-
-func findClientModule(given string) (string, error) {
-	if given != "" {
-		_, err := os.Stat(given)
-		return given, err
-	}
-	for _, dir := range []string{"/usr/lib/*", "/usr/lib64", "/usr/lib", "/usr/local/lib", "/opt/homebrew/lib"} {
-		if found, _ := filepath.Glob(dir + "/pkcs11/p11-kit-client.so"); len(found) > 0 { // the pattern is valid
-			return found[0], nil
-		}
-	}
-	return "", fmt.Errorf("p11-kit-client.so: %w", fs.ErrNotExist)
 }
 
 // toTokenKey returns a version of a key.

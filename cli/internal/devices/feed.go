@@ -15,6 +15,7 @@ import (
 	"warder/api/feed"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
+	"warder/cli/agent/keptfile"
 	"warder/cli/internal/certfile"
 	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
@@ -102,7 +103,7 @@ expires: it replaces the file. The token expires no later than your certificate.
 }
 
 func newFeedTrustCmd(sess *session.Session) *cobra.Command {
-	var file session.KeptFile
+	var file keptfile.File
 	var daemon bool
 	cmd := &cobra.Command{
 		Use: "trust", Short: "Fetch the public keys and revocations that verify a namespace's feeds",
@@ -111,17 +112,18 @@ A verifier learns of a revocation only from a newer file, so run this command re
 		Example: "  warder feed trust --namespace plant --out trust.json --daemon",
 		RunE: session.Run(sess.DialAnonymously, func(c *session.Client) error {
 			file.Once = !daemon
-			return c.Keep(file, func(ctx context.Context, old []byte) ([]byte, error) {
+			keeper := c.FileKeeper()
+			return keeper.Keep(c.Context(), file, func(ctx context.Context, old []byte) ([]byte, error) {
 				if _, err := feed.ParseTrust(old); err != nil && len(old) > 0 {
 					return nil, failure.New("choose another path", "%s has something else than a trust", file.Path)
 				}
-				return c.FetchPublic(ctx, feed.TrustPath(c.Settings.Namespace))
+				return keeper.Fetch(ctx, feed.TrustPath(c.Settings.Namespace))
 			})
 		}),
 	}
 	cmd.Flags().StringVar(&file.Path, "out", "", "the file")
 	cmd.Flags().BoolVar(&daemon, "daemon", false, "keep running, and keep the file up to date")
-	file.AddFlags(cmd)
+	session.AddKeptFileFlags(cmd, &file)
 	return command.Require(cmd, "out")
 }
 

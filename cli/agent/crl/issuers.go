@@ -1,4 +1,4 @@
-package agent
+package crl
 
 import (
 	"bytes"
@@ -6,7 +6,6 @@ import (
 	"context"
 	"encoding/pem"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -14,7 +13,6 @@ import (
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
 	"warder/cli/internal/output"
-	"warder/cli/internal/session"
 )
 
 // issuers has the full names of the CAs in the arguments, and of those that have replaced them.
@@ -24,10 +22,10 @@ type issuers struct {
 	cause  error
 }
 
-func findIssuers(ctx context.Context, c *session.Client) (found issuers) {
-	for _, arg := range c.Args {
-		given := output.FullName(input.SplitName(arg, c.Settings.Namespace))
-		text, err := c.FetchPublic(ctx, "/device-ca/"+given+".issuers")
+func findIssuers(ctx context.Context, c Config) (found issuers) {
+	for _, arg := range c.CAs {
+		given := output.FullName(input.SplitName(arg, c.Namespace))
+		text, err := c.Keeper.Fetch(ctx, "/device-ca/"+given+".issuers")
 		if err != nil {
 			found.failed, found.cause = append(found.failed, arg), cmp.Or(found.cause, err)
 		}
@@ -41,12 +39,12 @@ func findIssuers(ctx context.Context, c *session.Client) (found issuers) {
 }
 
 // updateChains writes the certificates of the CAs to a file. After an error, it adds certificates and removes none.
-func updateChains(ctx context.Context, c *session.Client, of issuers, path string) (changed bool, _ error) {
+func updateChains(ctx context.Context, c Config, of issuers, path string) (changed bool, _ error) {
 	old, _ := os.ReadFile(path) // if it cannot be read, it is written anew
 	cause := of.cause
 	var all, text []byte
 	for _, name := range of.names {
-		chain, err := c.FetchPublic(ctx, "/device-ca/"+name+".pem")
+		chain, err := c.Keeper.Fetch(ctx, "/device-ca/"+name+".pem")
 		all, cause = append(all, chain...), cmp.Or(cause, err)
 	}
 	if cause != nil {
@@ -64,10 +62,4 @@ func updateChains(ctx context.Context, c *session.Client, of issuers, path strin
 		return false, cause
 	}
 	return true, cmp.Or(certfile.WriteShared(path, text, 0o644), cause)
-}
-
-func isSameFile(a, b string) bool {
-	first, _ := os.Stat(a) // a missing file is compared by its path
-	second, _ := os.Stat(b)
-	return filepath.Clean(a) == filepath.Clean(b) || os.SameFile(first, second)
 }

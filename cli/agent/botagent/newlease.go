@@ -1,4 +1,4 @@
-package agent
+package botagent
 
 import (
 	"context"
@@ -10,11 +10,11 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/agent/child"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
-	"warder/cli/internal/session"
 	"warder/cli/internal/settings"
 	"warder/internal/lazy"
 )
@@ -25,22 +25,29 @@ var placeholder = lazy.Regexp(`\{[a-z0-9_]+\}`)
 
 const agentPlaceholder = "{agent}"
 
-// checkTemplates checks the form of the flag's values, and reports whether one names a field of a lease.
-func checkTemplates(variables []string) (needsLease bool, err error) {
-	for _, variable := range variables {
-		name, text, hasText := strings.Cut(variable, "=")
+// CheckVariables checks the form of the variables.
+func (b Bot) CheckVariables() error {
+	for _, variable := range b.Variables {
+		name, _, hasText := strings.Cut(variable, "=")
 		if !hasText || !child.IsVariableName(name) {
-			return false, failure.New("write NAME=TEXT, for example --env 'KEY={api_key}'", "--env needs the name of a variable, and a text")
+			return failure.New("write NAME=TEXT, for example --env 'KEY={api_key}'", "--env needs the name of a variable, and a text")
 		}
-		needsLease = needsLease || placeholder().MatchString(strings.ReplaceAll(text, agentPlaceholder, ""))
 	}
-	return needsLease, nil
+	return nil
+}
+
+// needsLease reports whether a variable names a field of a lease.
+func (b Bot) needsLease() bool {
+	return slices.ContainsFunc(b.Variables, func(variable string) bool {
+		return placeholder().MatchString(strings.ReplaceAll(variable, agentPlaceholder, ""))
+	})
 }
 
 // createLease returns the fields of a new lease for a bot's credential.
-func createLease(ctx context.Context, c *session.Client, bot settings.BotFile, ttl time.Duration) (map[string]string, error) {
+func createLease(ctx context.Context, c *client.Client, bot settings.BotFile, ttl time.Duration) (map[string]string, error) {
 	if bot.Credential == "" {
-		return nil, failure.New(`use a context that "warder bot add" has written`, "--env needs a lease, but no %s beside the context names its credential", settings.BotFileName)
+		return nil, failure.New(`use a context that "warder bot add" has written`,
+			"--env needs a lease, but no %s beside the context names its credential", settings.BotFileName)
 	}
 	request := &warderv1.CreateLeaseRequest{Ttl: durationpb.New(ttl), KeyType: bot.KeyType}
 	request.Namespace, request.Name = input.SplitName(bot.Credential, "")

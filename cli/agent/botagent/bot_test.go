@@ -1,4 +1,4 @@
-package agent
+package botagent
 
 import (
 	"sync/atomic"

@@ -1,4 +1,4 @@
-package agent
+package botagent
 
 import (
 	"context"
@@ -7,11 +7,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/spf13/cobra"
-
 	"warder/cli/agent/botproxy"
+	"warder/cli/agent/host"
 	"warder/cli/internal/failure"
-	"warder/cli/internal/session"
 )
 
 // fixRoute is one value of --fix.
@@ -21,14 +19,11 @@ type fixRoute struct {
 	listener    net.Listener
 }
 
-type fixRoutes []*fixRoute
+// FIXRoutes are the values of --fix.
+type FIXRoutes []*fixRoute
 
-func addFIXFlag(cmd *cobra.Command, values *[]string) {
-	cmd.Flags().StringArrayVar(values, "fix", nil,
-		"`LISTEN=HOST:PORT` takes FIX sessions for an exchange's address on a loopback address; tls://LISTEN offers TLS (repeatable)")
-}
-
-func parseFIXRoutes(values []string) (routes fixRoutes, err error) {
+// ParseFIXRoutes parses the values of --fix.
+func ParseFIXRoutes(values []string) (routes FIXRoutes, err error) {
 	const hint = "write LISTEN=HOST:PORT, such as --fix 127.0.0.1:9001=fix.example.com:9000, and repeat the flag for each exchange"
 	for _, value := range values {
 		r := &fixRoute{}
@@ -49,7 +44,7 @@ func parseFIXRoutes(values []string) (routes fixRoutes, err error) {
 	return routes, nil
 }
 
-func (routes fixRoutes) tlsHosts() (hosts []string) {
+func (routes FIXRoutes) tlsHosts() (hosts []string) {
 	for _, r := range routes {
 		if r.UsesTLS {
 			hosts = append(hosts, r.host)
@@ -58,14 +53,14 @@ func (routes fixRoutes) tlsHosts() (hosts []string) {
 	return hosts
 }
 
-func (routes fixRoutes) needToken() bool {
+func (routes FIXRoutes) needToken() bool {
 	return slices.ContainsFunc(routes, func(r *fixRoute) bool { return botproxy.NeedsToken(strings.TrimPrefix(r.local, "unix://")) })
 }
 
 // listen opens all listeners, or none.
-func (routes fixRoutes) listen(ctx context.Context, sess *session.Session) (err error) {
+func (routes FIXRoutes) listen(ctx context.Context, h *host.Host) (err error) {
 	for i, r := range routes {
-		if r.listener, err = sess.Host().ListenLocally(ctx, "--fix", r.local); err != nil {
+		if r.listener, err = h.ListenLocally(ctx, "--fix", r.local); err != nil {
 			for _, earlier := range routes[:i] {
 				_ = earlier.listener.Close() // the first error says more
 			}
@@ -73,7 +68,7 @@ func (routes fixRoutes) listen(ctx context.Context, sess *session.Session) (err 
 		}
 	}
 	for _, r := range routes {
-		sess.Notice("the agent takes FIX sessions for " + r.Address + " on " + r.listener.Addr().String())
+		h.Notice("the agent takes FIX sessions for " + r.Address + " on " + r.listener.Addr().String())
 	}
 	return nil
 }

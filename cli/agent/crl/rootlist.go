@@ -1,4 +1,4 @@
-package agent
+package crl
 
 import (
 	"bytes"
@@ -10,12 +10,11 @@ import (
 
 	"warder/cli/internal/failure"
 	"warder/cli/internal/output"
-	"warder/cli/internal/session"
 )
 
 // readRootList reads the revocation list of a CA above the named device CAs, in PEM or DER. It returns an expired list with an error.
-func readRootList(ctx context.Context, c *session.Client, path string, names []string) (*x509.RevocationList, error) {
-	der, err := c.ReadFile("--root-crl", path)
+func readRootList(ctx context.Context, c Config, path string, names []string) (*x509.RevocationList, error) {
+	der, err := c.Keeper.ReadFile("--root-crl", path)
 	if err != nil {
 		return nil, err
 	}
@@ -28,7 +27,7 @@ func readRootList(ctx context.Context, c *session.Client, path string, names []s
 	}
 	isIssuer := false
 	for _, name := range names {
-		chain, err := c.FetchPublic(ctx, "/device-ca/"+name+".pem")
+		chain, err := c.Keeper.Fetch(ctx, "/device-ca/"+name+".pem")
 		if err != nil {
 			return nil, err
 		}
@@ -42,9 +41,11 @@ func readRootList(ctx context.Context, c *session.Client, path string, names []s
 	case !isIssuer:
 		return nil, failure.New("give the list of the present root", "--root-crl %s is from no CA above these device CAs", path)
 	case !list.NextUpdate.IsZero() && list.NextUpdate.Before(time.Now()):
-		return list, failure.New("make a new one with the root's key", "--root-crl %s has expired on %s, so servers refuse all devices", path, list.NextUpdate.Format(time.DateOnly))
+		return list, failure.New("make a new one with the root's key",
+			"--root-crl %s has expired on %s, so servers refuse all devices", path, list.NextUpdate.Format(time.DateOnly))
 	case !list.NextUpdate.IsZero() && time.Until(list.NextUpdate) < min(30*output.Day, list.NextUpdate.Sub(list.ThisUpdate)/3):
-		c.Noticef("--root-crl %s ends on %s, and servers then refuse all devices: make a new one", path, list.NextUpdate.Format(time.DateOnly))
+		c.Keeper.Noticef("--root-crl %s ends on %s, and servers then refuse all devices: make a new one",
+			path, list.NextUpdate.Format(time.DateOnly))
 	}
 	return list, nil
 }
