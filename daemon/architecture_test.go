@@ -21,6 +21,9 @@ const (
 	programPackages = `cli/(warder|manpages)(/.*)?`                      // they put the parts together
 	servicePackages = `daemon/[a-z]+|daemon/core/(` + coreServices + `)` // they have the constructors and the services
 	frontEnds       = `daemon/(core/(requests/rpc|feature)|signin/oauth|trading/gateway/(rest|websocket|fix))`
+	// agentPackages are the agents and all that they may use of cli. The session and the commands are not among them.
+	agentPackages = `cli/(agent/.*|devicekey|internal/(certfile|failure|input|nodejs|output|pages|settings))`
+	flagPackages  = `github\.com/spf13/(cobra|pflag)`
 )
 
 // products are the folders of daemon. Each imports only those before it.
@@ -53,7 +56,11 @@ var layeringRules = []struct{ rule, from, exceptFrom, to, exceptTo string }{
 	{rule: "cluster imports no other part", from: `cluster(/.*)?`, to: `.*`, exceptTo: `(cluster|internal)(/.*)?`},
 	{rule: "api imports no other part", from: `api(/.*)?`, to: `.*`, exceptTo: `(api|internal)(/.*)?`},
 	{rule: "internal imports no part", from: `internal/.*`, exceptFrom: `internal/(e2e|testkit)(/.*)?`, to: `.*`, exceptTo: `internal/.*`},
-	{rule: "commands reach the daemon only through api", from: `cli(/.*)?`, exceptFrom: programPackages, to: `.*`, exceptTo: `(cli|api|internal|docs)(/.*)?`},
+	{
+		rule: "commands reach the daemon only through api", from: `cli(/.*)?`, exceptFrom: programPackages,
+		to: `.*`, exceptTo: `(cli|api|internal|docs)(/.*)?|` + flagPackages,
+	},
+	{rule: "agents know neither cobra nor the session", from: agentPackages, to: `cli(/.*)?|` + flagPackages, exceptTo: agentPackages},
 	{rule: "the daemon knows nothing of commands", from: `daemon(/.*)?`, to: `cli(/.*)?`},
 	{rule: "no package below daemon imports the node", from: `daemon/.*`, exceptFrom: testPackages, to: `daemon`},
 	{rule: "core imports no other product", from: within("core"), to: `daemon/.*`, exceptTo: within("core")},
@@ -116,6 +123,9 @@ func TestLayering(t *testing.T) {
 	if !slices.Contains(all["daemon"], "cluster") {
 		t.Fatalf("the test no longer finds the imports of daemon: %v", all["daemon"])
 	}
+	if !slices.Contains(all["cli/internal/agent"], "github.com/spf13/cobra") {
+		t.Fatalf("the test no longer finds the imports of cobra: %v", all["cli/internal/agent"])
+	}
 	for importer, imports := range all {
 		if strings.HasPrefix(importer, "daemon/") && !regexp.MustCompile("^"+within(products)+"$").MatchString(importer) {
 			t.Errorf("%s belongs to none of the products %s", importer, products)
@@ -150,6 +160,8 @@ func TestLayeringRulesRefuseWrongImports(t *testing.T) {
 		{"daemon/core/requests", "daemon/core/authorization"}, {"daemon/core/authorization", "daemon/core/lifecycle"},
 		{"daemon/core/lifecycle", "daemon/core"}, {"daemon/core/storage/kvread", "daemon/core/authorization/identity"},
 		{"daemon/core/authorization/token", "daemon/core/custody/seal"}, {"daemon/core/custody/backup", "daemon/core/requests/access"},
+		{"cli/agent/vault", "github.com/spf13/cobra"}, {"cli/agent/files", "cli/internal/session"},
+		{"cli/internal/input", "cli/internal/command"},
 		{"daemon", "hsm/hsmtest"}, // its RSA keys are public
 		{"cli/warder", "internal/testkit/stubexchange"}, {"daemon/core/authorization/token", "internal/testkit/virtualtime"},
 	} {
@@ -202,7 +214,7 @@ func moduleRoot(t *testing.T) string {
 	return root
 }
 
-// packages returns each package's imports of this project's packages, without those of test files.
+// packages returns each package's imports of this project's packages and of cobra's, without those of test files.
 func packages(t *testing.T, root string) map[string][]string {
 	t.Helper()
 	list := exec.CommandContext(t.Context(), "go", "list", "-json=ImportPath,Imports", "./...")
@@ -225,7 +237,7 @@ func packages(t *testing.T, root string) map[string][]string {
 		}
 		own := map[string]bool{}
 		for _, imported := range entry.Imports {
-			if short, ok := strings.CutPrefix(imported, module+"/"); ok {
+			if short, ok := strings.CutPrefix(imported, module+"/"); ok || strings.HasPrefix(imported, "github.com/spf13/") {
 				own[short] = true
 			}
 		}
