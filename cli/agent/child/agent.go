@@ -93,7 +93,8 @@ func (a *agent) run(ctx context.Context) (exitCode int, err error) {
 	if err := a.Tokens.WriteAll(ctx, source); err != nil {
 		return 0, err
 	}
-	users := newDatabaseUsers(source, slices.DeleteFunc(names, func(name string) bool { return !client.IsDatabaseUser(name) }), a.StopTimeout)
+	userNames := slices.DeleteFunc(names, func(name string) bool { return !client.IsDatabaseUser(name) })
+	users := newDatabaseUsers(source, userNames, a.StopTimeout)
 	if !a.Restarts {
 		defer keepRenewing(ctx, source, users, a.Tokens)()
 	}

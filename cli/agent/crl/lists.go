@@ -79,7 +79,8 @@ func fetchList(ctx context.Context, c Config, name string) (*x509.RevocationList
 
 func hasIssuerOf(list *x509.RevocationList) func(*x509.RevocationList) bool {
 	return func(other *x509.RevocationList) bool {
-		return bytes.Equal(other.AuthorityKeyId, list.AuthorityKeyId) && bytes.Equal(other.RawIssuer, list.RawIssuer) // a root's list may name no key
+		// A root's list may name no key.
+		return bytes.Equal(other.AuthorityKeyId, list.AuthorityKeyId) && bytes.Equal(other.RawIssuer, list.RawIssuer)
 	}
 }
 

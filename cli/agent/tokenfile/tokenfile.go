@@ -68,7 +68,8 @@ func (files Files) WarnOfRivals(source *delivery.Source, added []string) {
 }
 
 func (f *File) isFor(vendor string) bool {
-	return strings.HasPrefix(strings.ToUpper(filepath.Base(f.Path)), vendor) || strings.Contains(strings.ToUpper(f.Request.GetAudience()), vendor)
+	name, audience := strings.ToUpper(filepath.Base(f.Path)), strings.ToUpper(f.Request.GetAudience())
+	return strings.HasPrefix(name, vendor) || strings.Contains(audience, vendor)
 }
 
 // WriteAll writes the first tokens.
@@ -77,7 +78,8 @@ func (files Files) WriteAll(ctx context.Context, source *delivery.Source) error 
 		if err := f.write(ctx, source.Host, source.Cluster); err != nil {
 			return failure.WithHint(err, client.ErrPermissionDenied, fmt.Sprintf(
 				"a permit must name the action token.federate for the signer %s/%s, the audience %s and --federate-ttl %s",
-				f.Request.GetNamespace(), f.Request.GetName(), f.Request.GetAudience(), durationtext.Format(f.Request.GetTtl().AsDuration())))
+				f.Request.GetNamespace(), f.Request.GetName(), f.Request.GetAudience(),
+				durationtext.Format(f.Request.GetTtl().AsDuration())))
 		}
 		f.users = flock.New(f.Path+".lock", flock.SetFlag(os.O_RDONLY))
 		_ = certfile.WriteNew(f.users.Path(), nil, 0o600) // it may exist; flock would create it through a symbolic link

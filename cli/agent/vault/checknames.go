@@ -20,7 +20,8 @@ import (
 func (a *Agent) warnOfWrongNames(ctx context.Context) {
 	report := func(flag, name string, err error) {
 		if isWrongName(err) {
-			a.source.Noticef("warning: %s: programs cannot use %s: %s; check its spelling, and the policies", flag, name, delivery.Describe(err))
+			a.source.Noticef("warning: %s: programs cannot use %s: %s; check its spelling, and the policies",
+				flag, name, delivery.Describe(err))
 		}
 	}
 	a.checkNamespaces(ctx, report)

@@ -71,7 +71,8 @@ func findNamespace(c *session.Client) (namespace, id string) {
 		return cmp.Or(given, c.Settings.Namespace), id
 	}
 	// After an error, the request for the alert itself says what is wrong.
-	reply, _ := pages.FetchAll(c.Context(), alertsOf(c).ListAlerts, &warderv1.ListAlertsRequest{Namespace: c.Settings.Namespace, AllNamespaces: true})
+	request := &warderv1.ListAlertsRequest{Namespace: c.Settings.Namespace, AllNamespaces: true}
+	reply, _ := pages.FetchAll(c.Context(), alertsOf(c).ListAlerts, request)
 	if at := slices.IndexFunc(reply.GetAlerts(), func(a *warderv1.Alert) bool { return a.GetId() == id }); at >= 0 {
 		return reply.GetAlerts()[at].GetNamespace(), id
 	}

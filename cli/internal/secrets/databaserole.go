@@ -160,7 +160,8 @@ func newDatabaseUsersCmd(sess *session.Session) *cobra.Command {
 drop. The leader tries both again every ten seconds, and PROBLEM says why it has failed.`,
 		Example: "  warder database users --namespace shop",
 		RunE: sess.Call(func(c *session.Client) error {
-			reply, err := pages.FetchAll(c.Context(), c.Databases.ListDatabaseUsers, &warderv1.ListDatabaseUsersRequest{Namespace: c.Settings.Namespace})
+			request := &warderv1.ListDatabaseUsersRequest{Namespace: c.Settings.Namespace}
+			reply, err := pages.FetchAll(c.Context(), c.Databases.ListDatabaseUsers, request)
 			return c.ShowResponse(reply, err, func(t *output.Table) {
 				t.Row("USER", "ROLE", "IDENTITY", "STATE", "EXPIRES", "PROBLEM")
 				for _, u := range reply.GetUsers() {

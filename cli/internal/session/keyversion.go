@@ -61,7 +61,8 @@ func (c *Client) NoticeSignatures(key *warderv1.Key, versions ...uint32) {
 	var history *warderv1.ListSignaturesResponse
 	err := c.withKeyReader(key.GetNamespace(), key.GetName(), func(reader *Client) (err error) {
 		list := client.Service(reader.Client, warderv1connect.NewFirmwareServiceClient).ListSignatures
-		history, err = pages.FetchAll(client.Linearizable(c.Context()), list, &warderv1.ListSignaturesRequest{Namespace: key.GetNamespace(), Name: key.GetName()})
+		request := &warderv1.ListSignaturesRequest{Namespace: key.GetNamespace(), Name: key.GetName()}
+		history, err = pages.FetchAll(client.Linearizable(c.Context()), list, request)
 		return err
 	})
 	if errors.Is(err, client.ErrProductOff) {

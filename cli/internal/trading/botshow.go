@@ -141,7 +141,8 @@ func otherNamespaces(ctx context.Context, c *session.Client) []string {
 	if c.Flags.Namespace != "" {
 		return nil
 	}
-	reply, err := pages.FetchAll(ctx, c.Credentials.ListCredentials, &warderv1.ListCredentialsRequest{Namespace: c.Settings.Namespace, WithOtherNamespaces: true})
+	request := &warderv1.ListCredentialsRequest{Namespace: c.Settings.Namespace, WithOtherNamespaces: true}
+	reply, err := pages.FetchAll(ctx, c.Credentials.ListCredentials, request)
 	if err != nil && !errors.Is(err, client.ErrPermissionDenied) {
 		c.LogWarnings([]string{"the bots of other namespaces are missing: " + failure.Summary(err)})
 	}
