@@ -193,6 +193,10 @@ func TestRevocationEndsTokensThatNoBackupHas(t *testing.T) {
 		f.Warder("device resume plant/first")
 		f.Fails("device replace plant/first --yes", "may have signed readings")
 		f.Pipe("name\nadded\n", "device import - -n plant --profile meters")
+		f.Warder("device suspend plant/added")
+		f.wantReadings(added, 0, "after its suspension, although no backup has its enrolment")
+		f.Warder("device resume plant/added")
+		f.Fails("device replace plant/added --yes", "may have signed readings")
 		for _, d := range []*simulatedDevice{first, replaced, added} {
 			f.wantReadings(d, 1, "before its revocation")
 			f.Warder("device revoke --yes plant/" + d.name)

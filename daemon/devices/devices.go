@@ -63,7 +63,8 @@ func New(n *feature.Node, keys *signingkey.Keys) Devices {
 		Series: series,
 	})
 	delegated := delegation.New(delegation.Config{
-		DB: n.DB, Keys: keys, Tokens: n.Tokens, Identities: n.Identities, Series: series, TrustDomain: n.Self.TrustDomain, Clock: n.Clock,
+		DB: n.DB, Keys: keys, Tokens: n.Tokens, Suspended: devices.Suspended, Series: series, TrustDomain: n.Self.TrustDomain,
+		Clock: n.Clock,
 	})
 	servers := acme.NewStore(n.DB, cas, n.Clock)
 	public, ends := documents{n, keys, cas, delegated}, endings{n, keys}

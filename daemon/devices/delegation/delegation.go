@@ -37,21 +37,24 @@ var keyNamespace, keyName = identity.MustName(policy.System), identity.MustName(
 
 // Service issues delegated tokens. It is safe for concurrent use.
 type Service struct {
-	db         *kv.DB
-	keys       *signingkey.Keys
-	tokens     *token.Service
-	identities *registry.Registry
-	series     Series
-	issuer     string
-	clock      func() time.Time
+	db        *kv.DB
+	keys      *signingkey.Keys
+	tokens    *token.Service
+	suspended SuspendedDevices
+	series    Series
+	issuer    string
+	clock     func() time.Time
 }
+
+// SuspendedDevices returns those of a namespace. That includes pending ones, whose enrolment a restore may have forgotten.
+type SuspendedDevices func(ctx context.Context, namespace identity.Name) ([]identity.Principal, error)
 
 // Config configures a Service. Every field is required.
 type Config struct {
 	DB          *kv.DB
 	Keys        *signingkey.Keys
 	Tokens      *token.Service // has the revocations of single tokens
-	Identities  *registry.Registry
+	Suspended   SuspendedDevices
 	Series      Series
 	TrustDomain string
 	Clock       func() time.Time
@@ -60,7 +63,7 @@ type Config struct {
 // New returns a service.
 func New(cfg Config) *Service {
 	return &Service{
-		db: cfg.DB, keys: cfg.Keys.OfKind(signingkey.KindDelegation), tokens: cfg.Tokens, identities: cfg.Identities, series: cfg.Series,
+		db: cfg.DB, keys: cfg.Keys.OfKind(signingkey.KindDelegation), tokens: cfg.Tokens, suspended: cfg.Suspended, series: cfg.Series,
 		issuer: "https://" + cfg.TrustDomain, clock: cfg.Clock,
 	}
 }
@@ -191,17 +194,13 @@ func (s *Service) Trust(ctx context.Context, namespace identity.Name) (feed.Trus
 
 // heldSeries returns the series of a namespace's suspended devices, sorted.
 func (s *Service) heldSeries(ctx context.Context, namespace identity.Name) ([]string, error) {
-	if s.identities.HasUnseenChanges() || s.identities.Problem() != nil {
-		if err := s.identities.Reload(ctx); err != nil {
-			return nil, err
-		}
+	devices, err := s.suspended(ctx, namespace)
+	if err != nil {
+		return nil, err
 	}
 	return kvread.View(ctx, s.db, func(tx *kv.Tx) (held []string, _ error) {
-		for one := range s.identities.All() {
-			if !isSuspendedDevice(one) || one.Principal.Namespace != namespace {
-				continue
-			}
-			series, err := s.series.inUse(tx, one.Principal)
+		for _, device := range devices {
+			series, err := s.series.inUse(tx, device)
 			if err != nil {
 				return nil, err
 			}

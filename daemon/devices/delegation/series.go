@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"time"
 
 	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/identity/registry"
@@ -151,12 +152,13 @@ func (s Series) KeepTokens(tx *kv.Tx, p identity.Principal, change func() error)
 }
 
 // MayHaveTokens reports whether an identity has got a token since its last revocation, or whether a restore may have forgotten one.
-func MayHaveTokens(tx *kv.Tx, known registry.Identity) (bool, error) {
-	if series, err := stored(tx, known.Principal); err != nil || series != "" {
+// created is zero if the identity is not registered.
+func MayHaveTokens(tx *kv.Tx, p identity.Principal, created time.Time) (bool, error) {
+	if series, err := stored(tx, p); err != nil || series != "" {
 		return true, err
 	}
 	restored, err := lastRestoreWithKey(tx)
-	return known.Created.Before(restored), err
+	return created.Before(restored), err
 }
 
 // Delegators returns the identities that have got a token since their last revocation.

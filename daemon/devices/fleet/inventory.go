@@ -89,8 +89,8 @@ func (s *Store) status(tx *kv.Tx, p identity.Principal, issuers issuerSet) (Stat
 	if status.State == Active {
 		status.LostCA = issuers.findLostCA(r.Entry)
 	}
-	if err == nil && r.registered {
-		status.MayHaveReadings, err = delegation.MayHaveTokens(tx, r.known)
+	if err == nil {
+		status.MayHaveReadings, err = delegation.MayHaveTokens(tx, r.Principal, r.known.Created)
 	}
 	return status, err
 }

@@ -148,3 +148,14 @@ func (s *Store) Names(ctx context.Context, namespace identity.Name, filter Filte
 	}
 	return names, cmp.Or(s.index.Problem(), s.cfg.Identities.Problem())
 }
+
+// Suspended returns the suspended devices of a namespace. It sees every change that this node has applied.
+func (s *Store) Suspended(ctx context.Context, namespace identity.Name) ([]identity.Principal, error) {
+	if s.cfg.Identities.HasUnseenChanges() || s.cfg.Identities.Problem() != nil {
+		if err := s.cfg.Identities.Reload(ctx); err != nil {
+			return nil, err
+		}
+	}
+	names, err := s.Names(ctx, namespace, Filter{State: Suspended})
+	return slicesx.Map(names, func(name string) identity.Principal { return Principal(namespace, identity.MustName(name)) }), err
+}
