@@ -48,7 +48,7 @@ func (s clusterService) RotateRoot(ctx context.Context, request *warderv1.Rotate
 	former, _ := s.keeper.NodesWithLeftRootKeys(ctx) // a token that fails here holds up the rotation, whose status says so
 	for _, node := range former {
 		response.Warnings = append(response.Warnings, fmt.Sprintf("the HSM keeps the earlier root keys of %s, which open earlier backups; "+
-			"unless another cluster uses them, list them with warder hsm keys %[1]s, and destroy them", node))
+			"unless another cluster uses them, destroy them afterwards; in a PKCS#11 token, warder hsm keys %[1]s lists them", node))
 	}
 	if _, err := s.keeper.StartRootRotation(ctx, request.GetNodeId(), request.GetAcceptWeakerKey()); err != nil {
 		return nil, err

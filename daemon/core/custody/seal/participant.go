@@ -9,6 +9,7 @@ import (
 	"reflect"
 	"slices"
 
+	"warder/daemon/core/storage/kvread"
 	"warder/hsm"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -196,11 +197,10 @@ func (k *Keeper) destroyPreviousRoot(ctx context.Context) error {
 	if self == nil || self.Previous == nil || rotation.Running() && rotation.createdKey(self.Root) {
 		return nil
 	}
-	if err := k.destroyRoot(ctx, *self.Previous); err != nil {
+	if err := k.retireRoot(ctx, *self.Previous); err != nil {
 		return err
 	}
 	destroyed := self.Previous.Fingerprint()
-	k.cfg.Logger.Info("replaced root key destroyed", "root_key", destroyed.String())
 	return k.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
 		return k.updateOwnMemberRecord(tx, func(m *Member) {
 			if m.Previous != nil && m.Previous.Fingerprint() == destroyed {
@@ -208,6 +208,23 @@ func (k *Keeper) destroyPreviousRoot(ctx context.Context) error {
 			}
 		})
 	})
+}
+
+// retireRoot destroys a replaced root key, unless a restore has taken it over from a former member. The original cluster may still need it.
+func (k *Keeper) retireRoot(ctx context.Context, root RootKey) error {
+	removed, err := kvread.View(ctx, k.cfg.DB, ListRemovedKeys)
+	if err != nil {
+		return err
+	}
+	fingerprint := root.Fingerprint().String()
+	if slices.ContainsFunc(removed, func(node RemovedKeys) bool { return slices.Contains(node.Keys, fingerprint) }) {
+		return nil
+	}
+	if err := k.destroyRoot(ctx, root); err != nil {
+		return err
+	}
+	k.cfg.Logger.Info("replaced root key destroyed", "root_key", fingerprint)
+	return nil
 }
 
 // ownMemberRecord returns this node's member record. found is false if the node was evicted, even if another node has joined with the same

@@ -222,27 +222,21 @@ func (t tokenKeys) lookFor(ctx context.Context, token hsm.SharedToken, wanted []
 	return nil
 }
 
-// NodesWithLeftRootKeys returns the sorted names of the removed nodes that still have a root key in this node's token. No rotation
-// destroys such a key: after a restore, it may belong to the original cluster, which can still be running.
+// NodesWithLeftRootKeys returns the sorted names of the removed nodes whose root key is in this node's token, or serves a restored
+// member. No rotation destroys such a key: after a restore, it may belong to the original cluster, which can still be running.
 func (k *Keeper) NodesWithLeftRootKeys(ctx context.Context) (names []string, _ error) {
-	token, err := k.Token()
-	shared, canShare := token.(hsm.SharedToken)
-	if !canShare {
-		return nil, err
-	}
-	stored, err := shared.Keys(ctx)
+	existing, err := k.rootKeysInToken(ctx)
 	if err != nil {
 		return nil, err
 	}
 	err = k.cfg.DB.View(ctx, func(tx *kv.Tx) error {
 		members, membersErr := Members(tx)
+		for _, member := range members {
+			existing = append(existing, member.Root.Fingerprint().String())
+		}
 		removed, removedErr := ListRemovedKeys(tx)
-		inUse := otherNodes{members: members}.keys()
-		unused := slices.DeleteFunc(stored, func(key hsm.StoredKey) bool {
-			return key.Kind != hsm.KindRoot || slices.Contains(inUse, key.Fingerprint.String())
-		})
 		for _, node := range removed {
-			if slices.ContainsFunc(unused, func(key hsm.StoredKey) bool { return slices.Contains(node.Keys, key.Fingerprint.String()) }) {
+			if slices.ContainsFunc(node.Keys, func(key string) bool { return slices.Contains(existing, key) }) {
 				names = append(names, node.Node)
 			}
 		}
@@ -250,6 +244,22 @@ func (k *Keeper) NodesWithLeftRootKeys(ctx context.Context) (names []string, _ e
 	})
 	slices.Sort(names)
 	return names, err
+}
+
+// rootKeysInToken returns the fingerprints of all nodes' root keys in this node's token, if the token can list them.
+func (k *Keeper) rootKeysInToken(ctx context.Context) (fingerprints []string, _ error) {
+	token, err := k.Token()
+	shared, canShare := token.(hsm.SharedToken)
+	if !canShare {
+		return nil, err
+	}
+	stored, err := shared.Keys(ctx)
+	for _, key := range stored {
+		if key.Kind == hsm.KindRoot {
+			fingerprints = append(fingerprints, key.Fingerprint.String())
+		}
+	}
+	return fingerprints, err
 }
 
 // NodesWithOneNodeKey returns the sorted names of the members whose node key another member has too.
