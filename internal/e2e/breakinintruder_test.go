@@ -289,6 +289,9 @@ func (i *intruder) attempts() map[string]func() error {
 		"node configuration": func() error {
 			return i.atAnyNode(func(n *testcluster.Node) error { _, err := i.openToken(n); return err })
 		},
+		"shared HSM token": func() error { // these nodes have one PIN, and the intruder knows where their tokens are
+			return i.atAnyNode(func(n *testcluster.Node) error { _, err := i.openToken(n); return err })
+		},
 		"backup credentials": func() error {
 			bucket, err := storage.Open(storage.Config{Location: i.s3.Location, CredentialsFile: i.path("s3-credentials")})
 			i.check(err)
