@@ -150,7 +150,7 @@ func Members(ctx context.Context, db *kv.DB, consensus Cluster) ([]*warderv1.Mem
 		for _, record := range records {
 			if record.Node == server.ID {
 				member.RootKeyFingerprint, member.AuditPublicKey = record.RootFingerprint(), record.AuditKey
-				member.RootKeyBits, member.HsmKeys = uint32(record.Root.Bits()), record.HSMKeys()
+				member.RootKeyBits, member.HsmKeys = uint32(record.Root.Bits()), record.HSMKeys() //nolint:gosec // a few thousand bits
 				member.JoinedAt, member.ApiAddress = rpc.Timestamp(record.Admitted), record.Endpoint
 				member.CustodyCapable = noCustody == nil && len(record.TransportKey) > 0
 			}

@@ -21,7 +21,7 @@ func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) 
 			if before.State == Enabled {
 				report(object, "was deleted")
 			}
-			return nil //nolint:nilerr // the registry treats an unreadable record like a missing one
+			return nil // the registry treats an unreadable record like a missing one
 		}
 		if after.State == Disabled && before.State != Disabled {
 			report(object, "was disabled")
