@@ -74,7 +74,8 @@ func TestProvokedErrorGivesNoCoins(t *testing.T) {
 		must(t, err)
 		expectAnswer(t, s.logIn(s.tradeSocket()).send(s.newRequest(s.random, "WS "+s.tradeSocket().URL, map[string]any{
 			"reqId": "$message_id", "op": "order.create", "args": []any{map[string]any{
-				"category": "spot", "symbol": "BTCUSDT", "side": "Buy", "orderType": "Market", "qty": "0.002", "marketUnit": "baseCoin", "orderLinkId": "the-bots",
+				"category": "spot", "symbol": "BTCUSDT", "side": "Buy", "orderType": "Market", "qty": "0.002", "marketUnit": "baseCoin",
+				"orderLinkId": "the-bots",
 			}},
 		}, order{})), gateway.Answered, "10016")
 		_, err = s.account.Place(engine.Order{Instrument: i, Side: engine.Buy, Qty: 0.002})

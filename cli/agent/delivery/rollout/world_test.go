@@ -224,7 +224,7 @@ func (w *world) wakeAll() {
 	}
 }
 
-// takeTurn gives out moments as package turn does: a fifth of the spread apart, and then in the gaps.
+// takeTurn gives out moments as package stagger does: a fifth of the spread apart, and then in the gaps.
 func (w *world) takeTurn(within time.Duration) time.Duration {
 	w.turns = slices.DeleteFunc(w.turns, func(at time.Time) bool { return w.now.Sub(at) > within/5 })
 	slices.SortFunc(w.turns, time.Time.Compare)
