@@ -91,13 +91,13 @@ func (r *botAdder) askForBound(ctx context.Context, flag, stated, proposed, ques
 }
 
 func (f *botFacts) lossNow() string {
-	switch loss := parseNumber(f.account.GetLoss()); {
+	switch loss := parseAmount(f.account.GetLoss()); {
 	case f.account.GetLossSince() == nil:
 		return "the loss was not read yet"
-	case loss < 0:
-		return "there is a gain of " + roundedText(-loss)
+	case loss.Sign() < 0:
+		return "there is a gain of " + amountText(loss.Neg(loss))
 	default:
-		return roundedText(loss) + " is lost"
+		return amountText(loss) + " is lost"
 	}
 }
 
@@ -105,12 +105,12 @@ func (f *botFacts) drawdownNow() string {
 	if f.account.GetDrawdown() == "" {
 		return "the result was not read yet"
 	}
-	return "the result is " + roundedText(parseNumber(f.account.GetDrawdown())) + " below its peak"
+	return "the result is " + amountText(parseAmount(f.account.GetDrawdown())) + " below its peak"
 }
 
 // boundText formats an amount of the node's bounds.
 func (f *botFacts) boundText(amount string) string {
-	return strings.TrimSpace(roundedText(parseNumber(amount)) + " " + f.inspection.GetBounds().GetCurrency())
+	return strings.TrimSpace(amountText(parseAmount(amount)) + " " + f.inspection.GetBounds().GetCurrency())
 }
 
 // risksOfLosses says which losses stop entries, and what can be lost beyond them.

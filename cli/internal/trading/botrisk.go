@@ -3,9 +3,8 @@ package trading
 import (
 	"cmp"
 	"fmt"
-	"math"
+	"math/big"
 	"slices"
-	"strconv"
 	"strings"
 
 	warderv1 "warder/api/warder/v1"
@@ -22,21 +21,6 @@ type botFacts struct {
 	bot        tradingBot
 	inspection *warderv1.InspectBotResponse
 	account    *warderv1.GetAccountResponse
-}
-
-// parseNumber parses one of the API's decimal numbers. An empty one is 0.
-func parseNumber(text string) float64 {
-	number, _ := strconv.ParseFloat(text, 64)
-	return number
-}
-
-// roundedText formats a number with two decimals, or with eight if it is below 1.
-func roundedText(number float64) string {
-	scale := 1e2
-	if math.Abs(number) < 1 {
-		scale = 1e8
-	}
-	return strconv.FormatFloat(math.Round(number*scale)/scale, 'f', -1, 64)
 }
 
 func turnoverLimit(l *warderv1.TradingLimit) string { return dailyTurnover(l).GetLimit() }
@@ -112,7 +96,8 @@ func (f *botFacts) entriesStop() (lines []string) {
 			}
 		}
 		if rate := dailyTurnover(l); rate != nil {
-			own = append(own, fmt.Sprintf("at a turnover of %s in a day (UTC); %s is used", moneyText(rate.GetLimit(), l), roundedText(parseNumber(rate.GetUsed()))))
+			used := amountText(parseAmount(rate.GetUsed()))
+			own = append(own, fmt.Sprintf("at a turnover of %s in a day (UTC); %s is used", moneyText(rate.GetLimit(), l), used))
 		}
 		if l.GetMaxDailyLoss() != "" {
 			own = append(own, fmt.Sprintf("at a loss of %s in a day, until you resume; %s", moneyText(l.GetMaxDailyLoss(), l), f.lossNow()))
@@ -142,7 +127,7 @@ func (f *botFacts) entriesStop() (lines []string) {
 		return []string{"at no position, daily turnover or loss"}
 	}
 	if position := f.inspection.GetBounds().GetPosition(); position != "" && !f.allowsOnlySpot() {
-		twice := f.boundText(roundedText(2 * parseNumber(position)))
+		twice := f.boundText(amountText(timesAmount(parseAmount(position), 2)))
 		lines = append(lines, "in futures and margin, a position can reach twice its limit: "+f.boundText(position)+" can become "+twice,
 			"that can happen to any bot while the exchange reports fills late, "+
 				"or if a position is closed just before an order that reverses it is filled")
@@ -169,11 +154,13 @@ func (f *botFacts) positionNow(l *warderv1.TradingLimit) string {
 	if f.account.GetReadAt() == nil {
 		return "the account was not read yet"
 	}
-	sides := map[string]float64{}
+	sides := map[string]*big.Rat{"buy": {}, "sell": {}}
 	for _, p := range countedPositions(f.account, l.GetIdentity()) {
-		sides[p.GetSide()] += parseNumber(p.GetValue())
+		if sum := sides[p.GetSide()]; sum != nil {
+			sum.Add(sum, parseAmount(p.GetValue()))
+		}
 	}
-	return fmt.Sprintf("%s long and %s short are held, ordered or reserved", roundedText(sides["buy"]), roundedText(sides["sell"]))
+	return fmt.Sprintf("%s long and %s short are held, ordered or reserved", amountText(sides["buy"]), amountText(sides["sell"]))
 }
 
 func (f *botFacts) readings() []string {

@@ -256,9 +256,10 @@ func showBot(c *session.Client) (err error) {
 	if r.Blocked, err = f.bot.blocked(ctx, c); err != nil {
 		return err
 	}
-	if held, most := parseNumber(f.account.GetEquity().GetValue()), f.inspection.GetBounds().GetMaxEquity(); most != "" && held > parseNumber(most) {
+	held, most := parseAmount(f.account.GetEquity().GetValue()), f.inspection.GetBounds().GetMaxEquity()
+	if most != "" && held.Cmp(parseAmount(most)) > 0 {
 		r.Blocked = append(r.Blocked, fmt.Sprintf("entries in futures and margin are refused now: the account holds %s dollars, and --max-equity is %s; "+
-			"move the excess out of it, or raise the limit", roundedText(held), most))
+			"move the excess out of it, or raise the limit", amountText(held), most))
 	}
 	return c.Show(r, r.addRows)
 }

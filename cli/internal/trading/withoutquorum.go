@@ -49,18 +49,19 @@ func (f *botFacts) withoutQuorum() []string {
 	if !f.allowsMarket("spot") || risk.GetUnbounded() {
 		return lines
 	}
-	each := parseNumber(risk.GetPerSeparatedNode())
+	each := parseAmount(risk.GetPerSeparatedNode())
 	if f.inspection.GetBounds().GetPosition() == "" {
 		who := fmt.Sprintf("each of %d nodes", nodes)
 		if nodes == 1 {
 			who = "the node"
 		}
-		return append(lines, fmt.Sprintf("%s can sell the bot's last known coins or %s %s, whichever is larger, and all of that can be yours", who, roundedText(each), risk.GetCurrency()))
+		const text = "%s can sell the bot's last known coins or %s %s, whichever is larger, and all of that can be yours"
+		return append(lines, fmt.Sprintf(text, who, amountText(each), risk.GetCurrency()))
 	}
-	why := fmt.Sprintf(": %d × %s, because each node", nodes, roundedText(each))
+	why := fmt.Sprintf(": %d × %s, because each node", nodes, amountText(each))
 	if nodes == 1 {
 		why = ", because the node"
 	}
 	return append(lines, fmt.Sprintf("it can sell up to %s of your other coins in total, sales in doubt included%s can sell the last known coins or one position limit",
-		f.boundText(roundedText(float64(nodes)*each)), why))
+		f.boundText(amountText(timesAmount(each, int64(nodes)))), why))
 }
