@@ -135,7 +135,7 @@ func (o *Order) CanBeRead(now time.Time) bool {
 }
 
 func (b *Book) applyCreditReport(p *Report, now time.Time) {
-	for _, wanted := range b.CreditOrders(func(o *Order) bool { return slices.Contains(p.Asked, o.Key) }) {
+	for _, wanted := range b.CreditOrders(func(o *Order) bool { return slices.Contains(p.Asked, o.Key) || p.Describes(o) }) {
 		for i := range p.States {
 			b.advanceCreditOrder(wanted, &p.States[i], now)
 		}
