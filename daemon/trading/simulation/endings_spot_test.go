@@ -129,13 +129,14 @@ func (e *ending) cashLeaves() {
 	e.want(e.says("USDT have left") == isMuch, "the owner hears: %q", e.cluster.leader().notices())
 }
 
-// lostAnswer checks that a search gives a bot its purchase, unless the bot can have provoked that search.
+// lostAnswer checks that a search gives a bot its purchase, unless the bot can have provoked that search, and sent no client ID.
 func (e *ending) lostAnswer() {
 	answer, before := []string{"lost", "cut", "unclear"}[e.IntN(3)], e.coins(0)
 	e.exchange.setup.Skew, e.setup.Skew = 0, 0
-	e.mustTrade(step{Answer: answer, Name: []string{"", "none"}[e.IntN(2)]}, buy, 1)
+	name := []string{"", "none"}[e.IntN(2)]
+	e.mustTrade(step{Answer: answer, Name: name}, buy, 1)
 	e.pass(recovery)
-	if answer == "lost" || e.limit.Dedicated {
+	if hasClientID := name == ""; answer == "lost" || hasClientID || e.limit.Dedicated {
 		e.wantCoins(1)
 		return
 	}
