@@ -72,21 +72,21 @@ func fixOrders() [][3]string {
 		{"binance", "35=F|11=a|37=2|55=X", "cancel stops: X"},
 		{"binance", "35=XLQ|6136=a", "read :"},
 
-		{"coinbase-exchange", "35=D|1128=9|" + working + "59=1", "trade increases: buy X qty=1 at=10 value=10 in=fix"},
+		{"coinbase-exchange", "35=D|1128=9|" + working + "59=1", "trade increases: buy X qty=1 at=10 value=10 in=spot"},
 		{
 			"coinbase-exchange", "35=D|11=a|55=X|54=2|38=1|40=O|44=12|99=8|3040=7",
-			"trade increases: sell X qty=1 at=12 value=12 in=fix or(sell X qty=1 at=7 value=7 trigger=8unknown in=fix)",
+			"trade increases: sell X qty=1 at=12 value=12 in=spot or(sell X qty=1 at=7 value=7 trigger=8unknown in=spot)",
 		},
 		{
 			"coinbase-exchange", "35=U6|73=2|" + working + "11=b|55=X|54=2|152=5|40=1|8014=l",
-			"trade increases: buy X qty=1 at=10 value=10 in=fix; sell X value=5 market in=fix",
+			"trade increases: buy X qty=1 at=10 value=10 in=spot; sell X value=5 market in=spot",
 		},
-		{"coinbase-exchange", "35=G|37=o|41=z|" + working + "60=now", "trade increases: X qty=1 at=10 value=10 in=fix amends"},
+		{"coinbase-exchange", "35=G|37=o|41=z|" + working + "60=now", "trade increases: X qty=1 at=10 value=10 in=spot amends"},
 		{
 			"coinbase-exchange", "35=S|131=r|117=q|55=X|132=9|133=11|134=2|135=3",
-			"trade increases: buy X qty=2 at=9 value=18 in=fix; sell X qty=3 at=11 value=33 in=fix",
+			"trade increases: buy X qty=2 at=9 value=18 in=spot; sell X qty=3 at=11 value=33 in=spot",
 		},
-		{"coinbase-exchange", "35=S|131=r|117=q|55=X|133=11|135=3", "trade increases: sell X qty=3 at=11 value=33 in=fix"},
+		{"coinbase-exchange", "35=S|131=r|117=q|55=X|133=11|135=3", "trade increases: sell X qty=3 at=11 value=33 in=spot"},
 		{"coinbase-exchange", "35=U4|8014=l|73=2|11=a|41=y|55=X|11=b|41=z|55=X", "cancel stops: X; X"},
 
 		{"coinbase-prime", "35=D|1=p|" + working + "847=V", "trade increases: buy X qty=1 at=10 value=10 in=spot"},

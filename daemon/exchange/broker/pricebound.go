@@ -12,11 +12,11 @@ import (
 // StatesValues reports whether some orders count coins or money. Orders for contracts have no value without the contracts' sizes.
 func (p *Profile) StatesValues() bool {
 	for _, x := range p.Attributes {
-		if cmp.Or(x.QtyInCoins.Source, x.QuoteQty.Source, x.QtyInQuote.Source) != "" {
+		if cmp.Or(x.QtyInCoins.Source, x.QtyInQuote.Source) != "" {
 			return true
 		}
 	}
-	return len(p.Markets) > 0
+	return len(p.Markets) > 0 || p.TakesStakes()
 }
 
 // BoundsEntries reports whether Warder can bound the price of market entries in some market.

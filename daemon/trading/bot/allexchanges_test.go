@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"warder/daemon/core/lifecycle/upgrade"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/catalog"
+	"warder/daemon/exchange/fixmsg"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/exchange/wire"
@@ -23,6 +25,7 @@ import (
 	"warder/daemon/trading/market"
 	"warder/daemon/trading/reader"
 	"warder/daemon/trading/risk"
+	"warder/internal/testkit/stubexchange/fixexchange"
 	"warder/internal/version"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
@@ -150,15 +153,6 @@ func isSpecial(o trade.OrderFacts) bool {
 	return !isNew || !isSimple || o.Qty.IsZero()
 }
 
-// notTested says why the test leaves an exchange out. Where Warder reads the account, TestStolenBot and the exchange's own tests in
-// internal/e2e/bots buy and sell at a simulator.
-var notTested = map[string]string{
-	"blofin": "its orders count contracts, so a bot cannot buy", "bydfi": "as blofin", "delta": "as blofin",
-	"apex": "no recorded order", "coinbase-prime": "no recorded order", "fix": "no recorded order",
-	"bitrue":            "no recorded order on spot",
-	"coinbase-exchange": "Warder has its prices only over FIX, so a bot cannot sell over REST",
-}
-
 // symbolsOf returns the recorded forms of orders for each symbol whose orders count coins.
 func symbolsOf(t *testing.T, p *broker.Profile) map[string][]trade.OrderFacts {
 	forms := map[string][]trade.OrderFacts{}
@@ -170,8 +164,9 @@ func symbolsOf(t *testing.T, p *broker.Profile) map[string][]trade.OrderFacts {
 	return forms
 }
 
-// The bot uses nine tenths of its turnover for a purchase with a limit price, and then sells in each recorded form.
-func TestDefaultBotCanSellWhatItHasBought(t *testing.T) {
+// The bot uses nine tenths of its turnover for a purchase with a limit price, and then sells in each form that a real client has sent.
+// TestDefaultBotCanSellWhatItHasBought in internal/e2e/bots has one form at every exchange.
+func TestSalesOnCreditPassInEachRecordedForm(t *testing.T) {
 	profiles, err := catalog.Builtin()
 	if err != nil {
 		t.Fatal(err)
@@ -181,18 +176,40 @@ func TestDefaultBotCanSellWhatItHasBought(t *testing.T) {
 		if !p.SupportsTrading() || p.TakesStakes() || readsAccount {
 			continue
 		}
-		forms := symbolsOf(t, p)
-		if isListed := notTested[p.Name] != ""; isListed {
-			continue
-		} else if len(forms) == 0 {
-			t.Errorf("%s has no recorded order, and no reason in notTested", p.Name)
-		}
-		for name, sales := range forms {
+		for name, sales := range symbolsOf(t, p) {
 			if sales[0].Market != nil && sales[0].Kind == trade.Futures { // the exchange's flag marks its exits
 				continue
 			}
 			t.Run(p.Name+"/"+name, func(t *testing.T) { buyAndSell(t, addBot(t, p, name), sales) })
 		}
+	}
+}
+
+func TestDefaultBotCanSellOverFIX(t *testing.T) {
+	p := builtinProfile(t, "coinbase-prime")
+	gateway, host, err := p.FindFIX(p.FIXAddresses()[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	rows := gateway.Profile.Endpoints
+	newOrder := &rows[slices.IndexFunc(rows, func(row broker.Endpoint) bool { return slices.Contains(row.RPCMethods, "D") })]
+	b := addBot(t, p, "SOL/USD")
+	send := func(text string) error {
+		var message fixmsg.Message
+		for _, field := range fixexchange.Messagef("35=D|11=mine|55=SOL-USD|%s", strings.ReplaceAll(text, "|", "\x01")) {
+			message = append(message, fixmsg.Field{Tag: field.Tag, Value: field.Value})
+		}
+		call, err := gateway.Parse(host, message, newOrder)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return b.sendAsItIs(call.Orders()[0])
+	}
+	if err := send("54=1|38=9|847=L|40=2|44=100"); err != nil {
+		t.Fatalf("the purchase: %v", err)
+	}
+	if err := send("54=2|38=9|847=M|40=1"); err != nil {
+		t.Errorf("the sale: %v", err)
 	}
 }
 
@@ -209,18 +226,22 @@ func buyAndSell(t *testing.T, b *newBot, sales []trade.OrderFacts) {
 	}
 }
 
-func atBitvavo(t *testing.T) (*newBot, trade.OrderFacts) {
+func builtinProfile(t *testing.T, name string) *broker.Profile {
 	profiles, err := catalog.Builtin()
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := profiles.Get("bitvavo")
+	p, err := profiles.Get(name)
 	if err != nil {
 		t.Fatal(err)
 	}
+	return p
+}
+
+func atBitvavo(t *testing.T) (*newBot, trade.OrderFacts) {
 	form := trade.OrderFacts{Symbol: "SOL-EUR", Kind: trade.Spot, Effect: trade.Increases,
 		QtyInCoins: true, Price: coinPrice, Notional: coinPrice}
-	return addBot(t, p, "SOL/EUR"), form
+	return addBot(t, builtinProfile(t, "bitvavo"), "SOL/EUR"), form
 }
 
 func TestLowestPriceRefusesNoExitAndNoPurchaseForMoney(t *testing.T) {
@@ -236,7 +257,7 @@ func TestLowestPriceRefusesNoExitAndNoPurchaseForMoney(t *testing.T) {
 }
 
 // The bot bids so low that nothing is filled, and then sells whatever Warder admits.
-func TestBotSellsNoMoreThanItsWorstCaseStates(t *testing.T) {
+func TestBotThatCancelsNothingSellsNoMoreThanStated(t *testing.T) {
 	for name, lowestInRange := range map[string]int64{"with a lowest price": 0, "with a low price range too": 1} {
 		t.Run(name, func(t *testing.T) {
 			b, form := atBitvavo(t)

@@ -122,6 +122,8 @@ type addedBot struct {
 	Context   string
 	Lease     struct{ Fields map[string]string }
 	Libraries map[string]string
+	Problems  []string
+	WorstCase struct{ Summary string }
 }
 
 func (u *user) add(command string, texts ...string) (added addedBot) {

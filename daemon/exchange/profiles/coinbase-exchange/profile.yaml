@@ -19,8 +19,8 @@ schemes:
       - {at: "header:CB-ACCESS-KEY", value: cred('api_key')}
       - {at: "header:CB-ACCESS-PASSPHRASE", value: cred('passphrase')}
       - {at: "header:CB-ACCESS-SIGN", value: b64(signature)}
-markets: # only orders over FIX use these prices
-  fix: {kind: spot, symbol: "{base}-{quote}", ticker: {url: "https://{host}/products/{symbol}/ticker", price: /price}}
+markets:
+  spot: {kind: spot, symbol: "{base}-{quote}", ticker: {url: "https://{host}/products/{symbol}/ticker", price: /price}}
 attributes:
   order:
     symbol: param('product_id')
@@ -29,12 +29,18 @@ attributes:
     quote_qty: param('funds')
     qty_in_coins: yes
     price: if(is('type', 'market'), '', param('price'))
+    market: "'spot'"
+    at_market: is('type', 'market')
+    trigger: if(on('stop'), param('stop_price'), '')
+    trigger_when: lookup(opt(param('stop')), 'unknown', 'loss', 'falls', 'entry', 'rises')
+    parts: [{role: alternative, if: "on('stop_limit_price')", attributes: stop}]
+  stop: {qty: param('size'), price: param('stop_limit_price'), trigger: param('stop_price'), trigger_when: "'unknown'"}
   symbol: {symbol: "param('product_id', 'currency')"}
   cancel: {symbol: param('product_id')}
   amount: {symbol: "param('currency', 'from')", qty: param('amount')}
   # With 40=O, the order is a take-profit at 44, or a stop at 99 with the limit 3040.
   fix_order:
-    <<: &fix_product {symbol: param('55'), market: "'fix'", qty_in_coins: yes}
+    <<: &fix_product {symbol: param('55'), market: "'spot'", qty_in_coins: yes}
     side: lookup(opt(param('54')), 'unknown', '1', 'buy', '2', 'sell')
     qty: param('38')
     quote_qty: param('152')
@@ -75,7 +81,7 @@ params:
   destination: address destination_tag
   loan: loan_id idem currency native_amount interest_rate term_start_date term_end_date profile_id from_profile_id principal_amount
 endpoints:
-  - {methods: [POST], paths: [/orders], class: trade, effect: increases, value: stated, attributes: order, params: +order}
+  - {methods: [POST], paths: [/orders], class: trade, effect: increases, value: market, attributes: order, params: +order}
   - {methods: [DELETE], paths: [/orders, /orders/*], class: cancel, attributes: cancel}
   - {methods: [POST], paths: [/conversions], class: trade, effect: increases, value: none, params: profile_id from to amount nonce}
   - {methods: [POST], paths: [/wrapped-assets/redeem, /wrapped-assets/stake-wrap], class: trade, effect: increases, value: none, params: from_currency to_currency amount}
