@@ -59,6 +59,29 @@ func TestUnclearAnswerGivesABotNoPurchaseOfTheOwner(t *testing.T) {
 	})
 }
 
+// The purchase gets no client ID at Bitget, so Warder cannot tell it from one of the owner's.
+func TestUnconfirmedCoinsCountWhenTheyLose(t *testing.T) {
+	const margin = 900 - 900/1.05 // the order could have been one at the market
+	inEveryRun(t, "bitget-spot", func(b *ordinaryBot) {
+		b.changeLimit(func(l *warderv1.TradingLimit) { l.MaxDailyLoss = "200" })
+		b.buyWithUnclearAnswer(true)
+		b.poll(4 * time.Minute)
+		for _, c := range []struct {
+			move, loss float64
+			halts      int
+		}{{1.2, 0, 0}, {0.9 / 1.2, 90 - margin, 0}, {0.7 / 0.9, 270 - margin, 1}} {
+			b.movePrice(c.move)
+			b.poll(time.Minute)
+			account, _ := b.ledgerOfBot()
+			isUnconfirmed := len(account.GetCoins()) == 1 && account.GetCoins()[0].GetUnconfirmedValue() != ""
+			if !isUnconfirmed || math.Abs(parseNumber(account.GetLoss())-c.loss) > 8 {
+				b.t.Fatalf("want unconfirmed coins, and a loss of about %v; got %v", c.loss, account)
+			}
+			b.wantHalts(c.halts)
+		}
+	})
+}
+
 // backUpBook returns a function that restores the account's present record, as "warder operator restore" does.
 func (b *ordinaryBot) backUpBook() (restore func()) {
 	key := kv.K("trading-account", namespace, "bot")

@@ -31,8 +31,7 @@ type Needs struct {
 	Closes    bool           // a loss closes the positions, so they must explain it
 	// LossFilter selects the symbols and kinds of markets whose results count for the loss.
 	LossFilter account.Filter
-	Margin     money.Amount // for open market orders, as in [Prices]
-	Collateral bool         // the equity is limited
+	Collateral bool // the equity is limited
 }
 
 // SetScope computes Scope from the other fields.

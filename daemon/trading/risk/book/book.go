@@ -70,6 +70,8 @@ type Rules struct {
 	// MaxSpending is the most of the cash that Warder's bots can spend, or 0 if no limit bounds that.
 	MaxSpending money.Amount
 	IsEnforced  bool // some limit does not only observe
+	// Margin is by how many per cent a market order counts above the market's price.
+	Margin money.Amount
 	// Dust is the value of coins, all together, that may lack a price without stopping entries.
 	Dust money.Amount
 	// IsDedicated means that all coins of the symbols are the bots'.

@@ -85,7 +85,7 @@ func (b *Book) dropCommonCoins() {
 	b.Balances.ShowSales = false
 	for _, c := range b.Coins {
 		if !c.Unfollowed.IsZero() {
-			c.Unconfirmed = c.Unconfirmed.Add(c.Value)
+			c.addUnconfirmed(c.Value, c.Qty)
 		}
 		if c.isCommon() || !c.Unfollowed.IsZero() {
 			c.withdraw(c.Qty)

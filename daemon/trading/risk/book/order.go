@@ -191,7 +191,10 @@ func (b *Book) writeOff(o *Order) {
 	}
 	if o.IsLimited {
 		c := b.coinsAt(o.Place)
-		c.Unconfirmed, c.UnconfirmedQty = c.Unconfirmed.Add(value), c.unconfirmedQty().Add(qty)
+		if o.IsStop && o.isPurchase() { // its value is that at the trigger, and the distance to the market is no loss
+			qty = zero
+		}
+		c.addUnconfirmed(value, qty)
 		if o.isPurchase() {
 			c.MayFillUntil = later(c.MayFillUntil, o.Asked)
 		}

@@ -157,6 +157,7 @@ func (b *Book) revalueCoins(s *Snapshot) {
 				c.Cash = c.Cash.Add(c.Value).Sub(value)
 			}
 			c.revalue(value)
+			c.markDownUnconfirmed(price, s.Rules.Margin)
 		}
 		c.IsUnpriced, c.SoldByOthers = slices.Contains(s.Unpriced, c.Symbol), soldByOthers{}
 	}
@@ -180,7 +181,7 @@ func (b *Book) NeededPrices() (all []*Priced) {
 		}
 		return p
 	}
-	for _, c := range where(b.Coins, (*coins).mayHaveCoins) {
+	for _, c := range where(b.Coins, func(c *coins) bool { return c.mayHaveCoins() || !c.Unconfirmed.IsZero() }) {
 		p := of(c.Symbol, c.Market)
 		p.HadPrice = p.HadPrice || !c.IsUnpriced
 		if c.isCommon() {
