@@ -28,6 +28,8 @@ type ordinaryBot struct {
 	watchedBot
 	usualPrice float64
 	distance   *distantExchange
+	// aroundOrder, if set, is called before each order, and its result after the answer.
+	aroundOrder func(action) (answered func())
 
 	entries, exits   int
 	refused, changed []string
@@ -111,16 +113,21 @@ func withOrdinaryBot(t *testing.T, m *twinMarket, test func(*ordinaryBot)) {
 	withDistantBot(t, m, 0, test)
 }
 
+// newOrdinaryBot returns a bot that is not connected yet.
+func newOrdinaryBot(t *testing.T, m *twinMarket) *ordinaryBot {
+	b := &ordinaryBot{watchedBot: watchedBot{twin: newTwin(t, m), random: seedtest.Rand(t)}}
+	b.usualPrice, b.distance = b.price(), &distantExchange{exchangeProxy: b.stub}
+	if m.isFutures() && at("okx", "bitget")(m) { // as the bot's orders say
+		for _, name := range m.Symbols {
+			b.account.Set("margin_mode/"+name, "isolated")
+		}
+	}
+	return b
+}
+
 func withDistantBot(t *testing.T, m *twinMarket, roundTrip time.Duration, test func(*ordinaryBot)) {
 	memnet.TestAt(t, noon, func(t *testing.T) {
-		b := &ordinaryBot{watchedBot: watchedBot{twin: newTwin(t, m), random: seedtest.Rand(t)}}
-		b.usualPrice = b.price()
-		if m.isFutures() && at("okx", "bitget")(m) { // as the bot's orders say
-			for _, name := range m.Symbols {
-				b.account.Set("margin_mode/"+name, "isolated")
-			}
-		}
-		b.distance = &distantExchange{exchangeProxy: b.stub}
+		b := newOrdinaryBot(t, m)
 		b.connectThrough(startVirtualNode(t, 1, b.distance), false)
 		b.distance.roundTrip.Store(int64(roundTrip))
 		b.changeLimit(func(l *warderv1.TradingLimit) {
@@ -187,6 +194,9 @@ func (b *ordinaryBot) submit(what action, c *call, side string, qty, share float
 	o.stop, o.stopLimit = o.price, o.price*map[string]float64{engine.Buy: 1 / stopToLimit, engine.Sell: stopToLimit}[side]
 	if side == engine.Sell && !b.isFutures() {
 		what = exiting
+	}
+	if b.aroundOrder != nil {
+		defer b.aroundOrder(what)()
 	}
 	began := time.Now()
 	placed, reply := b.place(what, c, o)
