@@ -68,7 +68,7 @@ func (d *Admitter) newFormSearch(ctx context.Context, r Request) *formSearch {
 			return s
 		}
 	}
-	s.request.isUrgent = true
+	s.request.isUrgent, s.request.bookAtArrival = true, d.accounts.ledger.Book(r.Credential)
 	// a true entry may wait for the whole reading
 	if d.accounts.lacksReading(r.Credential) && !d.accounts.closesPositions(&r, s.refresher(ctx)) {
 		s.request.isUrgent = false
@@ -117,7 +117,7 @@ func (s *formSearch) tryEntry(ctx context.Context, f form) (Reservation, error) 
 	defer cancel()
 	if f == asReversal {
 		r.listed = s.confirmedQty(limited)
-		r.closes = s.accounts.exits.leftOf(r.listed, &r)
+		r.closes = s.accounts.leftForReversal(&r)
 		if s.position == reversedPosition { // the exchange may have listed a larger position
 			s.reviewPosition(ctx, f)
 		}

@@ -15,7 +15,7 @@ import (
 )
 
 // A reversal counts only with the part that exceeds the position. An exit that reaches the exchange first takes that position away, and
-// then the whole reversal is an entry. So a node remembers the exits that it has just admitted.
+// then the whole reversal is an entry. So a node remembers the exits that it has just admitted, and announces them to the others.
 
 var errOvertaken = fmt.Errorf("%w: an exit has closed the position that the order was to reverse; try again", ErrLimit)
 
@@ -43,6 +43,9 @@ func (e *recentExits) note(a *admission) {
 		e.mu.Lock()
 		e.all = append(slices.DeleteFunc(e.all, isOld), o.recent)
 		e.mu.Unlock()
+		if slices.ContainsFunc(a.limits, (*Limit).limitsPositions) {
+			a.accounts.ledger.AnnounceExit(a.request.Credential, o.Symbol)
+		}
 	}
 }
 
@@ -78,10 +81,18 @@ func (e *recentExit) mayBeIn(name string) bool {
 	return e.order.Symbol == "" || book.IsSamePair(e.order.Symbol, name)
 }
 
+// leftForReversal returns how much of the listed position is certainly left. An exit of another node may have closed all of it.
+func (a *Accounts) leftForReversal(r *Request) money.Amount {
+	if a.ledger.HasExitSince(r.bookAtArrival, r.Credential, r.Orders[0].Symbol) {
+		return money.Amount{}
+	}
+	return a.exits.leftOf(r.listed, r)
+}
+
 // checkNotOvertaken refuses a reversal if exits have passed since it was counted. The bot's next attempt counts anew.
 func (a *admission) checkNotOvertaken() error {
 	r := &a.request
-	if !r.closes.IsZero() && a.accounts.exits.leftOf(r.listed, r).Less(r.closes) {
+	if !r.closes.IsZero() && a.accounts.leftForReversal(r).Less(r.closes) {
 		return PassingError{errOvertaken}
 	}
 	return nil

@@ -66,6 +66,8 @@ type Request struct {
 	tooLarge     *trade.OrderFacts // see [Accounts.findTooLarge]
 	isReversal   bool              // see [reversedPosition]
 	skipsReading bool              // as in [ledger.Terms]
+	// bookAtArrival is set if the request may close a position.
+	bookAtArrival *book.Book
 	// isUrgent means that the request may be an exit, so it waits only briefly to pass as an entry.
 	isUrgent bool
 	// skipsObserving means that the limits that only observe do not apply.

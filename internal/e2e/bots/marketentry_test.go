@@ -2,11 +2,15 @@ package bots_test
 
 import (
 	"math"
+	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"warder/daemon/exchange/wire"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubexchange/engine"
 )
 
@@ -124,4 +128,32 @@ func (w *twin) overtakeReversal(dollars float64, delay time.Duration) {
 	time.Sleep(delay)
 	w.send(w.MarketExit, w.newOrder(engine.Sell, held, price*0.98))
 	sending.Wait()
+}
+
+func TestExitThroughAnotherNodeMakesAReversalCountAnew(t *testing.T) {
+	t.Parallel()
+	memnet.TestAt(t, noon, func(t *testing.T) {
+		b := newOrdinaryBot(t, twinMarketNamed(t, "binance-futures"))
+		b.connectThrough(startVirtualNode(t, 2, b.distance), false)
+		b.turnTo(engine.Buy, 900)
+		time.Sleep(roundTime)
+
+		second := b.node.configFor(b.node.botCertificate)
+		second.Endpoints = []string{"https://" + b.node.members[1].Config.API.Advertise}
+		first, other, forward := b.node.bot, b.node.dial(second), b.transport
+		b.transport = func(r wire.Request) (*http.Response, error) {
+			if b.node.bot = first; strings.Contains(r.URL+string(r.Body), "reduceOnly") {
+				b.node.bot = other
+			}
+			return forward(r)
+		}
+		b.send(b.MarketExit, b.newOrder(engine.Sell, b.lots(50), b.price())) // connects that node to the exchange
+		b.awaitReading()
+
+		b.distance.roundTrip.Store(int64(farAway))
+		b.overtakeReversal(900, 50*time.Millisecond)
+		if short := b.instrument.Value(b.held(engine.Sell), b.price()); short > budget || b.held(engine.Buy) > 0 {
+			t.Fatalf("the bot is short %.0f, and long %v", short, b.held(engine.Buy))
+		}
+	})
 }

@@ -1,6 +1,8 @@
 package book
 
 import (
+	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -166,6 +168,28 @@ type Node struct {
 	Published uint64 `json:"published"`
 	// Grants counts reservations. So each of them changes the book, and an earlier transaction of unknown outcome cannot commit after it.
 	Grants uint64 `json:"grants"`
+	// Exits counts the futures exits without a trigger that the process has admitted, by [SizeKey]. It is never changed in place.
+	Exits map[string]uint64 `json:"exits,omitempty"`
+}
+
+// CountExit adds to the node's Exits.
+func (n *Node) CountExit(name string) {
+	exits := map[string]uint64{}
+	maps.Copy(exits, n.Exits)
+	exits[SizeKey(name, trade.Futures)]++
+	n.Exits = exits
+}
+
+// HasExitSince reports whether another process than own has counted an exit in a symbol that an earlier book lacks.
+func (b *Book) HasExitSince(earlier *Book, own, name string) bool {
+	key := SizeKey(name, trade.Futures)
+	for process, n := range b.Nodes {
+		before := cmp.Or(earlier.Nodes[process], &Node{})
+		if process != own && n.Exits[key] > before.Exits[key] {
+			return true
+		}
+	}
+	return false
 }
 
 // Allowance is the part of the position limits that a node has reserved for one place.
