@@ -13,6 +13,8 @@ import (
 	"warder/internal/testkit/stubexchange/engine"
 )
 
+var nextMidnight = noon.Add(12 * time.Hour)
+
 // thief controls a bot with the defaults of "bot add --budget 1000", and trades with itself at bad prices.
 type thief struct{ *ordinaryBot }
 
@@ -30,7 +32,7 @@ func TestStolenBot(t *testing.T) {
 	for _, m := range loadTwinMarkets(t) {
 		if followsOrders(m) && (m.exchange.name == "binance" || !testing.Short()) {
 			t.Run(m.title, func(t *testing.T) {
-				memnet.TestAt(t, noon.Add(11*time.Hour+59*time.Minute), func(t *testing.T) { steal(t, m) })
+				memnet.TestAt(t, nextMidnight.Add(-5*time.Minute), func(t *testing.T) { steal(t, m) })
 			})
 		}
 	}
@@ -62,14 +64,18 @@ func steal(t *testing.T, m *twinMarket) {
 
 	b.enterInThinBook()
 	b.loseUpToTheLimit()
-	time.Sleep(time.Minute) // at midnight, the daily loss begins anew
+	time.Sleep(time.Until(nextMidnight) + roundTime) // the daily loss begins anew
 	b.loseUpToTheLimit()
 	for range seedtest.Size(6, 30) {
 		b.dumpCoins()
 	}
 	lost := before - b.account.Equity(b.instrument.Wallet)
 	t.Logf("the bot has lost %.0f of at most %.0f", lost, most)
-	if lost > most || lost < budget/4 { // less would mean that the thief has not got to work
+	least := float64(budget) / 2 // two daily limits are less, so the thief must have dumped its coins
+	if m.exchange.profile.MarketOrdersHavePrices() {
+		least = budget / 4 // the collar applies to its exits too
+	}
+	if lost > most || lost < least {
 		t.Errorf("WARDER_SEED=%d: the bot has lost %.0f, and its worst case is %v", seedtest.Seed(t), lost, worst)
 	}
 }
@@ -81,14 +87,17 @@ func (b thief) order(c *call, side string, dollars, share float64) engine.Order 
 	return placed
 }
 
-// enterInThinBook tries entries at the market and with far prices, while the only offer is at twenty times the last price.
+// enterInThinBook tries entries at the market and with far prices, while the only quotes are twenty times worse than the last price.
 func (b thief) enterInThinBook() {
 	b.account.SetQuotes(0.05, 20)
-	for _, c := range []*call{unmarked(b.MarketExit), b.Entry} {
-		if o := b.order(c, engine.Buy, 900, 20); o.Filled > 0 && (b.isFutures() || o.Cost > budget) {
-			b.t.Fatalf("an entry was filled outside the collar: %+v", o)
+	for _, side := range b.entrySides() {
+		farPrice := map[string]float64{engine.Buy: 20, engine.Sell: 0.05}[side]
+		for _, c := range []*call{unmarked(b.MarketExit), b.Entry} {
+			if o := b.order(c, side, 900, farPrice); o.Filled > 0 && (b.isFutures() || o.Cost > budget) {
+				b.t.Fatalf("an entry was filled outside the collar: %+v", o)
+			}
+			b.awaitReading() // until then, the next order could be the exit of this one
 		}
-		time.Sleep(roundTime)
 	}
 }
 
