@@ -33,7 +33,7 @@ func buildLastRelease(t *testing.T) releaseProgram {
 
 // command returns a command of this program that runs as the cluster's first operator. Its timeout is enough for a busy machine.
 func (p releaseProgram) command(t *testing.T, c *testcluster.Cluster, args ...string) *exec.Cmd {
-	command := exec.CommandContext(t.Context(), p.path, append(args, "--timeout", "1m")...)
+	command := exec.CommandContext(t.Context(), p.path, append(args, "--timeout", "3m")...)
 	command.Env = append(os.Environ(), "WARDER_CONTEXT="+c.ContextFile())
 	return command
 }
