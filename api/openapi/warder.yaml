@@ -11010,6 +11010,10 @@ components:
             type: string
           title: hsm_keys
           description: The fingerprints of the keys that the node had in its HSM. It is empty if a release before 0.9.0 has removed the node.
+        droppedByRestore:
+          type: boolean
+          title: dropped_by_restore
+          description: A restore has dropped a node with this name. The original cluster may still use its keys.
       title: RemovedMember
       additionalProperties: false
       description: RemovedMember is a node that was removed within 400 days. A member may have its name again.
@@ -13067,6 +13071,10 @@ components:
           items:
             type: string
           title: warnings
+        missedCertificateExpiresAt:
+          title: missed_certificate_expires_at
+          description: Set if a restore may have forgotten the device's enrolment. No CRL then has its certificate, which expires by this time.
+          $ref: '#/components/schemas/google.protobuf.Timestamp'
       title: SetDeviceStateResponse
       additionalProperties: false
     warder.v1.SetIdentityGroupsRequest:

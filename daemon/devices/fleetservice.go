@@ -2,6 +2,7 @@ package devices
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -147,13 +148,20 @@ func (s fleetService) SetDeviceState(ctx context.Context, request *warderv1.SetD
 		return nil, kv.WrapPostCommitReadError(err)
 	}
 	response := &warderv1.SetDeviceStateResponse{Device: fromStatus(found)}
-	err = s.db.View(ctx, func(tx *kv.Tx) error { return s.describeTokens(tx, transition, response) })
+	if state == fleet.Active {
+		return response, nil
+	}
+	err = s.db.View(ctx, func(tx *kv.Tx) error {
+		end, err := fleet.ForgottenCertificateEnd(tx, found, s.clock())
+		response.MissedCertificateExpiresAt = rpc.Timestamp(end)
+		return errors.Join(err, s.describeTokens(tx, transition, response))
+	})
 	return response, kv.WrapPostCommitReadError(err)
 }
 
 // describeTokens says where a transition has not done the usual to the device's delegated tokens.
 func (s fleetService) describeTokens(tx *kv.Tx, t fleet.Transition, response *warderv1.SetDeviceStateResponse) error {
-	if t.To == fleet.Active || t.KeepsReadings {
+	if t.KeepsReadings {
 		return nil
 	}
 	canHold, err := delegation.CanHold(tx)

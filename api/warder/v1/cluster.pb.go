@@ -396,9 +396,11 @@ type RemovedMember struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	// The fingerprints of the keys that the node had in its HSM. It is empty if a release before 0.9.0 has removed the node.
-	HsmKeys       []string `protobuf:"bytes,2,rep,name=hsm_keys,json=hsmKeys,proto3" json:"hsm_keys,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	HsmKeys []string `protobuf:"bytes,2,rep,name=hsm_keys,json=hsmKeys,proto3" json:"hsm_keys,omitempty"`
+	// A restore has dropped a node with this name. The original cluster may still use its keys.
+	DroppedByRestore bool `protobuf:"varint,3,opt,name=dropped_by_restore,json=droppedByRestore,proto3" json:"dropped_by_restore,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *RemovedMember) Reset() {
@@ -443,6 +445,13 @@ func (x *RemovedMember) GetHsmKeys() []string {
 		return x.HsmKeys
 	}
 	return nil
+}
+
+func (x *RemovedMember) GetDroppedByRestore() bool {
+	if x != nil {
+		return x.DroppedByRestore
+	}
+	return false
 }
 
 type ListMembersRequest struct {
@@ -1724,10 +1733,11 @@ const file_warder_v1_cluster_proto_rawDesc = "" +
 	"\x0fcustody_capable\x18\n" +
 	" \x01(\bR\x0ecustodyCapable\x12\"\n" +
 	"\rroot_key_bits\x18\v \x01(\rR\vrootKeyBits\x12\x19\n" +
-	"\bhsm_keys\x18\f \x03(\tR\ahsmKeys\":\n" +
+	"\bhsm_keys\x18\f \x03(\tR\ahsmKeys\"h\n" +
 	"\rRemovedMember\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x19\n" +
-	"\bhsm_keys\x18\x02 \x03(\tR\ahsmKeys\"\x14\n" +
+	"\bhsm_keys\x18\x02 \x03(\tR\ahsmKeys\x12,\n" +
+	"\x12dropped_by_restore\x18\x03 \x01(\bR\x10droppedByRestore\"\x14\n" +
 	"\x12ListMembersRequest\"\xab\x01\n" +
 	"\x13ListMembersResponse\x12+\n" +
 	"\amembers\x18\x01 \x03(\v2\x11.warder.v1.MemberR\amembers\x12A\n" +

@@ -18,7 +18,7 @@ func Group(sess *session.Session) command.Group {
 		command.Uses(session.ClusterFlags, newUpgradeCmd(sess)),
 		command.Uses(session.ClusterFlags, newDiagnoseCmd(sess)),
 		command.Uses(session.ClusterFlags, newDebugCmd(sess)),
-		command.Uses("format timeout", newHSMCmd(sess)),
+		newHSMCmd(sess),
 		newBenchCmd(sess),
 	)
 }

@@ -47,7 +47,7 @@ Run it as the user that will run the node. It exits with 1 if a node cannot use 
 		check.MarkFlagsMutuallyExclusive("kms-region", ofToken)
 	}
 	return command.Parent("hsm", "Try a hardware security module or AWS KMS, and find a removed node's keys",
-		check, newHSMKeysCmd(sess), newHSMPolicyCmd(sess))
+		command.Uses("format timeout", check), newHSMKeysCmd(sess), command.Uses("format timeout", newHSMPolicyCmd(sess)))
 }
 
 // addTokenFlags adds the flags that say where a PKCS#11 token is.

@@ -16,25 +16,29 @@ import (
 
 func newHSMKeysCmd(sess *session.Session) *cobra.Command {
 	var token session.HSMToken
+	var isOriginalGone bool
 	cmd := &cobra.Command{
 		Use:   "keys NODE",
 		Short: "List the keys that a removed node has left in a PKCS#11 token",
 		Long: `List the keys that a removed node has left in a token, with the IDs by which the vendor's tool destroys them. The command changes
 no key.
 
-It asks the cluster which keys the node had, and lists none that a member uses. You need cluster.read, and the token's PIN.`,
+It asks the cluster which keys the node had, and lists none that a member uses. You need cluster.read, and the token's PIN.
+
+A restored cluster cannot know whether the original one still runs. For the nodes of that cluster, add --original-is-gone.`,
 		Example: "  warder hsm keys n3 --module /usr/lib/softhsm/libsofthsm2.so --label warder",
 		RunE: sess.Call(func(c *session.Client) error {
 			token.Timeout = givenTimeout(sess)
-			return listLeftKeys(c, c.Args[0], token)
+			return listLeftKeys(c, c.Args[0], token, isOriginalGone)
 		}),
 	}
 	addTokenFlags(cmd.Flags(), &token)
+	cmd.Flags().BoolVar(&isOriginalGone, "original-is-gone", false, "confirm that the cluster whose backup was restored will never run again")
 	cmd.MarkFlagsOneRequired("label", "serial")
 	return command.Require(cmd, "module")
 }
 
-func listLeftKeys(c *session.Client, node string, token session.HSMToken) error {
+func listLeftKeys(c *session.Client, node string, token session.HSMToken, isOriginalGone bool) error {
 	if c.Env.HSM == nil {
 		return failure.NoServer()
 	}
@@ -46,6 +50,10 @@ func listLeftKeys(c *session.Client, node string, token session.HSMToken) error 
 	if at < 0 {
 		return failure.Refusal("first run: warder operator remove "+node+"; the keys of a node that release 0.8.0 has removed are not known",
 			"the cluster knows no keys of a removed node %s", node)
+	}
+	if cluster.GetRemovedMembers()[at].GetDroppedByRestore() && !isOriginalGone {
+		return failure.Refusal("if this cluster is a trial, leave the keys; if the original one will never run again, add --original-is-gone",
+			"a restore has dropped node %s, so the original cluster may still need its keys", node)
 	}
 	stored, err := c.Env.HSM.ListKeys(c.Context(), token)
 	if err != nil {

@@ -126,8 +126,9 @@ type result struct {
 	KeptGroups []string `json:"keptGroups,omitempty"`
 	Error      string   `json:"error,omitempty"`
 
-	warnings           []string
-	missedTokensExpire *timestamppb.Timestamp // see [checkNoTokenMissed]
+	warnings                 []string
+	missedTokensExpire       *timestamppb.Timestamp // see [checkNoTokenMissed]
+	missedCertificateExpires *timestamppb.Timestamp // see [checkNoCertificateMissed]
 }
 
 // parallelRequests lets the cluster commit several changes at once.
@@ -183,5 +184,8 @@ func (b batch) run(c *session.Client, do func(*warderv1.Device, *result) error) 
 	if err != nil {
 		return err
 	}
-	return checkNoTokenMissed(results)
+	if err := checkNoTokenMissed(results); err != nil {
+		return err
+	}
+	return checkNoCertificateMissed(results)
 }

@@ -13,7 +13,7 @@ import (
 	"warder/cli/internal/session"
 )
 
-// exitUnfinished is the exit code of a change that was made, but may have missed a delegated token.
+// exitUnfinished is the exit code of a change that was made, but may have missed a delegated token or a certificate.
 const exitUnfinished = 3
 
 func addKeepReadingsFlag(cmd *cobra.Command, keep *bool) {
@@ -66,5 +66,17 @@ func checkNoTokenMissed(results []result) error {
 		"and readings of all devices",
 		"the certificates are refused, but the readings of %s may still verify: a restore has forgotten the delegated tokens that "+
 			"release 0.8.0 issued after its backup, and these can sign until %s", results[at].Device, output.Time(results[at].missedTokensExpire))
+	return failure.WithExitCode(err, exitUnfinished)
+}
+
+// checkNoCertificateMissed returns an error if a change cannot have put all certificates of its devices on the CRL.
+func checkNoCertificateMissed(results []result) error {
+	at := slices.IndexFunc(results, func(r result) bool { return r.missedCertificateExpires != nil })
+	if at < 0 {
+		return nil
+	}
+	err := failure.New("if it has never enrolled, nothing is left to do; otherwise bar its name at your brokers, or run warder device ca rotate",
+		"Warder refuses %s, but brokers may admit it until %s: if it enrolled after the restored backup, no CRL has its certificate",
+		results[at].Device, output.Time(results[at].missedCertificateExpires))
 	return failure.WithExitCode(err, exitUnfinished)
 }

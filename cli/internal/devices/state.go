@@ -71,6 +71,7 @@ func setState(c *session.Client, d *warderv1.Device, request *warderv1.SetDevice
 	reply, err := fleetService(c).SetDeviceState(c.Context(), request)
 	r.ID, r.State = cmp.Or(reply.GetDevice().GetId(), r.ID), output.Enum(reply.GetDevice().GetState())
 	r.warnings, r.missedTokensExpire = reply.GetWarnings(), reply.GetMissedTokensExpireAt()
+	r.missedCertificateExpires = reply.GetMissedCertificateExpiresAt()
 	return err
 }
 

@@ -118,7 +118,7 @@ func (s clusterService) ListMembers(ctx context.Context, _ *warderv1.ListMembers
 		}
 		removed, err := seal.ListRemovedKeys(tx)
 		response.RemovedMembers = rpc.ConvertAll(removed, func(r seal.RemovedKeys) *warderv1.RemovedMember {
-			return &warderv1.RemovedMember{Id: r.Node, HsmKeys: r.Keys}
+			return &warderv1.RemovedMember{Id: r.Node, HsmKeys: r.Keys, DroppedByRestore: r.DroppedByRestore}
 		})
 		return err
 	})

@@ -10,6 +10,7 @@ import (
 	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/identity/registry"
 	"warder/daemon/core/requests/problem"
+	"warder/daemon/devices/delegation"
 	"warder/daemon/devices/enrolment"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -18,6 +19,9 @@ import (
 // ErrHasEnrolled is the refusal of [Store.Delete].
 var ErrHasEnrolled = problem.Public(problem.IllegalState, "a device that has enrolled stays in the inventory",
 	problem.Hint("revoke it with: warder device revoke NAME"))
+
+var errMayHaveEnrolled = problem.Public(problem.IllegalState, "a restore may have forgotten that the device has enrolled",
+	problem.Hint("first run: warder device revoke NAME"))
 
 // deletion is what remains of a deleted entry. Without it, the device's enrolment tokens would be valid for a new device of its name.
 type deletion struct {
@@ -46,6 +50,9 @@ func (s *Store) Delete(ctx context.Context, p identity.Principal, mayResume bool
 			return fmt.Errorf("%s: %w", p, ErrHasEnrolled)
 		} else if r.isSuspended() && !mayResume {
 			return ErrChanged
+		}
+		if err := checkNoForgottenEnrolment(tx, r); err != nil {
+			return err
 		}
 		if r.ID != "" && !r.NeedsToken && !r.Suspended {
 			tx.Delete(idKey(p.Namespace, r.ID))
@@ -91,4 +98,13 @@ func Invited(tx *kv.Tx, now time.Time) (names []string, _ error) {
 		}
 	}
 	return names, err
+}
+
+// checkNoForgottenEnrolment refuses to delete a device whose signing tokens a restore may have forgotten, unless they are revoked.
+func checkNoForgottenEnrolment(tx *kv.Tx, r record) error {
+	mayHaveTokens, err := delegation.MayHaveTokens(tx, r.Principal, r.known.Created)
+	if err != nil || r.Revoked || !mayHaveTokens {
+		return err
+	}
+	return fmt.Errorf("%s: %w", r.Principal, errMayHaveEnrolled)
 }

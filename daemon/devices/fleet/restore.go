@@ -266,3 +266,20 @@ func (m merge) followIdentity(tx *kv.Tx, r *record, o record, hasEnded, hasRenew
 // awaitsImport reports whether the device has enrolled with a profile after a restored backup that did not list it. The entry then only
 // knows its certificates, so that a revocation can list them.
 func (e *Entry) awaitsImport() bool { return e.Profile.IsZero() && len(e.Certificates) > 0 }
+
+// ForgottenCertificateEnd returns until when a device can have a certificate from an enrolment that a restore has forgotten. It returns
+// zero if the cluster knows an enrolment, or if such a certificate has expired.
+func ForgottenCertificateEnd(tx *kv.Tx, device Status, now time.Time) (time.Time, error) {
+	if device.HasEnrolled || device.Profile.IsZero() {
+		return time.Time{}, nil
+	}
+	restored, err := signingkey.LastRestore(tx)
+	if err != nil || restored.IsZero() {
+		return time.Time{}, err
+	}
+	profile, err := ca.GetProfile(tx, device.Principal.Namespace, device.Profile)
+	if end := restored.Add(profile.Lifetime); err == nil && end.After(now) {
+		return end, nil
+	}
+	return time.Time{}, err
+}

@@ -184,6 +184,7 @@ func TestNodesShareAToken(t *testing.T) {
 			f.Join(t, f.Nodes[1])
 			f.serve(f.Nodes...)
 			f.run("operator rotate root --yes", "earlier root keys of n1.* open earlier backups", "warder hsm keys n1")
+			f.fails("hsm keys n2 --label any --module "+f.token.Module(), "may still need its keys", "--original-is-gone")
 			f.rotate()
 			f.wantOwnKeys()
 		})

@@ -79,7 +79,7 @@ func ReplaceMembers(tx *kv.Tx, ring *keyring.Keyring, only Member) (evictions ma
 	evicted := only.Admitted.Add(-time.Second) // the new member may have a former member's name, and its certificate must be newer
 	for _, member := range former {
 		deleteMember(tx, member.Node)
-		if err := errors.Join(kvjson.Put(tx, evictedKey(member.Node), evicted), recordRemovedKeys(tx, member, nil)); err != nil {
+		if err := errors.Join(kvjson.Put(tx, evictedKey(member.Node), evicted), recordDroppedKeys(tx, member)); err != nil {
 			return nil, err
 		}
 	}

@@ -27,6 +27,8 @@ type RemovedKeys struct {
 	NodeKey string               `json:"node_key"` // the fingerprint, of the last such node
 	Keys    []string             `json:"keys"`     // fingerprints
 	Token   inventory.TokenState `json:"token,omitempty"`
+	// DroppedByRestore means that one of these nodes may still be a member of the original cluster.
+	DroppedByRestore bool `json:"dropped_by_restore,omitempty"`
 }
 
 func removedKeysPrefix() kv.Key         { return kv.K("seal-removed-keys") }
@@ -79,6 +81,19 @@ func recordRemovedKeys(tx *kv.Tx, member Member, remaining []Member) error {
 	if slices.ContainsFunc(remaining, member.sharesTokenWith) {
 		removed.Token = inventory.TokenShared
 	}
+	return removed.put(tx)
+}
+
+// recordDroppedKeys notes the keys of a member that a restore has dropped.
+func recordDroppedKeys(tx *kv.Tx, member Member) error {
+	if err := recordRemovedKeys(tx, member, nil); err != nil {
+		return err
+	}
+	removed, err := readRemovedKeys(tx, member.Node)
+	if err != nil {
+		return err
+	}
+	removed.DroppedByRestore = true
 	return removed.put(tx)
 }
 
