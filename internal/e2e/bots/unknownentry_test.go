@@ -16,7 +16,7 @@ const mainMarkets = "^(binance|bybit|okx)-"
 // withClientID returns a request that names its order by a client ID, and not by the exchange's ID.
 func (w *twin) withClientID(c *call, id string) *call {
 	params, name := maps.Clone(c.Params.(map[string]any)), byClientID[w.exchange.name].name
-	if c != w.Entry && w.exchange.name == "binance" {
+	if c != w.Entry && c != w.Exit && w.exchange.name == "binance" {
 		name = "origClientOrderId"
 	}
 	maps.DeleteFunc(params, func(_ string, value any) bool { return value == "$id" })
