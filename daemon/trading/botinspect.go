@@ -78,8 +78,7 @@ func fromAtRisk(r risk.AtRisk) (*warderv1.BotBounds, *warderv1.OwnersCoinsAtRisk
 		bounds.UnboundedMarketEntries = r.UnboundedMarketEntries
 	}
 	return bounds, &warderv1.OwnersCoinsAtRisk{
-		Unbounded: r.IsUnbounded || r.RepeatsSales,
-		Total:     fromAmount(r.Total), PerDay: fromAmount(r.PerDay), Currency: r.Currency,
+		Unbounded: r.IsUnbounded, Total: fromAmount(r.Total), PerDay: fromAmount(r.PerDay), Currency: r.Currency,
 		UsesTurnover: r.UsesTurnover, UsesCredit: r.UsesCredit, ArrivingCoins: r.ArrivingCoins, PerSeparatedNode: fromAmount(r.PerSeparatedNode),
 		CommandsForDoubt: rpc.ConvertAll(r.RefusingDoubt, func(l *risk.Limit) string { return l.SetCommand() + " --sell-in-doubt" }),
 	}

@@ -21,20 +21,8 @@ func (e *Exposure) otherCoins() string {
 		return "all other coins of its symbols in this dedicated account: it can sell them, and no turnover bounds that"
 	case b.IsUnbounded:
 		return "your other coins: without a daily turnover, no number bounds what it can sell of them"
-	case b.RepeatsSales:
-		return "all your other coins of its symbols: Warder cannot see what a cancelled sale has filled, so the bot may repeat it; " +
-			"without such repeats, it can sell " + e.boundedSales()
-	case e.boundedSales() == "":
-		return "none of your other coins"
-	}
-	return "your other coins: it can sell " + e.boundedSales()
-}
-
-// boundedSales returns how much of the owner's coins the bot can sell, or "" for nothing.
-func (e *Exposure) boundedSales() string {
-	b := &e.Bounds
-	if len(b.MostSold) > 0 {
-		return strings.Join(slicesx.Map(b.MostSold, describeMostSold), "; or ")
+	case len(b.MostSold) > 0:
+		return "your other coins: it can sell " + strings.Join(slicesx.Map(b.MostSold, describeMostSold), "; or ")
 	}
 	var parts []string
 	if !b.Total.IsZero() {
@@ -49,7 +37,10 @@ func (e *Exposure) boundedSales() string {
 	default:
 		parts = append(parts, upTo+" a day in place of fees")
 	}
-	return strings.Join(parts, ", and ")
+	if len(parts) == 0 {
+		return "none of your other coins"
+	}
+	return "your other coins: it can sell " + strings.Join(parts, ", and ")
 }
 
 // describeMostSold counts coins, because Warder does not know what they are worth.

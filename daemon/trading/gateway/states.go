@@ -22,7 +22,6 @@ func (o *order) readAnswer(ctx context.Context, response *Response, sent time.Ti
 		// Profiles derive the status of a message from codes that a bot can provoke, such as Kraken's for a deadline that has passed.
 		s.IsAnswered = o.request.Message != nil || status < http.StatusInternalServerError && status != http.StatusRequestTimeout
 	case broker.ClassCancel:
-		s.IsCancelRefused = isClientError(status)
 		s.Cancelled = o.call.Cancelled(status, body)
 		if s.Cancelled == nil {
 			s.Stated = o.call.States(status, body)
@@ -35,10 +34,6 @@ func (o *order) readAnswer(ctx context.Context, response *Response, sent time.Ti
 		o.noteListedStates(ctx, response)
 	default:
 	}
-}
-
-func isClientError(status int) bool {
-	return status >= http.StatusBadRequest && status < http.StatusInternalServerError && status != http.StatusRequestTimeout
 }
 
 // noteListedStates passes the orders in the answer to a bot's read on to the ledger. A read reserves nothing, so it has no settlement.

@@ -45,8 +45,6 @@ type SaleBounds struct {
 	UsesTurnover bool
 	// UsesCredit means that the bot can save PerDay up, because it may sell what it has ordered.
 	UsesCredit bool
-	// RepeatsSales means that the bot can sell the coins of a cancelled sale again, whatever that has filled. No amount bounds that.
-	RepeatsSales bool
 	// ArrivingCoins means that the bot can also sell coins that arrive while reads fail or answers are lost, as long as no answer states
 	// their sale.
 	ArrivingCoins bool
@@ -140,7 +138,5 @@ func saleBounds(limits []*Limit, p *broker.Profile, turnover money.Amount, known
 	}
 	b.ArrivingCoins = !b.Total.IsZero() && !b.UsesTurnover && leeway.NeedsCoins
 	b.IsUnbounded = turnover.IsZero() && (b.UsesTurnover || leeway.Fees)
-	hasPrices := len(p.Markets) > 0 || slices.ContainsFunc(limits, (*Limit).hasLowestPrices)
-	b.RepeatsSales = leeway.Credit && hasPrices && readsNoSales(p)
 	return b
 }

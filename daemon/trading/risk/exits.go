@@ -131,8 +131,8 @@ func (l *Limit) MissingExits(p *broker.Profile) (warnings []string) {
 	case !l.canRefuseForLong() || p.TakesStakes(): // a binary option ends by itself, and loses at most its stake
 		return nil
 	case len(p.Markets) == 0 && l.hasLowestPrices() && l.SellInDoubt:
-		return []string{fmt.Sprintf("Warder cannot see at %s whether a sale was filled, so a sale that expires counts as sold; "+
-			"let the bot cancel its sales itself, and send a new one in place of an amendment", p.Title)}
+		return []string{fmt.Sprintf("Warder cannot see at %s whether a sale was filled, so a cancelled sale counts as sold; "+
+			"a bot that moves its sales or stops can run out of coins that it may sell", p.Title)}
 	case !p.RecognizesExits():
 		return []string{fmt.Sprintf(text, p.Title, "any market")}
 	}

@@ -46,7 +46,6 @@ func (a *admission) settle(now time.Time, s Settlement) {
 	}
 	a.settleResting(now, s)
 	a.noteOtherOrders(s)
-	a.returnCancelledSales(s)
 	a.countSent(now, s)
 }
 
@@ -54,9 +53,6 @@ func (a *admission) outcomeOf(index int, s Settlement) outcome {
 	o := outcome{&a.orders[index], s}
 	if len(a.orders) > 1 { // the answer describes only the first order for certain
 		o.answer.Placement = trade.Placement{}
-	}
-	if a.isUnacceptedSale(s) {
-		o.answer.Rejected = true
 	}
 	if index >= len(s.BatchIDs) {
 		return o

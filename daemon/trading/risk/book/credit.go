@@ -128,24 +128,6 @@ func (b *Book) endCreditOrder(c *coins, o creditOrder, now time.Time) {
 	}
 }
 
-// HasUnreadableSales reports whether the book has sales on credit that Warder cannot look up.
-func (b *Book) HasUnreadableSales() bool { return len(b.CreditOrders((*Order).isUnreadableSale)) > 0 }
-
-func (o *Order) isUnreadableSale() bool { return o.isSale() && o.List == "" }
-
-// PresumeCancelled returns the credit of the sales that a cancellation may have ended, where Warder cannot look them up. If it mentions
-// the ID of none, it can be for any of them: by a client ID, or for all orders.
-func (b *Book) PresumeCancelled(mayInclude func(*Order) bool, mentionedIDs []string, now time.Time) {
-	sales := b.CreditOrders(func(o *Order) bool { return o.isUnreadableSale() && mayInclude(o) })
-	if named := where(sales, func(o *Order) bool { return slices.Contains(mentionedIDs, o.ID) }); len(named) > 0 {
-		sales = named
-	}
-	for _, sale := range sales {
-		c, stored := b.findUnread(sale)
-		b.endCreditOrder(c, *stored, now)
-	}
-}
-
 // CanBeRead reports whether the exchange can say how an order on credit has ended. One without an ID must no longer be able to arrive.
 func (o *Order) CanBeRead(now time.Time) bool {
 	age := now.Sub(o.lastArrival())

@@ -134,8 +134,6 @@ type Settlement struct {
 	// IsAnswered means that the exchange has answered, and not with an error of its server. IsCutShort means that the node has given up on
 	// the answer. In both cases, the bot may have made the outcome unknown on purpose.
 	IsAnswered, IsCutShort bool
-	// IsCancelRefused means that the exchange has answered a cancellation with a client error.
-	IsCancelRefused bool
 	// Cancelled is the order that the request has cancelled, if the answer states what was filled.
 	Cancelled *trade.ListedOrder
 	// Stated has the other states of orders in the answer, such as those of a batch. A cancelled order has the client ID that it had before.
@@ -242,17 +240,6 @@ func (l *Ledger) NoteGone(of credential.Handle, gone ...trade.Cancellation) {
 	}
 	if slices.ContainsFunc(gone, isNews) && len(r.facts) < maxFacts {
 		r.addFact(func(b *book.Book) { b.NoteGone(gone) })
-		r.publishSoon()
-	}
-}
-
-// PresumeCancelled is [book.Book.PresumeCancelled] for a cancellation that this node has just sent.
-func (l *Ledger) PresumeCancelled(of credential.Handle, mayInclude func(*book.Order) bool, mentionedIDs []string) {
-	r, now := l.replica(of), l.now()
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.copy.HasUnreadableSales() && len(r.facts) < maxFacts {
-		r.addFact(func(b *book.Book) { b.PresumeCancelled(mayInclude, mentionedIDs, now) })
 		r.publishSoon()
 	}
 }
