@@ -80,7 +80,7 @@ func TestAFleetsSecondYear(t *testing.T) {
 	expect(`rejected revoked forged; admitted steady spare`)
 
 	t.Log("The CA and the delegation key are rotated. One device renews, and one does not.")
-	do(`warder device ca create plant/second; warder device ca rotate plant/devices --to second; warder feed rotate-key --yes
+	do(`warder device ca create plant/second; warder device ca rotate plant/devices --to second --yes; warder feed rotate-key --yes
 		renew steady; openssl x509 -in steady/certificate.pem -noout -issuer
 		sign steady rotated; counts 1 rotated; counts 1 steady; counts 2 broken
 		cp trust.json before-restore.json; warder backup create`, "issuer=CN ?= ?second")

@@ -33,7 +33,8 @@ A restored cluster cannot know whether the original one still runs. For the node
 		}),
 	}
 	addTokenFlags(cmd.Flags(), &token)
-	cmd.Flags().BoolVar(&isOriginalGone, "original-is-gone", false, "confirm that the cluster whose backup was restored will never run again")
+	cmd.Flags().BoolVar(&isOriginalGone, "original-is-gone", false,
+		"confirm that the cluster whose backup was restored will never run again")
 	cmd.MarkFlagsOneRequired("label", "serial")
 	return command.Require(cmd, "module")
 }
@@ -52,7 +53,7 @@ func listLeftKeys(c *session.Client, node string, token session.HSMToken, isOrig
 			"the cluster knows no keys of a removed node %s", node)
 	}
 	if cluster.GetRemovedMembers()[at].GetDroppedByRestore() && !isOriginalGone {
-		return failure.Refusal("if this cluster is a trial, leave the keys; if the original one will never run again, add --original-is-gone",
+		return failure.Refusal("in a trial, leave the keys; if the original cluster will never run again, add --original-is-gone",
 			"a restore has dropped node %s, so the original cluster may still need its keys", node)
 	}
 	stored, err := c.Env.HSM.ListKeys(c.Context(), token)

@@ -75,7 +75,7 @@ func checkNoCertificateMissed(results []result) error {
 	if at < 0 {
 		return nil
 	}
-	err := failure.New("if it has never enrolled, nothing is left to do; otherwise bar its name at your brokers, or run warder device ca rotate",
+	err := failure.New("if it has never enrolled, nothing is left to do; otherwise bar its name at your brokers, or replace its CA",
 		"Warder refuses %s, but brokers may admit it until %s: if it enrolled after the restored backup, no CRL has its certificate",
 		results[at].Device, output.Time(results[at].missedCertificateExpires))
 	return failure.WithExitCode(err, exitUnfinished)

@@ -111,8 +111,9 @@ func (t *truth) worthOfDoubts(start, end view) (value float64) {
 			}
 			isFound := !d.found.IsZero() && !d.found.After(end.from) && d.until.Sub(d.order.sent) < searchTime // later, an equal one can be written off
 			isCorrected := isFound && (start.until.Before(d.from) || !start.from.Before(d.found))
-			if o := d.order; o != nil && o.successor == "" && !o.isPair && end.until.Sub(o.sent) < searchTime {
-				d.qty = o.filled // the rest counts as sold, or as unconfirmed coins, only after the search
+			isSingle := d.order != nil && d.order.successor == "" && !d.order.isPair
+			if isSingle && end.until.Sub(d.order.sent) < searchTime {
+				d.qty = d.order.filled // the rest counts as sold, or as unconfirmed coins, only after the search
 			}
 			if isCorrected {
 				continue
