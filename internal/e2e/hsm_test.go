@@ -65,11 +65,13 @@ func (c *hsmCluster) sign(t *testing.T, node *client.Client) error {
 	return err
 }
 
+// slowCallLimit outlasts a start or a key's generation that hangs in the module. These end after 18 times hsm.timeout.
+const slowCallLimit = 2 * time.Minute
+
 func (c *hsmCluster) waitUntilSigns(t *testing.T, n *testcluster.Node) {
 	t.Helper()
 	node := c.Dial(t, n)
-	const limit = 2 * time.Minute // a start that hangs in the module ends after 18 times hsm.timeout
-	testcluster.Eventually(t, "node "+n.ID+" signs with its HSM", limit, func() error { return c.sign(t, node) })
+	testcluster.Eventually(t, "node "+n.ID+" signs with its HSM", slowCallLimit, func() error { return c.sign(t, node) })
 }
 
 // problems returns the problems that a node reports, or "" if it has none.
@@ -197,7 +199,7 @@ func testHSMFault(t *testing.T, cluster *hsmCluster, load *workload.Workload, vi
 // waitForHSMProblem waits until a node reports a problem that names its module and token, and checks how it refuses to sign.
 func waitForHSMProblem(t *testing.T, cluster *hsmCluster, n *testcluster.Node, node *client.Client) {
 	t.Helper()
-	testcluster.Eventually(t, "node "+n.ID+" reports the problem with its HSM", time.Minute, func() error {
+	testcluster.Eventually(t, "node "+n.ID+" reports the problem with its HSM", slowCallLimit, func() error {
 		reported, err := problems(t, node)
 		if err == nil && (!strings.Contains(reported, cluster.hsm.Module()) || !strings.Contains(reported, cluster.hsm.Label(n))) {
 			err = fmt.Errorf("the node reports %q", reported)
