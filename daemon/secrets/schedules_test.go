@@ -238,6 +238,24 @@ func TestWaitThatOutlastsItsRemedyIsAnnouncedAgain(t *testing.T) {
 	})
 }
 
+func TestWaitIsAnnouncedAgainWhenItNeedsAnotherStep(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		notified := newNotifiedFixture(t)
+		f := newSourceFixture(notified.Fixture).serve()
+		laptop := f.startStuck()
+		f.Warder("rotation start shop/app --no-wait")
+		f.Await(showRotation, "waits for +stuck")
+		f.passTime(12 * time.Hour)
+		laptop.kill()
+		f.passTime(time.Hour)
+		f.passTime(12 * time.Hour)
+		notified.Await("slack", "rotation forget shop/app silent")
+		f.passTime(13 * time.Hour)
+		f.Await(showRotation, "rotation forget shop/app unknown")
+		notified.Await("slack", "rotation forget shop/app unknown")
+	})
+}
+
 func TestDeadlineForSilenceOverridesNothingElse(t *testing.T) {
 	leaveFiles := func(f *sourceFixture) {
 		f.start("agent secrets --once --reload true --file $DIR/password=app:password").expectEnd(0, "")

@@ -120,6 +120,7 @@ func (s sourceService) troubles(ctx context.Context) (troubles []attention.Condi
 		case isOnlyWaiting:
 			c.Kind, c.Title = attention.RotationWaiting, fmt.Sprintf("the rotation of %s has waited for more than a day", r.Secret)
 			c.Problem = fmt.Sprintf("%s (for %s)", c.Title, strings.Join(r.WaitsFor, "; "))
+			c.Subject += " " + c.Remedy // another step needs another message, as when a silent consumer becomes unknown
 		default:
 			c.Kind, c.Title = attention.RotationFailing, fmt.Sprintf("the rotation of %s needs attention", r.Secret)
 			c.Patience = 20 * time.Second
