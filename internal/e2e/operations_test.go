@@ -24,6 +24,9 @@ const (
 	keptSecret = "a secret from before the fault"
 )
 
+// repairTitle is the section that TestSharedTokenOfTheLastReleaseIsRepaired follows, in the suite seals.
+const repairTitle = "Repair a cluster from before 0.9.0"
+
 // TestOperationsPage runs every command in docs/operate and in operatorReference, as it is written there. It sets up a cluster
 // step by step, and gives each other section a copy of that cluster. To run one section:
 //
@@ -42,7 +45,8 @@ func TestOperationsPage(t *testing.T) {
 	original.save()
 	for _, section := range page {
 		scenario := scenarios()[section.Title]
-		runsElsewhere := slices.Contains([]string{setUpTitle, addNodeTitle, oneCommandTitle, upgradeTitle}, section.Title) || isAlert(section)
+		otherTests := []string{setUpTitle, addNodeTitle, oneCommandTitle, upgradeTitle, repairTitle}
+		runsElsewhere := slices.Contains(otherTests, section.Title) || isAlert(section)
 		if runsElsewhere || scenario == nil && len(section.Commands)+len(inlineToRun(page, section)) == 0 {
 			continue
 		}
@@ -232,6 +236,7 @@ func storeLeakedSecret(r *reader) {
 		warder credential put trading/main --profile binance --field api_key=env:OLD --field secret=env:OLD
 		warder credential rotate trading/main --field api_key=env:NEW --field secret=env:NEW --no-check`)
 	r.run("rotation check", expect{exit: 1})
+	r.run("--from-version", expect{exit: 2}) // the old key is tried too
 }
 
 func createSigningKey(r *reader) {
