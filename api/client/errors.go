@@ -46,6 +46,8 @@ var ErrUnreachable = errors.New("no endpoint reached")
 type Error struct {
 	// Reason is the server's reason. It is REASON_UNSPECIFIED if no server gave one.
 	Reason warderv1.Reason
+	// Cause tells some errors of one reason apart. Nodes before release 0.9.0 give none.
+	Cause warderv1.ErrorCause
 	// Message says what happened. It contains no secrets.
 	Message string
 	// Method is the RPC. Endpoint is where the call has failed for this reason.
@@ -109,6 +111,14 @@ func Reason(err error) warderv1.Reason {
 	return reason.Of(err)
 }
 
+// Cause returns the cause of an error, or ERROR_CAUSE_UNSPECIFIED if it has none.
+func Cause(err error) warderv1.ErrorCause {
+	if e, ok := errors.AsType[*Error](err); ok {
+		return e.Cause
+	}
+	return warderv1.ErrorCause_ERROR_CAUSE_UNSPECIFIED
+}
+
 // newError returns the error of an attempt that failed with err.
 func newError(err error, method string, a *attempt) *Error {
 	e := &Error{Message: err.Error(), Method: method, Endpoint: a.endpoint.text, sent: a.sent.Load(), cause: err}
@@ -122,6 +132,7 @@ func newError(err error, method string, a *attempt) *Error {
 		e.Reason, e.Incident, e.Hint = info.GetReason(), info.GetIncidentId(), info.GetHint()
 		e.RetryAfter, e.Policies, e.Field = info.GetRetryAfter().AsDuration(), info.GetPolicies(), info.GetField()
 		e.Approval, e.Effects, e.Change = info.GetApproval(), info.GetEffects(), info.GetChange()
+		e.Cause = info.GetCause()
 		return e
 	}
 	e.Reason = inferReason(err)

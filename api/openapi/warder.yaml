@@ -4492,6 +4492,16 @@ components:
           description: True if readings are missing before this point.
       title: EquityPoint
       additionalProperties: false
+    warder.v1.ErrorCause:
+      type: string
+      title: ErrorCause
+      enum:
+        - ERROR_CAUSE_UNSPECIFIED
+        - ERROR_CAUSE_UNKNOWN_CREDENTIAL
+        - ERROR_CAUSE_UNKNOWN_SYMBOL
+        - ERROR_CAUSE_UNKNOWN_DATABASE_ROLE
+        - ERROR_CAUSE_LOST_EXIT
+      description: ErrorCause is more specific than a Reason. Most errors have none, and new causes may be added.
     warder.v1.ErrorInfo:
       type: object
       properties:
@@ -4539,6 +4549,10 @@ components:
           type: string
           title: change
           description: 'With SECOND_FACTOR_REQUIRED, if a policy demands a factor for each change: the ID for ProveFactorRequest.changes.'
+        cause:
+          title: cause
+          description: Tells some errors of one reason apart. Nodes before release 0.9.0 send none.
+          $ref: '#/components/schemas/warder.v1.ErrorCause'
       title: ErrorInfo
       additionalProperties: false
       description: ErrorInfo is part of every error, as a Connect error detail.
@@ -5015,6 +5029,10 @@ components:
           type: string
           title: remedy
           description: What an operator should do; empty if the severity is OK.
+        notable:
+          type: boolean
+          title: notable
+          description: A person should read the message even though the severity is OK, because the node cannot judge it.
       title: Finding
       additionalProperties: false
       description: Finding is one result of a check.

@@ -27,6 +27,8 @@ import (
 	"warder/daemon/trading/selector"
 )
 
+var errUnknownSymbol = problem.Public(problem.NotFound, "nothing matches", problem.Cause(warderv1.ErrorCause_ERROR_CAUSE_UNKNOWN_SYMBOL))
+
 // Only operators can have the action, because it passes halts and limits: a policy that permits a bot all actions must not give it that.
 var tradingClose = policy.Declare(policy.ActionSpec{
 	Name: "trading.close", Resources: []policy.ResourceType{policy.Cluster, policy.Namespace, policy.Credential}, Principals: []identity.Kind{identity.Operator},
@@ -142,7 +144,8 @@ func (s closeService) ClosePositions(ctx context.Context, request *warderv1.Clos
 			if request.GetDryRun() {
 				effect = "nothing would be closed"
 			}
-			return nil, fmt.Errorf("%w: no limit, position or order has the symbol %s, so %s%s", selector.ErrNoMatch, scope.Symbol, effect, hint)
+			return nil, fmt.Errorf("%w: no limit, position or order has the symbol %s, so %s%s",
+				errUnknownSymbol, scope.Symbol, effect, hint)
 		}
 	}
 	return response, err

@@ -140,7 +140,8 @@ func (s riskService) SetLimit(ctx context.Context, request *warderv1.SetLimitReq
 	}, nil
 }
 
-var errLosesExits = problem.Public(problem.IllegalState, "an open trade would lose its exit")
+var errLosesExits = problem.Public(problem.IllegalState, "an open trade would lose its exit",
+	problem.Cause(warderv1.ErrorCause_ERROR_CAUSE_LOST_EXIT))
 
 // keepExits lets the positions that a limit no longer allows keep their exits, and returns the account with them. If the request says so,
 // it refuses a limit under which a position would lose its exit all the same.

@@ -15,9 +15,6 @@ const (
 	NodeTag        = "warder-node"
 )
 
-// CalledAs begins the finding that names a node's credentials. Only a person can tell whether they are the right ones.
-const CalledAs = "the node calls AWS KMS as "
-
 // AliasPrefix begins the aliases of one node's keys. An alias cannot contain dots. A trust domain has no capitals, so no two get the same prefix.
 func AliasPrefix(trustDomain, node string) string {
 	return "alias/warder/" + strings.NewReplacer(".", "_", "_", "U").Replace(trustDomain) + "/" + node + "/"

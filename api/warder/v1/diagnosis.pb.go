@@ -279,7 +279,9 @@ type Finding struct {
 	// What the check found or measured.
 	Message string `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
 	// What an operator should do; empty if the severity is OK.
-	Remedy        string `protobuf:"bytes,4,opt,name=remedy,proto3" json:"remedy,omitempty"`
+	Remedy string `protobuf:"bytes,4,opt,name=remedy,proto3" json:"remedy,omitempty"`
+	// A person should read the message even though the severity is OK, because the node cannot judge it.
+	Notable       bool `protobuf:"varint,5,opt,name=notable,proto3" json:"notable,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -340,6 +342,13 @@ func (x *Finding) GetRemedy() string {
 		return x.Remedy
 	}
 	return ""
+}
+
+func (x *Finding) GetNotable() bool {
+	if x != nil {
+		return x.Notable
+	}
+	return false
 }
 
 type GetDebugDataRequest struct {
@@ -479,12 +488,13 @@ const file_warder_v1_diagnosis_proto_rawDesc = "" +
 	"\aversion\x18\x02 \x01(\tR\aversion\x12,\n" +
 	"\x03now\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x03now\x12.\n" +
 	"\bfindings\x18\x04 \x03(\v2\x12.warder.v1.FindingR\bfindings\x12+\n" +
-	"\amembers\x18\x05 \x03(\v2\x11.warder.v1.MemberR\amembers\"\x94\x01\n" +
+	"\amembers\x18\x05 \x03(\v2\x11.warder.v1.MemberR\amembers\"\xae\x01\n" +
 	"\aFinding\x12&\n" +
 	"\x05check\x18\x01 \x01(\x0e2\x10.warder.v1.CheckR\x05check\x12/\n" +
 	"\bseverity\x18\x02 \x01(\x0e2\x13.warder.v1.SeverityR\bseverity\x12\x18\n" +
 	"\amessage\x18\x03 \x01(\tR\amessage\x12\x16\n" +
-	"\x06remedy\x18\x04 \x01(\tR\x06remedy\"\x15\n" +
+	"\x06remedy\x18\x04 \x01(\tR\x06remedy\x12\x18\n" +
+	"\anotable\x18\x05 \x01(\bR\anotable\"\x15\n" +
 	"\x13GetDebugDataRequest\"\xc1\x01\n" +
 	"\x14GetDebugDataResponse\x12\x14\n" +
 	"\x05build\x18\x01 \x01(\fR\x05build\x12$\n" +

@@ -307,6 +307,66 @@ func (Reason) EnumDescriptor() ([]byte, []int) {
 	return file_warder_v1_error_proto_rawDescGZIP(), []int{0}
 }
 
+// ErrorCause is more specific than a Reason. Most errors have none, and new causes may be added.
+type ErrorCause int32
+
+const (
+	ErrorCause_ERROR_CAUSE_UNSPECIFIED ErrorCause = 0
+	// With NOT_FOUND: the credential does not exist.
+	ErrorCause_ERROR_CAUSE_UNKNOWN_CREDENTIAL ErrorCause = 1
+	// With NOT_FOUND, from a request to close positions: no limit, position or order has the symbol.
+	ErrorCause_ERROR_CAUSE_UNKNOWN_SYMBOL ErrorCause = 2
+	// With NOT_FOUND: the database role does not exist.
+	ErrorCause_ERROR_CAUSE_UNKNOWN_DATABASE_ROLE ErrorCause = 3
+	// From SetLimit with keep_exits: an open trade would lose its exit.
+	ErrorCause_ERROR_CAUSE_LOST_EXIT ErrorCause = 4
+)
+
+// Enum value maps for ErrorCause.
+var (
+	ErrorCause_name = map[int32]string{
+		0: "ERROR_CAUSE_UNSPECIFIED",
+		1: "ERROR_CAUSE_UNKNOWN_CREDENTIAL",
+		2: "ERROR_CAUSE_UNKNOWN_SYMBOL",
+		3: "ERROR_CAUSE_UNKNOWN_DATABASE_ROLE",
+		4: "ERROR_CAUSE_LOST_EXIT",
+	}
+	ErrorCause_value = map[string]int32{
+		"ERROR_CAUSE_UNSPECIFIED":           0,
+		"ERROR_CAUSE_UNKNOWN_CREDENTIAL":    1,
+		"ERROR_CAUSE_UNKNOWN_SYMBOL":        2,
+		"ERROR_CAUSE_UNKNOWN_DATABASE_ROLE": 3,
+		"ERROR_CAUSE_LOST_EXIT":             4,
+	}
+)
+
+func (x ErrorCause) Enum() *ErrorCause {
+	p := new(ErrorCause)
+	*p = x
+	return p
+}
+
+func (x ErrorCause) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (ErrorCause) Descriptor() protoreflect.EnumDescriptor {
+	return file_warder_v1_error_proto_enumTypes[1].Descriptor()
+}
+
+func (ErrorCause) Type() protoreflect.EnumType {
+	return &file_warder_v1_error_proto_enumTypes[1]
+}
+
+func (x ErrorCause) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use ErrorCause.Descriptor instead.
+func (ErrorCause) EnumDescriptor() ([]byte, []int) {
+	return file_warder_v1_error_proto_rawDescGZIP(), []int{1}
+}
+
 // ErrorInfo is part of every error, as a Connect error detail.
 type ErrorInfo struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -328,7 +388,9 @@ type ErrorInfo struct {
 	// With SECOND_FACTOR_REQUIRED: what the request would do. Show it before you ask for the factor.
 	Effects []*Effect `protobuf:"bytes,9,rep,name=effects,proto3" json:"effects,omitempty"`
 	// With SECOND_FACTOR_REQUIRED, if a policy demands a factor for each change: the ID for ProveFactorRequest.changes.
-	Change        string `protobuf:"bytes,10,opt,name=change,proto3" json:"change,omitempty"`
+	Change string `protobuf:"bytes,10,opt,name=change,proto3" json:"change,omitempty"`
+	// Tells some errors of one reason apart. Nodes before release 0.9.0 send none.
+	Cause         ErrorCause `protobuf:"varint,11,opt,name=cause,proto3,enum=warder.v1.ErrorCause" json:"cause,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -433,11 +495,18 @@ func (x *ErrorInfo) GetChange() string {
 	return ""
 }
 
+func (x *ErrorInfo) GetCause() ErrorCause {
+	if x != nil {
+		return x.Cause
+	}
+	return ErrorCause_ERROR_CAUSE_UNSPECIFIED
+}
+
 var File_warder_v1_error_proto protoreflect.FileDescriptor
 
 const file_warder_v1_error_proto_rawDesc = "" +
 	"\n" +
-	"\x15warder/v1/error.proto\x12\twarder.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x16warder/v1/common.proto\"\xd0\x02\n" +
+	"\x15warder/v1/error.proto\x12\twarder.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x16warder/v1/common.proto\"\xfd\x02\n" +
 	"\tErrorInfo\x12)\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\x11.warder.v1.ReasonR\x06reason\x12\x1f\n" +
 	"\vincident_id\x18\x02 \x01(\tR\n" +
@@ -451,7 +520,8 @@ const file_warder_v1_error_proto_rawDesc = "" +
 	"\x05nonce\x18\b \x01(\fR\x05nonce\x12+\n" +
 	"\aeffects\x18\t \x03(\v2\x11.warder.v1.EffectR\aeffects\x12\x16\n" +
 	"\x06change\x18\n" +
-	" \x01(\tR\x06change*\xe7\f\n" +
+	" \x01(\tR\x06change\x12+\n" +
+	"\x05cause\x18\v \x01(\x0e2\x15.warder.v1.ErrorCauseR\x05cause*\xe7\f\n" +
 	"\x06Reason\x12\x16\n" +
 	"\x12REASON_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16REASON_UNAUTHENTICATED\x10\x01\x12\x1e\n" +
@@ -513,7 +583,14 @@ const file_warder_v1_error_proto_rawDesc = "" +
 	"\x14REASON_SHUTTING_DOWN\x10=\x12\x1c\n" +
 	"\x18REASON_DEADLINE_EXCEEDED\x10>\x12\x13\n" +
 	"\x0fREASON_CANCELED\x10?\x12\x13\n" +
-	"\x0fREASON_INTERNAL\x10ZB\x1fZ\x1dwarder/api/warder/v1;warderv1b\x06proto3"
+	"\x0fREASON_INTERNAL\x10Z*\xaf\x01\n" +
+	"\n" +
+	"ErrorCause\x12\x1b\n" +
+	"\x17ERROR_CAUSE_UNSPECIFIED\x10\x00\x12\"\n" +
+	"\x1eERROR_CAUSE_UNKNOWN_CREDENTIAL\x10\x01\x12\x1e\n" +
+	"\x1aERROR_CAUSE_UNKNOWN_SYMBOL\x10\x02\x12%\n" +
+	"!ERROR_CAUSE_UNKNOWN_DATABASE_ROLE\x10\x03\x12\x19\n" +
+	"\x15ERROR_CAUSE_LOST_EXIT\x10\x04B\x1fZ\x1dwarder/api/warder/v1;warderv1b\x06proto3"
 
 var (
 	file_warder_v1_error_proto_rawDescOnce sync.Once
@@ -527,23 +604,25 @@ func file_warder_v1_error_proto_rawDescGZIP() []byte {
 	return file_warder_v1_error_proto_rawDescData
 }
 
-var file_warder_v1_error_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_warder_v1_error_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
 var file_warder_v1_error_proto_msgTypes = make([]protoimpl.MessageInfo, 1)
 var file_warder_v1_error_proto_goTypes = []any{
 	(Reason)(0),                 // 0: warder.v1.Reason
-	(*ErrorInfo)(nil),           // 1: warder.v1.ErrorInfo
-	(*durationpb.Duration)(nil), // 2: google.protobuf.Duration
-	(*Effect)(nil),              // 3: warder.v1.Effect
+	(ErrorCause)(0),             // 1: warder.v1.ErrorCause
+	(*ErrorInfo)(nil),           // 2: warder.v1.ErrorInfo
+	(*durationpb.Duration)(nil), // 3: google.protobuf.Duration
+	(*Effect)(nil),              // 4: warder.v1.Effect
 }
 var file_warder_v1_error_proto_depIdxs = []int32{
 	0, // 0: warder.v1.ErrorInfo.reason:type_name -> warder.v1.Reason
-	2, // 1: warder.v1.ErrorInfo.retry_after:type_name -> google.protobuf.Duration
-	3, // 2: warder.v1.ErrorInfo.effects:type_name -> warder.v1.Effect
-	3, // [3:3] is the sub-list for method output_type
-	3, // [3:3] is the sub-list for method input_type
-	3, // [3:3] is the sub-list for extension type_name
-	3, // [3:3] is the sub-list for extension extendee
-	0, // [0:3] is the sub-list for field type_name
+	3, // 1: warder.v1.ErrorInfo.retry_after:type_name -> google.protobuf.Duration
+	4, // 2: warder.v1.ErrorInfo.effects:type_name -> warder.v1.Effect
+	1, // 3: warder.v1.ErrorInfo.cause:type_name -> warder.v1.ErrorCause
+	4, // [4:4] is the sub-list for method output_type
+	4, // [4:4] is the sub-list for method input_type
+	4, // [4:4] is the sub-list for extension type_name
+	4, // [4:4] is the sub-list for extension extendee
+	0, // [0:4] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_error_proto_init() }
@@ -557,7 +636,7 @@ func file_warder_v1_error_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_error_proto_rawDesc), len(file_warder_v1_error_proto_rawDesc)),
-			NumEnums:      1,
+			NumEnums:      2,
 			NumMessages:   1,
 			NumExtensions: 0,
 			NumServices:   0,

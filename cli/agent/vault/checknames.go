@@ -6,7 +6,6 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"strings"
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
@@ -85,7 +84,7 @@ func (a *Agent) checkRoles(ctx context.Context, report reportName) {
 			continue
 		}
 		_, err := a.source.RenewDatabaseUser(ctx, role, "-", 0)
-		if !errors.Is(err, client.ErrNotFound) || strings.Contains(err.Error(), "no such database") {
+		if !errors.Is(err, client.ErrNotFound) || client.Cause(err) == warderv1.ErrorCause_ERROR_CAUSE_UNKNOWN_DATABASE_ROLE {
 			report("--vault-database", role, err)
 		}
 	}

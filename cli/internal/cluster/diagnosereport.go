@@ -10,7 +10,6 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/output"
-	"warder/internal/kmsnames"
 )
 
 // diagnosisReport is the JSON form of a diagnosis.
@@ -85,7 +84,7 @@ func addDiagnosisRows(t *output.Table, d *diagnosis, verbose bool) {
 	}
 	separator := "\n"
 	for _, f := range d.report().Findings {
-		if f.source.GetSeverity() == warderv1.Severity_SEVERITY_OK && !verbose && !strings.HasPrefix(f.Message, kmsnames.CalledAs) {
+		if f.source.GetSeverity() == warderv1.Severity_SEVERITY_OK && !verbose && !f.source.GetNotable() {
 			continue
 		}
 		t.AppendText(separator + output.Safe(fmt.Sprintf("%s (%s) on %s: %s", f.Severity, f.Check, strings.Join(f.Where, ", "), f.Message)) + "\n")

@@ -116,12 +116,12 @@ func (o *closeOptions) run(c *session.Client) error {
 func (o *closeOptions) explainNotFound(err error, scope *warderv1.HaltScope, dryRun bool) error {
 	refused, ok := errors.AsType[*client.Error](err)
 	switch {
-	case !ok || !errors.Is(err, client.ErrNotFound):
-	case strings.Contains(refused.Message, "no limit, position or order"):
+	case !ok:
+	case refused.Cause == warderv1.ErrorCause_ERROR_CAUSE_UNKNOWN_SYMBOL:
 		if refused.Hint = "check the spelling, or leave out --symbol and add --dry-run to see the positions"; !dryRun {
 			refused.Hint += "; to end the halt, run: " + remedy.Resume(selectorOf(scope))
 		}
-	case o.credential.text == "" && scope.GetIdentity() != nil && strings.Contains(refused.Message, "credential not found"):
+	case o.credential.text == "" && scope.GetIdentity() != nil && refused.Cause == warderv1.ErrorCause_ERROR_CAUSE_UNKNOWN_CREDENTIAL:
 		refused.Hint = "if the bot's credential has another name than the bot, add --credential NAME"
 	}
 	return err

@@ -115,7 +115,7 @@ func askAndSetLimit(c *session.Client, request *warderv1.SetLimitRequest, yes bo
 	}
 	reply, err := c.Risk.SetLimit(c.Context(), request)
 	refused, isRefused := errors.AsType[*client.Error](err)
-	if !isRefused || !request.GetKeepExits() || !strings.HasPrefix(refused.Message, "an open trade would lose its exit") {
+	if !isRefused || refused.Cause != warderv1.ErrorCause_ERROR_CAUSE_LOST_EXIT {
 		return reply, err
 	}
 	c.LogWarnings([]string{refused.Message})

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/requests/problem"
@@ -34,10 +35,11 @@ const (
 
 // Errors of this package. It also returns errors of the packages keystore and kv, and of [Profiles].
 var (
-	ErrNotFound = problem.Public(problem.NotFound, "credential not found")
-	ErrExists   = problem.Public(problem.AlreadyExists, "the credential already exists")
-	ErrInvalid  = problem.Public(problem.InvalidArgument, "invalid credential")
-	ErrBusy     = problem.Public(problem.Conflict, "another caller changed the credential at the same time")
+	ErrNotFound = problem.Public(problem.NotFound, "credential not found",
+		problem.Cause(warderv1.ErrorCause_ERROR_CAUSE_UNKNOWN_CREDENTIAL))
+	ErrExists  = problem.Public(problem.AlreadyExists, "the credential already exists")
+	ErrInvalid = problem.Public(problem.InvalidArgument, "invalid credential")
+	ErrBusy    = problem.Public(problem.Conflict, "another caller changed the credential at the same time")
 )
 
 // Handle names a credential.

@@ -18,6 +18,7 @@ import (
 	"sync"
 	"time"
 
+	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/requests/problem"
 	"warder/daemon/core/storage/kvread"
@@ -45,8 +46,9 @@ const (
 
 // The errors of this package.
 var (
-	ErrNoDatabase   = problem.Public(problem.NotFound, "no such database", problem.Hint("see warder database list"))
-	ErrNoRole       = problem.Public(problem.NotFound, "no such database role", problem.Hint("see warder database list"))
+	ErrNoDatabase = problem.Public(problem.NotFound, "no such database", problem.Hint("see warder database list"))
+	ErrNoRole     = problem.Public(problem.NotFound, "no such database role", problem.Hint("see warder database list"),
+		problem.Cause(warderv1.ErrorCause_ERROR_CAUSE_UNKNOWN_DATABASE_ROLE))
 	ErrNoUser       = problem.Public(problem.NotFound, "the database user has ended, or belongs to another identity", problem.Hint("get a new user"))
 	ErrNotOfRole    = problem.Public(problem.NotFound, "the role has no such user", problem.Hint("see warder database users"))
 	ErrUnavailable  = problem.Public(problem.DatabaseUnavailable, "the database cannot be used")

@@ -32,3 +32,9 @@ func (r *Report) Warn(remedy, format string, args ...any) {
 func (r *Report) fault(remedy, format string, args ...any) {
 	r.add(warderv1.Severity_SEVERITY_FAULT, remedy, format, args...)
 }
+
+// Notable adds a finding that is OK as far as the node can tell, and that a person should read.
+func (r *Report) Notable(format string, args ...any) {
+	r.OK(format, args...)
+	r.Findings[len(r.Findings)-1].Notable = true
+}

@@ -6,7 +6,6 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/custody/seal"
 	"warder/hsm"
-	"warder/internal/kmsnames"
 	"warder/keystore/keyring"
 )
 
@@ -70,7 +69,7 @@ func HSM(health error, software bool) Findings {
 func Credentials(token hsm.Token) Findings {
 	r := Report{Check: warderv1.Check_CHECK_HSM}
 	if token != nil && token.Info().Credentials != "" {
-		r.OK(kmsnames.CalledAs+"%s", token.Info().Credentials)
+		r.Notable("the node calls AWS KMS as %s", token.Info().Credentials) // only a person knows the right ones
 	}
 	return r.Findings
 }

@@ -17,6 +17,8 @@ import (
 // Kind is what a caller is told about an error.
 type Kind struct {
 	Reason warderv1.Reason
+	// Cause lets a client tell this error from others of its reason. Most errors have none.
+	Cause warderv1.ErrorCause
 	// Public means that the caller gets the error's whole text. Otherwise it gets the reason's general description, and the text is logged.
 	Public bool
 	// Hint replaces the reason's general advice, unless it is empty.
@@ -67,6 +69,9 @@ type Option func(*Kind)
 
 // Hint tells the caller what to do next.
 func Hint(hint string) Option { return func(k *Kind) { k.Hint = hint } }
+
+// Cause sets [Kind.Cause].
+func Cause(cause warderv1.ErrorCause) Option { return func(k *Kind) { k.Cause = cause } }
 
 // OAuthCode sets [Kind.OAuthCode].
 func OAuthCode(code string) Option { return func(k *Kind) { k.OAuthCode = code } }

@@ -45,7 +45,7 @@ func (s *Server) toClientError(ctx context.Context, err error) error {
 		return reason.With(info, made.Message())      // without the status code in front
 	}
 	kind, known := kindOf(err)
-	info := &warderv1.ErrorInfo{Reason: kind.Reason, IncidentId: call.request.ID, Hint: kind.Hint}
+	info := &warderv1.ErrorInfo{Reason: kind.Reason, Cause: kind.Cause, IncidentId: call.request.ID, Hint: kind.Hint}
 	wait, limited := ratelimit.RetryAfter(err)
 	if limited {
 		info.RetryAfter = durationpb.New(wait)
