@@ -168,6 +168,9 @@ const (
 	NoteSerial       = NotePrefix + "serial"        // of the certificate that a name has got into, in hexadecimal
 )
 
+// NoteTurnover is the value of a request's entries as a decimal number, if a limit's turnover counts fills.
+const NoteTurnover = NotePrefix + "turnover"
+
 // Notes about what an operator or a bot has asked for. NoteReason and NoteNewLimit are free texts; see [DecodeFreeText].
 const (
 	NoteReason   = NotePrefix + "reason"    // of a halt

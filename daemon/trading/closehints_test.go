@@ -3,12 +3,11 @@ package trading_test
 import (
 	"testing"
 
-	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/testnode"
 )
 
 func TestCloseSaysWhichNameIsUnknown(t *testing.T) {
-	memnet.Test(t, func(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
 		f, _ := testnode.NewRotationFixture(t)
 		f.Warder("bot add trading/bot --exchange binance --symbols BTC/USDT --budget 1000 " +
 			"--field api_key=@$DIR/key --field secret=@$DIR/secret --out $DIR/bot")

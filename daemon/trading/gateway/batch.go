@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"warder/api/verify"
 	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/problem"
@@ -190,6 +191,9 @@ func (o *order) decisiveRefusal() error {
 
 // noteAdmitted notes what the limits have admitted, also for the audit record.
 func (o *order) noteAdmitted(decision access.Decision) {
+	if value, counts := o.reservation.Turnover(); counts {
+		decision.Note(verify.NoteTurnover, value.String())
+	}
 	o.isInDoubt, o.needsQuorum = o.reservation.IsInDoubt(), o.reservation.NeedsQuorum()
 	if o.batch == nil {
 		noteObservation(decision, o.reservation.Observation())

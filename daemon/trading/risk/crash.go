@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"warder/api/verify"
 	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/requests/audit"
+	"warder/daemon/core/requests/problem"
 	"warder/daemon/exchange/money"
 	"warder/daemon/trading/risk/timing"
 	"warder/internal/wait"
@@ -19,8 +19,8 @@ import (
 	"warder/keystore/kvjson"
 )
 
-// countsMarker precedes the value of a request's entries in its audit record, if a turnover counts fills.
-const countsMarker = "; counts "
+// errTurnoverUnknown means that an order's audit record does not say what it has spent, as in release 0.8.0.
+var errTurnoverUnknown = problem.Internal("an audit record has no turnover")
 
 // heldQuota is the turnover that a process had reserved and not spent at its last transaction. Whatever it has spent since is in its audit
 // log from Index on, because no order leaves a node before its record is on disk.
@@ -86,7 +86,7 @@ func (q *Quotas) ReturnCrashed(ctx context.Context) error {
 
 func (q *Quotas) returnHeld(ctx context.Context, scope limitScope, process string, from uint64) error {
 	spent, err := q.spentSince(ctx, scope, from)
-	if errors.Is(err, audit.ErrDeleted) { // the reservation stays spent
+	if errors.Is(err, audit.ErrDeleted) || errors.Is(err, errTurnoverUnknown) { // the reservation stays spent
 		return nil
 	} else if err != nil {
 		return fmt.Errorf("read what the node had spent of the limit of %s: %w", scope, err)
@@ -120,17 +120,30 @@ func (q *Quotas) spentSince(ctx context.Context, scope limitScope, from uint64) 
 			scope.identity != (identity.Principal{}) && r.Principal != scope.identity.String() {
 			continue
 		}
-		for _, input := range r.Inputs {
-			if _, text, counts := strings.Cut(input.Text, countsMarker); counts && input.Name == verify.NoteLimits {
-				value, isNumber := money.ParsePlain(text)
-				if !isNumber {
-					return spent, fmt.Errorf("record %d counts %q", entry.Index, text)
-				}
-				spent = spent.Add(value)
-			}
+		value, err := turnoverOf(r)
+		if err != nil {
+			return spent, fmt.Errorf("record %d: %w", entry.Index, err)
 		}
+		spent = spent.Add(value)
 	}
 	return spent, nil
+}
+
+// turnoverOf returns what an allowed request has spent. One that no limit has decided has spent nothing.
+func turnoverOf(r verify.Record) (none money.Amount, err error) {
+	for _, input := range r.Inputs {
+		switch input.Name {
+		case verify.NoteTurnover:
+			value, isNumber := money.ParsePlain(input.Text)
+			if !isNumber {
+				return none, fmt.Errorf("its turnover is %q", input.Text)
+			}
+			return value, nil
+		case verify.NoteLimits:
+			err = errTurnoverUnknown
+		}
+	}
+	return none, err
 }
 
 // awaitCrashedQuota calls ReturnCrashedQuota until it succeeds. It fails while the node is sealed or has no quorum.

@@ -24,22 +24,31 @@ func Summarize(used Reservation, err error) string {
 		return refusal.summary
 	}
 	const flagged = "sent with the exchange's flag for exits"
-	if used.NeedsExitFlag() && !used.admission.countsFills() {
+	const countsMarker = "; counts " // after a crash and a return to release 0.8.0, the node reads the value from here
+	value, counts := used.Turnover()
+	if used.NeedsExitFlag() && !counts {
 		return strings.TrimSuffix(flagged+", "+used.summarizeLimits(), ", ")
 	}
-	if used.admission == nil || !used.admission.countsFills() {
+	if !counts {
 		return used.summarizeLimits()
 	}
-	var value money.Amount
-	for i := range used.admission.orders {
-		if o := &used.admission.orders[i]; o.Effect == trade.Increases {
-			value = value.Add(o.Notional)
-		}
-	}
-	if used.NeedsExitFlag() { // the note is short, and after a crash the node needs the value of a batch's entries
+	if used.NeedsExitFlag() { // the note is short
 		return flagged + countsMarker + value.String()
 	}
 	return used.summarizeLimits() + countsMarker + value.String()
+}
+
+// Turnover returns the value of the request's entries, if a limit's turnover counts fills. The audit record needs it for a crash.
+func (r Reservation) Turnover() (value money.Amount, counts bool) {
+	if r.admission == nil || !r.admission.countsFills() {
+		return value, false
+	}
+	for i := range r.admission.orders {
+		if o := &r.admission.orders[i]; o.Effect == trade.Increases {
+			value = value.Add(o.Notional)
+		}
+	}
+	return value, true
 }
 
 func (r Reservation) summarizeLimits() string {

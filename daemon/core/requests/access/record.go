@@ -226,7 +226,7 @@ func AuditAttributeKinds() map[string]verify.Kind {
 		verify.NoteApproval: verify.Text, verify.NoteLimits: verify.Text, verify.NoteClientID: verify.Text, verify.NoteBatchSize: verify.Number,
 		verify.NoteWouldRefuse: verify.Text, verify.NoteValue: verify.Text, verify.NotePosition: verify.Text, verify.NoteLoss: verify.Text,
 		verify.NoteTrigger: verify.Text, verify.NoteDryRun: verify.Text, verify.NoteProfile: verify.Text, verify.NoteDigest: verify.Text, verify.NoteKeyVersion: verify.Text,
-		verify.NoteDatabaseUser: verify.Text, verify.NoteSerial: verify.Text, NoteAlso: verify.Text,
+		verify.NoteDatabaseUser: verify.Text, verify.NoteSerial: verify.Text, NoteAlso: verify.Text, verify.NoteTurnover: verify.Text,
 		verify.NoteVersion: verify.Text, verify.NoteStored: verify.Text, verify.NoteConsumer: verify.Text, NoteNoCertificate: verify.Text,
 		NoteSignerKey: verify.Text, NoteSSHKey: verify.Text, NoteForwards: verify.Text, verify.NoteSignInRun: verify.Text,
 		verify.NoteAlert: verify.Text, verify.NoteAlertKind: verify.Text, verify.NoteAlertResponse: verify.Text, verify.NoteAlertIdentity: verify.Text,

@@ -1,0 +1,22 @@
+package risk
+
+import (
+	"errors"
+	"testing"
+
+	"warder/api/verify"
+)
+
+func TestOrderWithoutANotedTurnoverReturnsNoReservation(t *testing.T) {
+	limits := verify.Input{Name: verify.NoteLimits, Text: "within limit bot; counts 50"}
+	if _, err := turnoverOf(verify.Record{Inputs: []verify.Input{limits}}); !errors.Is(err, errTurnoverUnknown) {
+		t.Errorf("an order of release 0.8.0: got %v, want %v", err, errTurnoverUnknown)
+	}
+	noted := verify.Input{Name: verify.NoteTurnover, Text: "60"}
+	if value, err := turnoverOf(verify.Record{Inputs: []verify.Input{limits, noted}}); err != nil || value.String() != "60" {
+		t.Errorf("an order with the note: got %s and %v, want 60", value, err)
+	}
+	if value, err := turnoverOf(verify.Record{}); err != nil || !value.IsZero() {
+		t.Errorf("a request without an order: got %s and %v, want 0", value, err)
+	}
+}
