@@ -38,27 +38,24 @@ func keepRenewing(ctx context.Context, source *delivery.Source, users *databaseU
 	return func() { cancel(); watching.Wait() }
 }
 
-// followPlainRun tells observe how a program without --restart fares. Like a replica without a probe, it passes by running.
-// Call end when it has exited.
-func followPlainRun(
-	ctx context.Context, source *delivery.Source, names []string, observe func(delivery.State),
-) (end func(Exit, error)) {
-	const steadyTime = time.Minute
+// followPlainRun tells observe how a program without --restart fares. Its machine belongs to no group, and gets no later values.
+// Call end when the program has exited.
+func followPlainRun(ctx context.Context, source *delivery.Source, names []string, observe func(delivery.State)) (end func(Exit, error)) {
 	values := source.Latest(names)
-	enter := func(phase rollout.Phase) {
+	machine := rollout.New(rollout.Config{PassesByRunning: true})
+	machine.Step(rollout.Read{Latest: values.Versions}, time.Now())
+	step := func(event rollout.Event) {
+		machine.Step(event, time.Now())
 		if source.WhyAbandoned() == nil {
-			observe(delivery.State{Phase: phase, Values: values})
+			observe(delivery.State{Phase: machine.Phase(), Values: values})
 		}
 	}
-	enter(rollout.Starting)
+	step(rollout.Started{})
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	var following sync.WaitGroup
 	following.Go(func() {
-		if wait.Sleep(ctx, rollout.PassTime) == nil {
-			enter(rollout.Passed)
-		}
-		if wait.Sleep(ctx, steadyTime) == nil {
-			enter(rollout.Steady)
+		for !machine.WakeAt().IsZero() && wait.Sleep(ctx, time.Until(machine.WakeAt())) == nil {
+			step(rollout.Tick{})
 		}
 	})
 	following.Go(func() {
@@ -70,12 +67,8 @@ func followPlainRun(
 	return func(exit Exit, err error) {
 		cancel()
 		following.Wait()
-		switch {
-		case exit.WasSignalled:
-		case err == nil && exit.Code == 0:
-			enter(rollout.Finished)
-		default:
-			enter(rollout.Crashed)
+		if !exit.WasSignalled {
+			step(exitedEvent(exit, err))
 		}
 	}
 }

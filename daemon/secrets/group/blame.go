@@ -258,7 +258,7 @@ func (v View) Blocks(m *Member, name string) bool {
 }
 
 // IsOnProbation reports whether a member has the active version of a secret, and a failure would still count against that version.
-// The all-clear waits for that, at most until SteadyTime after the group's last pass.
+// The all-clear waits for that, at most until the steady time after the group's last pass.
 func (v View) IsOnProbation(m *Member, name string) bool {
 	if m.State != Starting && m.State != Passed {
 		return false
@@ -285,7 +285,7 @@ func (g *Group) HasPassed(facts Facts, name string, needsProbe bool) bool {
 	return false
 }
 
-// Forget removes a member's trouble with a secret, so that the version is tried again, with a new SteadyTime.
+// Forget removes a member's trouble with a secret, so that the version is tried again, with a new steady time.
 func (v View) Forget(key Key, name string) {
 	if m := v.Find(key); m != nil {
 		delete(m.Troubles, name)

@@ -18,8 +18,6 @@ import (
 )
 
 const (
-	// SteadyTime is how long a member must work after its pass, until it can no longer fail.
-	SteadyTime = time.Minute
 	// downPause is how long a group waits for a member that is down, or has just ended.
 	downPause = 30 * time.Second
 	// retryDelay is how long after a failure a version is tried again.
@@ -64,7 +62,7 @@ type Record struct {
 
 // Rollout is what a group knows about one secret.
 type Rollout struct {
-	Good Version `json:"good,omitzero"` // the latest version whose rollout has been followed by SteadyTime without a failure
+	Good Version `json:"good,omitzero"` // the latest version whose rollout has been followed by the steady time without a failure
 	// IsUnproven means that no member has been steady with Good, because all have restarted. Their failures still count.
 	IsUnproven bool `json:"unproven,omitempty"`
 	// ProvenBy has at most two identities whose members have become steady with the version Proven.
@@ -123,7 +121,7 @@ const (
 	Starting  State = "starting"
 	Switching State = "switching" // it tests other versions than before, or returns from them
 	Passed    State = "passed"
-	Steady    State = "steady" // it has worked for SteadyTime since its pass
+	Steady    State = "steady" // it has worked for [rollouttime.Steady] since its pass
 	Down      State = "down"   // it runs, but does not pass
 	Crashed   State = "crashed"
 	Finished  State = "finished" // it has exited with 0, as a job does

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"warder/daemon/core/authorization/identity"
+	"warder/internal/rollouttime"
 )
 
 // lastGood returns the last good version of a secret, or zero.
@@ -77,7 +78,7 @@ func (v View) notePass(name string, version Version) {
 	v.Secrets[name] = rollout
 }
 
-// settlePasses makes a version the last good one SteadyTime after its rollout, or as soon as it is replaced.
+// settlePasses makes a version the last good one the steady time after its rollout, or as soon as it is replaced.
 // By then, the owner may have revoked the value before it. So only a failure prevents that, and no restart.
 func (v View) settlePasses() {
 	for name, rollout := range v.Secrets {
@@ -86,7 +87,7 @@ func (v View) settlePasses() {
 			continue
 		}
 		isReplaced, isQuestioned := !v.facts.IsActive(name, pass.Version, nil), v.isQuestioned(name, pass.Version)
-		if !isReplaced && (isQuestioned || v.now.Sub(pass.Time) < SteadyTime) {
+		if !isReplaced && (isQuestioned || v.now.Sub(pass.Time) < rollouttime.Steady) {
 			continue
 		}
 		if !isQuestioned && pass.Version.Stored > rollout.Good.Stored {

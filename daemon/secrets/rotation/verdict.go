@@ -9,8 +9,8 @@ import (
 
 	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/database/engine"
-	"warder/daemon/secrets/group"
 	"warder/daemon/secrets/rotation/machine"
+	"warder/internal/rollouttime"
 )
 
 // Facts are what is known about the uses of one secret.
@@ -219,7 +219,7 @@ func (r *Record) mustWaitFor(e consumer.Entry) bool {
 		return false
 	}
 	if e.IsOnProbation { // a leak cannot wait, and an overlap of seconds asks for speed
-		return !r.isExposed() && r.overlap() >= group.SteadyTime
+		return !r.isExposed() && r.overlap() >= rollouttime.Steady
 	}
 	hasEarlierValue := e.Version.Number < r.Other.Version && e.Version.Stored < r.Other.Stored.UnixNano()
 	return !hasEarlierValue || e.IsPending // in the middle of a switch, it may use any later version too

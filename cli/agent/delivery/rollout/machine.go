@@ -24,12 +24,8 @@ import (
 	"warder/api/client"
 )
 
-const (
-	// PassTime is how long a program without a probe must run. A program that fails within it is started again.
-	PassTime = 10 * time.Second
-	// steadyTime is how long after its pass a program can still fail.
-	steadyTime = time.Minute
-)
+// PassTime is how long a program without a probe must run. A program that fails within it is started again.
+const PassTime = 10 * time.Second
 
 // Value is one version of a secret. Without fields, it stands for the files that an agent has found at its start.
 type Value = client.TaggedSecret

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"warder/api/client"
+	"warder/internal/rollouttime"
 )
 
 // maxDelay bounds a member's wait for a first one that passes at once, plus its own PassTime.
@@ -65,7 +66,7 @@ func (Ready) apply(m *Machine) {
 
 func (m *Machine) pass() {
 	m.enter(Passed)
-	m.dueAt, m.test.hasPassed, m.test.isFirst = m.now.Add(steadyTime), true, false
+	m.dueAt, m.test.hasPassed, m.test.isFirst = m.now.Add(rollouttime.Steady), true, false
 	m.confirmAll()
 }
 

@@ -12,6 +12,7 @@ import (
 	"warder/cli/agent/delivery/rollout"
 	"warder/daemon/core/authorization/identity"
 	"warder/daemon/secrets/group"
+	"warder/internal/rollouttime"
 	"warder/internal/testkit/seedtest"
 )
 
@@ -227,7 +228,7 @@ func (w *world) revokeByHand() {
 		if slices.ContainsFunc(w.group.Members, hasPassed) {
 			w.clearSince = w.now
 		}
-	} else if w.now.Sub(w.clearSince) > group.SteadyTime+time.Second && !w.isDown() {
+	} else if w.now.Sub(w.clearSince) > rollouttime.Steady+time.Second && !w.isDown() {
 		w.revokedUpTo = w.active().id.Number - 1
 	}
 }
