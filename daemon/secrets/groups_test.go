@@ -193,7 +193,7 @@ func TestStartThatNeedsANewFieldGetsTheActiveVersion(t *testing.T) {
 	})
 }
 
-func TestCrashAfterTheSwitchKeepsTheNewVersion(t *testing.T) {
+func TestCrashInTheFirstMinuteBringsTheLastGoodVersionBack(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		slow := startingIn(30 * time.Second)
 		f.startServers(1, underExec, slow)
@@ -201,10 +201,8 @@ func TestCrashAfterTheSwitchKeepsTheNewVersion(t *testing.T) {
 		f.awaitSwitch()
 		f.Warder(showRotation, "untested programs: 1", "--ready")
 		time.Sleep(25 * time.Second)
-		f.Fails(waitForApp, "has failed with version 2")
-		second := f.startServers(1, underExec, slow)
-		time.Sleep(30 * time.Second)
-		expectHosts(t, append(second, f.startServers(1, underExec)...), "crash ended", "one")
+		f.Fails(waitForApp, "has failed with version 2", "restore shop/app --version 1")
+		expectHosts(t, f.startServers(1, underExec, slow), "one")
 	})
 }
 
@@ -264,7 +262,7 @@ func TestFailureCountsUntilAMemberHasRunForAMinute(t *testing.T) {
 	})
 }
 
-func TestSurvivorEndsTheOneFailureOfAMemberThatStaysAway(t *testing.T) {
+func TestFailureOfAMemberThatStaysAwayLastsUntilItIsForgotten(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		const command = underExec + "--spread 0s "
 		healthy := f.startServers(1, command, func(s *server) { s.isHardy.Store(true) })
@@ -272,9 +270,9 @@ func TestSurvivorEndsTheOneFailureOfAMemberThatStaysAway(t *testing.T) {
 		time.Sleep(75 * time.Second)
 		f.set("update shop/app", "host", "crash")
 		f.awaitSwitch()
-		time.Sleep(55 * time.Second)
-		f.Fails(waitForApp, "has failed")
-		time.Sleep(10 * time.Second)
+		time.Sleep(2 * time.Minute)
+		f.Fails(waitForApp, "has failed", "rotation forget shop/app")
+		f.Warder("rotation forget shop/app failed")
 		f.Warder(waitLong, "secret destroy shop/app")
 
 		healthy[0].stop()
@@ -362,19 +360,6 @@ func TestDownMembersOfADisabledIdentityStopNoGroup(t *testing.T) {
 		time.Sleep(3 * time.Minute)
 		expectHosts(t, healthy, "one two")
 		f.Warder(showRotation, "!down")
-	})
-}
-
-func TestCrashesOfSeveralReplicasAfterTheSwitchBringNoOldValueBack(t *testing.T) {
-	rolloutTest(t, func(t *testing.T, f programFixture) {
-		f.startServers(2, underExec+"--spread 5s", startingIn(30*time.Second))
-		f.set("update shop/app", "host", "crash")
-		f.awaitSwitch()
-		time.Sleep(30 * time.Second)
-		f.Fails(waitForApp, "has failed", "!secret restore")
-		expectHosts(t, f.startServers(2, underExec, func(s *server) { s.isHardy.Store(true) }), "crash", "crash")
-		time.Sleep(75 * time.Second)
-		f.Warder(waitForApp)
 	})
 }
 

@@ -46,8 +46,7 @@ func (m member) troubleEntry(state State) Entry {
 		Blocks: m.view.Blocks(m.Member, m.name()), group: m.group,
 	}
 	good := Version(m.view.Secrets[m.name()].Good)
-	mayBeRevoked := trouble.Verdict == group.Late || m.secret.HasEnded(good, trouble.Fields)
-	if good != active && !mayBeRevoked {
+	if good != active && !m.secret.HasEnded(good, trouble.Fields) {
 		e.Good = good
 	}
 	return e

@@ -3,24 +3,20 @@ package group
 import (
 	"cmp"
 	"maps"
-	"slices"
 	"time"
 )
 
 // Verdict says whether a version is to blame for a member that has not worked with it.
 //
-//	     it fails again           another version works
-//	Late ──────────────► Suspected ─────────────────────► Failed
-//	                         │ another version fails too
-//	                         ▼     another version works             it fails again
-//	                     Doubtful ───────────────────────► Recovered ──────────────► Suspected
+//	          another version works
+//	Suspected ─────────────────────► Failed
+//	    │ another version fails too
+//	    ▼     another version works             it fails again
+//	Doubtful ──────────────────────► Recovered ──────────────► Suspected
 type Verdict string
 
 // The verdicts. Suspected and Failed stop the group.
 const (
-	// Late is a member's first failure after all members have switched. The old value may be revoked by then, so the
-	// next start gets the same version.
-	Late      Verdict = "late"
 	Suspected Verdict = "suspected"
 	Failed    Verdict = "failed"
 	Doubtful  Verdict = "doubtful"
@@ -37,10 +33,8 @@ type Trouble struct {
 	By      string    `json:"by"` // the ID of the run; its successor inherits the trouble
 }
 
-// IsFailure reports whether the version has the blame, at least until it has been compared.
-func (t Trouble) IsFailure() bool { return t.Verdict == Late || t.stopsGroup() }
-
-func (t Trouble) stopsGroup() bool { return t.Verdict == Suspected || t.Verdict == Failed }
+// IsFailure reports whether the version has the blame, at least until it has been compared. A failure stops the group.
+func (t Trouble) IsFailure() bool { return t.Verdict == Suspected || t.Verdict == Failed }
 
 // Rejection says that a program has not passed with some versions.
 type Rejection struct {
@@ -58,22 +52,7 @@ func (v View) dropOutdatedTroubles(m *Member) {
 		return
 	}
 	maps.DeleteFunc(m.Troubles, func(name string, t Trouble) bool {
-		return !v.facts.IsActive(name, t.Version, t.Fields) || !v.facts.MayRead(m.Identity, name) || v.isOutlived(m, name)
-	})
-}
-
-// isOutlived reports whether a member has failed after a rollout and stayed away, while another has become steady with the version.
-// No comparison will follow, as when a pod is killed.
-func (v View) isOutlived(m *Member, name string) bool {
-	t := m.Troubles[name]
-	if !m.HasEnded() || v.now.Sub(m.Since) <= downPause {
-		return false
-	}
-	if t.Verdict != Late && !v.facts.IsActive(name, v.Secrets[name].Good, t.Fields) {
-		return false
-	}
-	return slices.ContainsFunc(v.Members, func(other *Member) bool {
-		return other.State == Steady && v.facts.IsActive(name, other.Tested[name], t.Fields) && v.facts.MayRead(other.Identity, name)
+		return !v.facts.IsActive(name, t.Version, t.Fields) || !v.facts.MayRead(m.Identity, name)
 	})
 }
 
@@ -120,28 +99,14 @@ func isInterruptedAgain(m *Member, r Report) bool {
 
 func (v View) firstVerdict(m *Member, name string, rejection *Rejection) Verdict {
 	switch known := m.Troubles[name]; {
-	case known.stopsGroup():
+	case known.IsFailure():
 		return known.Verdict
-	case known.Verdict == Late:
-		return Suspected
 	case m.IsBroken: // it did not work before either
 		return Doubtful
 	case rejection.HasQuit && !v.hasRecovered(name):
 		return Doubtful
-	case m.State == Passed && v.hasSwitchedSmoothly(name):
-		return Late
 	}
 	return Suspected
-}
-
-// hasSwitchedSmoothly reports whether all members have the active version of a secret, and none has failed with it twice.
-func (v View) hasSwitchedSmoothly(name string) bool {
-	return !slices.ContainsFunc(v.Members, func(m *Member) bool {
-		if t, hasTrouble := m.Troubles[name]; hasTrouble && t.Verdict != Late {
-			return true
-		}
-		return !m.HasEnded() && !v.facts.IsActive(name, m.Uses[name], nil)
-	})
 }
 
 // hasRecovered reports whether a member that was down with a secret's active version has worked with another one since.
@@ -155,8 +120,8 @@ func (v View) hasRecovered(name string) bool {
 }
 
 var (
-	verdictIfOtherWorks = map[Verdict]Verdict{Late: Failed, Suspected: Failed, Doubtful: Recovered}
-	verdictIfOtherFails = map[Verdict]Verdict{Late: Doubtful, Suspected: Doubtful, Recovered: Doubtful}
+	verdictIfOtherWorks = map[Verdict]Verdict{Suspected: Failed, Doubtful: Recovered}
+	verdictIfOtherFails = map[Verdict]Verdict{Suspected: Doubtful, Recovered: Doubtful}
 )
 
 // showsThatItWorks reports whether a state is enough for a comparison. Without a probe, a pass says little.

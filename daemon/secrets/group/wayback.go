@@ -115,7 +115,7 @@ func (v View) isQuestioned(name string, version Version) bool {
 // IsStoppedFor reports whether a failure keeps an identity's members from the active version of a secret.
 func (v View) IsStoppedFor(who identity.Principal, name string) bool {
 	for _, m := range v.Members {
-		if len(m.Troubles) > 0 && m.Troubles[name].stopsGroup() && v.concerns(m.Identity, who, name) {
+		if len(m.Troubles) > 0 && m.Troubles[name].IsFailure() && v.concerns(m.Identity, who, name) {
 			return true
 		}
 	}
