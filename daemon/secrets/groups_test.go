@@ -282,25 +282,6 @@ func TestFailureOfAMemberThatStaysAwayLastsUntilItIsForgotten(t *testing.T) {
 	})
 }
 
-func TestForgottenFailureBeginsTheMinuteAgain(t *testing.T) {
-	for pause, want := range map[time.Duration]string{45 * time.Second: "one", 65 * time.Second: "crash"} {
-		testnode.Subtest(t, pause.String(), func(t *testing.T) {
-			f := newRolloutFixture(testnode.NewOperatorFixture(t))
-			f.startServers(1, underExec, startingIn(30*time.Second))
-			time.Sleep(75 * time.Second)
-			f.set("update shop/app", "host", "crash")
-			f.awaitSwitch()
-			time.Sleep(75 * time.Second)
-			f.Warder("rotation forget shop/app failed")
-			time.Sleep(pause)
-
-			failing := f.startServers(1, underExec)
-			time.Sleep(5 * time.Second)
-			expectHosts(t, append(failing, f.startServers(1, underExec, func(s *server) { s.isHardy.Store(true) })...), "crash ended", want)
-		})
-	}
-}
-
 func TestVersionThatIsReplacedAfterALateFailureIsNoWayBack(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		slow := startingIn(30 * time.Second)
@@ -384,18 +365,5 @@ func TestVersionThatAMemberHasSkippedIsNoWayBack(t *testing.T) {
 		servers[slices.IndexFunc(servers, func(s *server) bool { return s.last().host == "two" })].isHardy.Store(true)
 		f.set("update shop/app", "host", "sick")
 		f.Fails(waitLong, "has failed", "restore shop/app --version 1")
-	})
-}
-
-func TestOneCrashAfterAReturnKeepsTheStop(t *testing.T) {
-	rolloutTest(t, func(t *testing.T, f programFixture) {
-		first := f.startServers(1, underExec)[0]
-		f.set("update shop/app", "host", "crash")
-		f.Fails(waitLong, "has failed")
-		first.stop()
-		killed := f.startServers(1, underExec, startingIn(20*time.Second), func(s *server) { s.hasFullDisk.Store(true) })
-		time.Sleep(20 * time.Second)
-		expectHosts(t, append(killed, f.startServers(1, underExec)...), "one ended", "one")
-		f.Fails(waitForApp, "has failed")
 	})
 }

@@ -224,7 +224,7 @@ func TestBadValueReachesOnlyOneReplica(t *testing.T) {
 
 func TestProofShiftsTheLaterTurns(t *testing.T) {
 	for spread, want := range map[string][]float64{
-		"1m": {0, 12, 24, 36, 106}, "20s": {0, 10, 14, 18, 85}, "5s": {0, 10, 11, 12, 76}, "0s": {0, 0, 0, 0, 70},
+		"1m": {0, 12, 24, 36, 106}, "20s": {0, 10, 14, 18, 89}, "5s": {0, 10, 11, 12, 83}, "0s": {0, 0, 0, 0, 70},
 	} {
 		testnode.Subtest(t, spread, func(t *testing.T) {
 			f := newRolloutFixture(testnode.NewOperatorFixture(t))

@@ -138,13 +138,6 @@ func (v View) noteWorking(m *Member) {
 	})
 }
 
-// noteFinish ends the failures of a job that has now succeeded with the same versions.
-func (v View) noteFinish(m *Member) {
-	maps.DeleteFunc(m.Troubles, func(name string, t Trouble) bool {
-		return t.IsFailure() && v.facts.IsActive(name, m.Uses[name], t.Fields)
-	})
-}
-
 func (v View) noteDown(m *Member, before State) {
 	if m.State == before {
 		return
@@ -156,8 +149,7 @@ func (v View) noteDown(m *Member, before State) {
 		return
 	}
 	m.Crashes++
-	isAccident := before == Passed && m.Crashes == 1 // one crash must not clear a version that has failed
-	if isAccident || m.showsThatItWorks(before) {
+	if m.showsThatItWorks(before) {
 		return
 	}
 	m.IsBroken, m.IsLooping = true, m.IsBroken
@@ -250,13 +242,9 @@ func (g *Group) HasPassed(facts Facts, name string, needsProbe bool) bool {
 	return false
 }
 
-// Forget removes a member's trouble with a secret, so that the version is tried again, with a new steady time.
+// Forget removes a member's trouble with a secret, so that the version is tried again.
 func (v View) Forget(key Key, name string) {
 	if m := v.Find(key); m != nil {
 		delete(m.Troubles, name)
-	}
-	if rollout := v.Secrets[name]; !rollout.Pass.Time.IsZero() {
-		rollout.Pass.Time = v.now
-		v.Secrets[name] = rollout
 	}
 }

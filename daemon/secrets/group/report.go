@@ -77,8 +77,6 @@ func (v View) noteState(m *Member, r Report) {
 		v.noteWorking(m)
 	case m.State == Down, m.State == Crashed:
 		v.noteDown(m, before)
-	case m.State == Finished:
-		v.noteFinish(m)
 	case m.State == Left && before == Switching && !r.OutlastsCommand:
 		m.WasInterrupted = true
 	}

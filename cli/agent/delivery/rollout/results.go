@@ -9,13 +9,9 @@ import (
 	"warder/internal/rollouttime"
 )
 
-// maxDelay bounds a member's wait for a first one that passes at once, plus its own PassTime.
-const maxDelay = 13 * time.Second
-
 // test is the state of one attempt.
 type test struct {
 	started   time.Time
-	delay     time.Duration // by which the switch was later than its turn
 	hasExited bool
 	hasPassed bool
 	hadWorked bool // in an earlier attempt
@@ -50,9 +46,6 @@ func (Started) apply(m *Machine) {
 		return
 	}
 	m.dueAt = m.now.Add(PassTime)
-	if m.test.delay < maxDelay-time.Second {
-		m.dueAt = m.now.Add(min(PassTime, maxDelay-m.test.delay))
-	}
 	if m.phase == Starting { // it has no other values
 		m.confirmAll()
 	}

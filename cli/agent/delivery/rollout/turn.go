@@ -126,11 +126,10 @@ func (m *Machine) useAnswer(asked *Report, e Answered) {
 }
 
 func (m *Machine) take(names []string) {
-	next, delay := maps.Clone(m.given), m.now.Sub(m.turn.at)
+	next := maps.Clone(m.given)
 	for _, name := range names {
 		next[name] = m.latest[name]
 	}
 	m.turn = turn{}
 	m.switchTo(next)
-	m.test.delay = delay
 }
