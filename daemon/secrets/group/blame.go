@@ -94,14 +94,14 @@ func isInterruptedAgain(m *Member, r Report) bool {
 	if r.State != Left || !m.HasProbe {
 		return false
 	}
-	return m.WasInterrupted && m.State == Starting
+	return m.Health == Interrupted && m.State == Starting
 }
 
 func (v View) firstVerdict(m *Member, name string, rejection *Rejection) Verdict {
 	switch known := m.Troubles[name]; {
 	case known.IsFailure():
 		return known.Verdict
-	case m.IsBroken: // it did not work before either
+	case m.isBroken(): // it did not work before either
 		return Doubtful
 	case rejection.HasQuit && !v.hasRecovered(name):
 		return Doubtful
@@ -131,7 +131,7 @@ func (m *Member) showsThatItWorks(state State) bool {
 
 func (v View) noteWorking(m *Member) {
 	m.DownSince = time.Time{}
-	m.IsBroken, m.IsLooping, m.WasInterrupted = false, false, false
+	m.Health = Healthy
 	v.compare(m, verdictIfOtherWorks)
 	maps.DeleteFunc(m.Troubles, func(name string, t Trouble) bool { // a failure lasts until the member is steady
 		return !t.IsFailure() && v.facts.IsActive(name, m.Uses[name], t.Fields)
@@ -142,7 +142,7 @@ func (v View) noteDown(m *Member, before State) {
 	if m.State == before {
 		return
 	}
-	if !m.IsBroken {
+	if !m.isBroken() {
 		m.DownSince = v.now
 	}
 	if v.usesTroubledVersion(m) { // its next start may well work
@@ -152,7 +152,11 @@ func (v View) noteDown(m *Member, before State) {
 	if m.showsThatItWorks(before) {
 		return
 	}
-	m.IsBroken, m.IsLooping = true, m.IsBroken
+	if m.isBroken() {
+		m.Health = Looping
+	} else {
+		m.Health = Broken
+	}
 	v.compare(m, verdictIfOtherFails)
 }
 
@@ -203,12 +207,12 @@ func (v View) isCleared(m *Member, name string) bool {
 	if v.facts.IsActive(name, v.Secrets[name].Good, nil) {
 		return true
 	}
-	return (m.IsBroken || !m.HasProbe) && v.facts.HasPassed(name, m.HasProbe)
+	return (m.isBroken() || !m.HasProbe) && v.facts.HasPassed(name, m.HasProbe)
 }
 
 // Blocks reports whether a member prevents the all-clear for a secret, even if it has ended.
 func (v View) Blocks(m *Member, name string) bool {
-	if !m.WasInterrupted || !m.HasProbe || v.facts.IsActive(name, v.lastGood(name), nil) {
+	if m.Health != Interrupted || !m.HasProbe || v.facts.IsActive(name, v.lastGood(name), nil) {
 		return v.hasOpenTrouble(m, name)
 	}
 	return v.awaitsSuccessor(m) || m.State == Starting || v.hasOpenTrouble(m, name)

@@ -102,14 +102,33 @@ type Member struct {
 	// Tested has the versions with which the program has started. Later ones in Uses differ only in fields that it does not use.
 	Tested map[string]Version `json:"tested,omitempty"`
 
-	DownSince      time.Time          `json:"down_since,omitzero"`   // zero if it has worked since
-	IsBroken       bool               `json:"broken,omitempty"`      // it has not come up since then either
-	IsLooping      bool               `json:"looping,omitempty"`     // and a further start has failed too
-	Crashes        int                `json:"crashes,omitempty"`     // since it was last steady, with versions that nothing blames
-	WasInterrupted bool               `json:"interrupted,omitempty"` // it was stopped while it was switching
-	Rejected       uint64             `json:"rejected,omitempty"`    // the attempt of its last rejection
-	Troubles       map[string]Trouble `json:"troubles,omitempty"`
+	DownSince time.Time          `json:"down_since,omitzero"` // zero if it has worked since
+	Health    Health             `json:"-"`                   // see stored.go
+	Crashes   int                `json:"crashes,omitempty"`   // since it was last steady, with versions that nothing blames
+	Rejected  uint64             `json:"rejected,omitempty"`  // the attempt of its last rejection
+	Troubles  map[string]Trouble `json:"troubles,omitempty"`
 }
+
+// Health says how a member has fared since its program last worked. It outlasts a restart, and a [State] does not.
+//
+//	        it is stopped in a switch
+//	Healthy ─────────────────────────► Interrupted
+//	   │                                    │
+//	   └───────── a start fails ────────────┴──► Broken ── another start fails ──► Looping
+//
+// A start counts only if its versions have no [Trouble]. A member that works is Healthy again.
+type Health int
+
+// The values of [Health], from the best to the worst.
+const (
+	Healthy Health = iota
+	Interrupted
+	Broken
+	Looping
+)
+
+// isBroken reports whether the program has failed to come up with versions that nothing blames.
+func (m *Member) isBroken() bool { return m.Health >= Broken }
 
 // State is what a member says about its program.
 type State string
@@ -217,7 +236,7 @@ func (v View) isObsolete(m *Member) bool {
 	if !m.HasEnded() || len(m.Troubles) > 0 {
 		return false
 	}
-	if m.IsBroken || m.WasInterrupted { // a supervisor's pauses grow
+	if m.Health != Healthy { // a supervisor's pauses grow
 		return v.now.Sub(m.Since) > retryDelay
 	}
 	return v.now.Sub(m.Since) > downPause

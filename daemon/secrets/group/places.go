@@ -99,7 +99,7 @@ func (v View) passers(wanted map[string]Use) (passers []*Member) {
 // holdsPlace reports whether the others wait for a member's result.
 func (v View) holdsPlace(m *Member) bool {
 	if m.State == Starting { // only a probe shows when it is ready
-		return m.HasProbe && !m.IsLooping && v.now.Before(m.Until)
+		return m.HasProbe && m.Health != Looping && v.now.Before(m.Until)
 	}
 	return v.IsSwitching(m)
 }
@@ -131,7 +131,7 @@ func (v View) isLastWorking(m *Member) (awaitsReplacement bool) {
 		if other != m && other.IsWorking() {
 			return false
 		}
-		if other.HasEnded() && !other.IsLooping && v.now.Sub(other.Since) < downPause {
+		if other.HasEnded() && other.Health != Looping && v.now.Sub(other.Since) < downPause {
 			awaitsReplacement = true
 		}
 	}
@@ -162,7 +162,7 @@ func (m *Member) IsDown() bool {
 		}
 		return false
 	}
-	return m.State == Down || (m.State == Starting && m.IsLooping)
+	return m.State == Down || (m.State == Starting && m.Health == Looping)
 }
 
 // HasTwoDown reports whether the group has stopped, because too many of its members are down.
@@ -226,7 +226,7 @@ func (v View) isOnTrial(name string, use Use) bool {
 
 // awaitsSuccessor reports whether a member has just been stopped in its switch, perhaps because it was not ready.
 func (v View) awaitsSuccessor(m *Member) bool {
-	return m.State == Left && m.WasInterrupted && v.now.Sub(m.Since) < downPause
+	return m.State == Left && m.Health == Interrupted && v.now.Sub(m.Since) < downPause
 }
 
 // IsSwitching reports whether a member is testing other versions, and its result can still be expected.

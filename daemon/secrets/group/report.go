@@ -78,7 +78,7 @@ func (v View) noteState(m *Member, r Report) {
 	case m.State == Down, m.State == Crashed:
 		v.noteDown(m, before)
 	case m.State == Left && before == Switching && !r.OutlastsCommand:
-		m.WasInterrupted = true
+		m.Health = max(m.Health, Interrupted)
 	}
 	if m.State == Steady && before == Passed {
 		m.Crashes = 0

@@ -187,7 +187,7 @@ func (v View) adviseStart(r Report) map[string]Advice {
 		if last != nil && last.State == Crashed { // while a program works with neither version, its starts get them alternately
 			if v.facts.IsActive(name, last.Uses[name], r.Secrets[name].Fields) {
 				advice.HoldsBack = advice.HoldsBack || v.doubts(last, name)
-			} else if last.IsLooping || last.Crashes >= maxCrashes {
+			} else if last.Health == Looping || last.Crashes >= maxCrashes {
 				advice.HoldsBack = false
 			}
 		}

@@ -332,6 +332,6 @@ func (w *world) logReport(r group.Report, answer group.Answer) {
 		return
 	}
 	advice, m := answer.Secrets[secretName], cmp.Or(w.group.Find(r.Key), &group.Member{})
-	w.logf("    %s is %s with %d; held back: %t, may switch: %t, good: %d, broken: %t %s", r.ID, r.State, r.Secrets[secretName].Given.Number,
-		advice.HoldsBack, answer.MaySwitch, w.group.Secrets[secretName].Good.Number, m.IsBroken, m.Troubles[secretName].Verdict)
+	w.logf("    %s is %s with %d; held back: %t, may switch: %t, good: %d, health: %d %s", r.ID, r.State, r.Secrets[secretName].Given.Number,
+		advice.HoldsBack, answer.MaySwitch, w.group.Secrets[secretName].Good.Number, m.Health, m.Troubles[secretName].Verdict)
 }
