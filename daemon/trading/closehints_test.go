@@ -13,6 +13,7 @@ func TestCloseSaysWhichNameIsUnknown(t *testing.T) {
 			"--field api_key=@$DIR/key --field secret=@$DIR/secret --out $DIR/bot")
 		f.Fails("close --credential trading/bot --symbol BTCUSTD --dry-run", "leave out --symbol", "!warder resume")
 		f.Fails("close --credential trading/bot --symbol BTCUSTD --yes", "leave out --symbol", "warder resume")
+		f.Warder("identity create workload:trading/other --out $DIR/other")
 		f.Fails("close trading/other --dry-run", "add --credential NAME")
 	})
 }
