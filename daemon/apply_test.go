@@ -197,7 +197,6 @@ func TestApplyPrunesAndProtectsBots(t *testing.T) {
 		f.Warder(applyConfig, `-max_position: 100\n +\+max_position: 50`, "done")
 		f.Warder("status", "(?i)halt")
 
-		f.Warder("identity groups workload:shop/grid --yes") // its policy still makes it a bot
 		editConfig(f, limitFile, "", "shop/workloads/grid.yaml", "", "shop/workloads/db.yaml", "", "shop/policies", "")
 		f.Warder(applyConfig, `\Ano changes`)
 		expectExit(f, 1, applyConfig+" --prune", "no policies of shop at all", noneDone)

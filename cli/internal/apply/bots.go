@@ -1,11 +1,11 @@
 package apply
 
 import (
-	"errors"
+	"slices"
 
-	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/failure"
+	"warder/internal/remedy"
 )
 
 // botList is a node's answer to the question which bots a namespace has.
@@ -16,15 +16,12 @@ type botList struct {
 
 // reasonToKeepForBot returns why a workload, a policy or a limit stays because of a bot, or "".
 func (c *cluster) reasonToKeepForBot(p *plan, r ref) string {
-	list := c.botsIn(r.namespace)
+	list := c.botsIn(p, r.namespace)
 	if list.err != nil {
 		return "it may belong to a bot: " + failure.Summary(list.err)
 	}
 	for _, bot := range list.bots {
 		who := ref{kind: workload, namespace: r.namespace, name: bot.GetName()}
-		if p.stored[who].isDisabled() { // it trades no more
-			continue
-		}
 		isItsPolicy := r.kind == policy && r.name == bot.GetPolicy()
 		isForIt := r.identity == "" || identityRef(r.principal()) == who
 		isItsLimit := r.kind == limit && r.name == bot.GetCredential() && isForIt
@@ -35,15 +32,17 @@ func (c *cluster) reasonToKeepForBot(p *plan, r ref) string {
 	return ""
 }
 
-// botsIn asks the node once for each namespace. Without trading, there are no bots.
-func (c *cluster) botsIn(namespace string) botList {
-	list, isKnown := c.bots[namespace]
-	if !isKnown {
-		reply, err := c.Bots.ListBots(c.Context(), &warderv1.ListBotsRequest{Namespace: namespace})
-		if !errors.Is(err, client.ErrProductOff) {
-			list = botList{reply.GetBots(), err}
-		}
-		c.bots[namespace] = list
+// botsIn asks the node once, and only if the namespace can have a bot: trading may be switched off.
+func (c *cluster) botsIn(p *plan, namespace string) botList {
+	if list, isKnown := c.bots[namespace]; isKnown {
+		return list
 	}
-	return list
+	for r, o := range p.stored {
+		if r.namespace == namespace && !o.isDisabled() && slices.Contains(o.groups(), remedy.BotGroup) {
+			reply, err := c.Bots.ListBots(c.Context(), &warderv1.ListBotsRequest{Namespace: namespace})
+			c.bots[namespace] = botList{reply.GetBots(), err}
+			break
+		}
+	}
+	return c.bots[namespace]
 }
