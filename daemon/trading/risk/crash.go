@@ -1,17 +1,18 @@
 package risk
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"warder/api/verify"
 	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/requests/audit"
-	"warder/daemon/core/requests/problem"
 	"warder/daemon/exchange/money"
 	"warder/daemon/trading/risk/timing"
 	"warder/internal/wait"
@@ -19,8 +20,8 @@ import (
 	"warder/keystore/kvjson"
 )
 
-// errTurnoverUnknown means that an order's audit record does not say what it has spent, as in release 0.8.0.
-var errTurnoverUnknown = problem.Internal("an audit record has no turnover")
+// countsMarker precedes the turnover in the text of an audit record. Records of releases before 0.9.0 have it only there.
+const countsMarker = "; counts "
 
 // heldQuota is the turnover that a process had reserved and not spent at its last transaction. Whatever it has spent since is in its audit
 // log from Index on, because no order leaves a node before its record is on disk.
@@ -86,7 +87,7 @@ func (q *Quotas) ReturnCrashed(ctx context.Context) error {
 
 func (q *Quotas) returnHeld(ctx context.Context, scope limitScope, process string, from uint64) error {
 	spent, err := q.spentSince(ctx, scope, from)
-	if errors.Is(err, audit.ErrDeleted) || errors.Is(err, errTurnoverUnknown) { // the reservation stays spent
+	if errors.Is(err, audit.ErrDeleted) { // the reservation stays spent
 		return nil
 	} else if err != nil {
 		return fmt.Errorf("read what the node had spent of the limit of %s: %w", scope, err)
@@ -129,21 +130,23 @@ func (q *Quotas) spentSince(ctx context.Context, scope limitScope, from uint64) 
 	return spent, nil
 }
 
-// turnoverOf returns what an allowed request has spent. One that no limit has decided has spent nothing.
-func turnoverOf(r verify.Record) (none money.Amount, err error) {
+// turnoverOf returns what an allowed request has spent. One that no limit has counted has spent nothing.
+func turnoverOf(r verify.Record) (money.Amount, error) {
+	var text string
 	for _, input := range r.Inputs {
-		switch input.Name {
-		case verify.NoteTurnover:
-			value, isNumber := money.ParsePlain(input.Text)
-			if !isNumber {
-				return none, fmt.Errorf("its turnover is %q", input.Text)
-			}
-			return value, nil
-		case verify.NoteLimits:
-			err = errTurnoverUnknown
+		if input.Name == verify.NoteTurnover {
+			text = input.Text
+			break
+		}
+		if input.Name == verify.NoteLimits {
+			_, text, _ = strings.Cut(input.Text, countsMarker)
 		}
 	}
-	return none, err
+	value, isNumber := money.ParsePlain(cmp.Or(text, "0"))
+	if !isNumber {
+		return value, fmt.Errorf("its turnover is %q", text)
+	}
+	return value, nil
 }
 
 // awaitCrashedQuota calls ReturnCrashedQuota until it succeeds. It fails while the node is sealed or has no quorum.

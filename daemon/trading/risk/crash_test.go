@@ -1,16 +1,15 @@
 package risk
 
 import (
-	"errors"
 	"testing"
 
 	"warder/api/verify"
 )
 
-func TestOrderWithoutANotedTurnoverReturnsNoReservation(t *testing.T) {
+func TestTurnoverOfAnAuditRecord(t *testing.T) {
 	limits := verify.Input{Name: verify.NoteLimits, Text: "within limit bot; counts 50"}
-	if _, err := turnoverOf(verify.Record{Inputs: []verify.Input{limits}}); !errors.Is(err, errTurnoverUnknown) {
-		t.Errorf("an order of release 0.8.0: got %v, want %v", err, errTurnoverUnknown)
+	if value, err := turnoverOf(verify.Record{Inputs: []verify.Input{limits}}); err != nil || value.String() != "50" {
+		t.Errorf("an order of release 0.8.0: got %s and %v, want 50", value, err)
 	}
 	noted := verify.Input{Name: verify.NoteTurnover, Text: "60"}
 	if value, err := turnoverOf(verify.Record{Inputs: []verify.Input{limits, noted}}); err != nil || value.String() != "60" {

@@ -24,7 +24,6 @@ func Summarize(used Reservation, err error) string {
 		return refusal.summary
 	}
 	const flagged = "sent with the exchange's flag for exits"
-	const countsMarker = "; counts " // after a crash and a return to release 0.8.0, the node reads the value from here
 	value, counts := used.Turnover()
 	if used.NeedsExitFlag() && !counts {
 		return strings.TrimSuffix(flagged+", "+used.summarizeLimits(), ", ")
