@@ -15,6 +15,13 @@ import (
 )
 
 func newHSMCmd(sess *session.Session) *cobra.Command {
+	return command.Parent("hsm", "Try a hardware security module or AWS KMS, and find a removed node's keys",
+		command.Uses("format timeout", newHSMCheckCmd(sess)),
+		newHSMKeysCmd(sess),
+		command.Uses("format timeout", newHSMPolicyCmd(sess)))
+}
+
+func newHSMCheckCmd(sess *session.Session) *cobra.Command {
 	var token session.HSMToken
 	check := &cobra.Command{
 		Use:   "check",
@@ -46,8 +53,7 @@ Run it as the user that will run the node. It exits with 1 if a node cannot use 
 	for _, ofToken := range []string{"module", "label", "serial", "pin", "init-args", "root-key-bits"} {
 		check.MarkFlagsMutuallyExclusive("kms-region", ofToken)
 	}
-	return command.Parent("hsm", "Try a hardware security module or AWS KMS, and find a removed node's keys",
-		command.Uses("format timeout", check), newHSMKeysCmd(sess), command.Uses("format timeout", newHSMPolicyCmd(sess)))
+	return check
 }
 
 // addTokenFlags adds the flags that say where a PKCS#11 token is.
