@@ -134,7 +134,7 @@ func (f *anyExchanges) ServeHTTP(w http.ResponseWriter, connect *http.Request) {
 			return
 		}
 		r.URL.Host = host
-		response := f.answer(r) //nolint:bodyclose // it is in memory
+		response := f.answer(r)
 		_, _ = io.Copy(io.Discard, r.Body)
 		if response.Write(conn) != nil {
 			return
