@@ -45,7 +45,7 @@ func (s botService) InspectBot(ctx context.Context, request *warderv1.InspectBot
 		return nil, err
 	}
 	b := &bot.Stored{Identity: who, Credential: of, Profile: profile, Policies: s.policies}
-	response := &warderv1.InspectBotResponse{Nodes: uint32(len(s.controls.Rules.Outage().Members(ctx)))}
+	response := &warderv1.InspectBotResponse{Nodes: uint32(len(s.controls.Rules.Outage().Members(ctx)))} //nolint:gosec // a few nodes
 	for _, class := range slices.Sorted(maps.Keys(exchange.EndpointClasses)) {
 		if c := exchange.EndpointClasses[class]; b.CouldPermitClass(policy.CredentialUse, c) || b.CouldPermitClass(policy.CredentialSign, c) {
 			response.Classes = append(response.Classes, class)

@@ -155,7 +155,9 @@ func openRequest(c Config, pin, known []byte) [][]byte {
 		nodeKey = c.NodeKey[:]
 	}
 	return [][]byte{
-		[]byte(c.Module), []byte(c.Label), []byte(c.Serial), []byte(c.Init), pin, {byte(c.Sessions)}, known, small, []byte(c.Owner), nodeKey,
+		[]byte(c.Module), []byte(c.Label), []byte(c.Serial), []byte(c.Init), pin,
+		{byte(c.Sessions)}, //nolint:gosec // the configuration allows fewer than 256
+		known, small, []byte(c.Owner), nodeKey,
 	}
 }
 

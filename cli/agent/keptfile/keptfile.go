@@ -53,7 +53,7 @@ func (k Keeper) Keep(ctx context.Context, file File, fetch func(ctx context.Cont
 	}
 	mustRunHook := true // also at the start, because an earlier run may have ended between the two steps
 	// The first pause is random, so that agents that start together do not run their hooks together.
-	for pause := file.Refresh - rand.N(file.Refresh); ; pause = file.Refresh {
+	for pause := file.Refresh - rand.N(file.Refresh); ; pause = file.Refresh { //nolint:gosec // it only spreads the requests
 		k.FollowAuthority(ctx)
 		old, missing := os.ReadFile(file.Path)
 		content, err := fetch(ctx, old)
