@@ -62,7 +62,7 @@ func (m *member) Status(ctx context.Context) (*warderv1.GetStatusResponse, error
 	}
 	answer.Hsm, answer.Warnings = m.hsmStatus(ctx)
 	for _, parts := range m.parts {
-		answer.Warnings = append(answer.Warnings, parts.Attention.Warnings(ctx)...)
+		parts.Attention.AddWarnings(ctx, answer)
 		if parts.Status != nil {
 			parts.Status(ctx, answer)
 		}

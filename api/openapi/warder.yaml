@@ -1372,6 +1372,10 @@ components:
           type: boolean
           title: limit_not_enforced
           description: True if one of the bot's limits only observes.
+        unopenedStream:
+          type: string
+          title: unopened_stream
+          description: The note about a bot whose WebSocket does not reach its agent, or empty.
       title: BotStatus
       additionalProperties: false
       description: BotStatus is the state of a workload that trades with a credential.
@@ -6198,6 +6202,12 @@ components:
             type: string
           title: products_off
           description: 'The products that are turned off: "trading" and "devices".'
+        listedWarnings:
+          type: array
+          items:
+            type: string
+          title: listed_warnings
+          description: 'Those of the warnings that a list of their own shows too: open alerts, and secrets that expire.'
       title: GetStatusResponse
       additionalProperties: false
     warder.v1.GetUpgradeStatusRequest:

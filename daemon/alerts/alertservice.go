@@ -125,7 +125,9 @@ func (w *watcher) warnings(ctx context.Context) (warnings []attention.Condition)
 		}
 	}
 	if count > 0 {
-		warnings = append(warnings, attention.New("read them with warder alert list, and acknowledge each with warder alert ack", "alerts are open (%d)", count))
+		open := attention.New("read them with warder alert list, and acknowledge each with warder alert ack", "alerts are open (%d)", count)
+		open.IsListed = true
+		warnings = append(warnings, open)
 	}
 	return slices.Concat(warnings, attention.Notices(w.blockedBots(ctx)), w.unreviewedWarnings(ctx))
 }

@@ -261,7 +261,7 @@ func (s botStates) judge(ctx context.Context, who *registry.Identity, of credent
 	status := botstate.Judge(facts)
 	bot := &warderv1.BotStatus{
 		Identity: rpc.FromPrincipal(who.Principal), Credential: facts.Credential, State: string(status.State), Title: status.Title(),
-		Reason: status.Reason, NextStep: status.NextStep, Notes: status.Notes,
+		Reason: status.Reason, NextStep: status.NextStep, Notes: status.Notes, UnopenedStream: status.UnopenedStream,
 	}
 	bot.LimitNotEnforced = slices.ContainsFunc(limits, func(l risk.Limit) bool { return l.Observe })
 	return bot, nil

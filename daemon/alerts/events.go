@@ -13,7 +13,6 @@ import (
 	"warder/daemon/core/authorization/approval"
 	"warder/daemon/core/authorization/identity"
 	"warder/daemon/trading/risk"
-	"warder/daemon/trading/risk/loss"
 )
 
 const (
@@ -73,10 +72,10 @@ func haltEvent(h *risk.Halt) notify.Event {
 		next = "\nTo trade on from the present result: " + resumeCommand(h)
 	}
 	id := []any{event, h.Scope, h.At.Unix(), h.ReduceOnly}
-	if corrections := strings.Count(h.Reason, loss.ErrFalseHalt.Error()); corrections > 0 { // that is news, and so is a real loss after it
-		id = append(id, corrections, h.IsFalse())
+	if h.Corrections > 0 { // that is news, and so is a real loss after it
+		id = append(id, h.Corrections, h.IsFalse)
 	}
-	if h.IsFalse() {
+	if h.IsFalse {
 		title = "Warder: trading is halted for a loss that was not real"
 	}
 	if h.ReduceOnly {

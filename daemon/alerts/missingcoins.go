@@ -40,12 +40,10 @@ func (w *watcher) reportMissing(ctx context.Context, of credential.Handle, a *fo
 	if err != nil {
 		return err
 	}
-	causes := []detect.Kind{detect.ForeignTransfer, detect.Outflow, detect.Liquidation}
 	for _, m := range a.unexplained {
 		if slices.ContainsFunc(alerts, func(other watch.Alert) bool {
 			isNear := other.LastSeen.After(m.At.Add(-explanationLead))
-			isCause := slices.Contains(causes, other.Kind) || detect.NamesOrder(other.Kind, other.Summary)
-			return isCause && other.Credential == of.String() && isNear && strings.Contains(other.Summary, m.Asset)
+			return other.Credential == of.String() && isNear && strings.Contains(other.Moved, m.Asset)
 		}) {
 			continue
 		}
@@ -58,12 +56,12 @@ func (w *watcher) reportMissing(ctx context.Context, of credential.Handle, a *fo
 	return nil
 }
 
-// mayRaiseSoon reports whether an unknown order of an account waits to be judged, or a finding about one to be stored.
+// mayRaiseSoon reports whether an unknown order of an account waits to be judged, or a finding about its balances to be stored.
 func (w *watcher) mayRaiseSoon(of credential.Handle) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, f := range w.unraised {
-		if detect.NamesOrder(f.Kind, f.Summary) && f.Credential == of.String() {
+		if f.Moved != "" && f.Credential == of.String() {
 			return true
 		}
 	}

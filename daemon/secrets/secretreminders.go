@@ -43,7 +43,7 @@ func (s secretService) expiringAfter(ctx context.Context, earliest time.Time) ([
 			Remedy:   fmt.Sprintf("store a new value with warder secret rotate %s, or correct the date with warder secret annotate", c.Handle),
 			IsUrgent: true, IsShownTo: func(ctx context.Context) bool { return rpc.Permits(ctx, policy.CredentialRead, c.Handle.Resource()) },
 			Kind: attention.KeyEnding, Subject: fmt.Sprintln(c.Handle, expires.Unix()), Namespace: c.Handle.Namespace,
-			Title: fmt.Sprintf("the secret %s needs a replacement", c.Handle),
+			Title: fmt.Sprintf("the secret %s needs a replacement", c.Handle), IsListed: true,
 		}
 	}), err
 }

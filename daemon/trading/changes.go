@@ -127,8 +127,7 @@ func judgeResume(_ context.Context, tx *kv.Tx, change *access.Change) error {
 	for _, h := range halts {
 		if h.Scope.IsSame(change.Target.Object.(risk.Scope)) {
 			isHalted = true
-			reason, _, _ := strings.Cut(h.Reason, ";") // Warder adds what has happened since
-			change.Replaces(h.At, h.By, reason)
+			change.Replaces(h.At, h.By, h.ReduceOnly) // not the reason, to which Warder adds what has happened since
 		}
 	}
 	request := change.Message.(*warderv1.ResumeTradingRequest)

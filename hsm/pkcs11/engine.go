@@ -149,7 +149,8 @@ func (e *engine) checkBeforeLogin(token p11.TokenInfo) error {
 	case flags&p11.CKF_USER_PIN_LOCKED != 0:
 		return e.errorf(hsm.ErrPINLocked, "the PIN is locked, so no login was tried: let the token's security officer reset the PIN")
 	case flags&p11.CKF_USER_PIN_FINAL_TRY != 0:
-		return e.errorf(hsm.ErrPINRefused, "one attempt is left before the PIN is locked, %s: correct the PIN where the node reads it, then log in once with the vendor's tool", noLoginTried)
+		return e.errorf(errLastAttempt, "one attempt is left before the PIN is locked, so no login was tried: "+
+			"correct the PIN where the node reads it, then log in once with the vendor's tool")
 	case most != p11.CK_EFFECTIVELY_INFINITE && most != p11.CK_UNAVAILABLE_INFORMATION && most < need:
 		return e.errorf(hsm.ErrUnavailable, "allows only %d sessions, but Warder needs %d: reduce hsm.sessions (Warder opens two more than configured)", most, need)
 	}

@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"warder/hsm"
@@ -17,9 +16,10 @@ const (
 	pinReadInterval = time.Second
 	// maxRefusedPINs is the number of wrong PINs in a row after which each further login needs an operator. Many tokens lock at three.
 	maxRefusedPINs = 2
-	// noLoginTried is in the text of a refusal for which the token has not seen the PIN.
-	noLoginTried = "so no login was tried"
 )
+
+// errLastAttempt is a refusal for which the token has not seen the PIN.
+var errLastAttempt = fmt.Errorf("%w", hsm.ErrPINRefused)
 
 type pinHash [sha256.Size]byte
 
@@ -50,7 +50,7 @@ func isLoginRefusal(err error) bool {
 func (h *childSupervisor) recordRefusal(pin pinHash, err error) {
 	h.config.Logger.Error("hsm login refused; Warder does not try this PIN again", "error", err)
 	l := &h.login
-	isWrong := errors.Is(err, hsm.ErrPINRefused) && !strings.Contains(err.Error(), noLoginTried)
+	isWrong := errors.Is(err, hsm.ErrPINRefused) && !errors.Is(err, errLastAttempt)
 	if isWrong {
 		l.refused[pin] = err
 	}

@@ -94,11 +94,11 @@ type replyStatus uint8
 
 var errorsByStatus = []error{
 	hsm.ErrKeyNotFound, hsm.ErrPINRefused, hsm.ErrPINLocked, hsm.ErrModuleMissing, hsm.ErrTokenMissing,
-	hsm.ErrMechanism, hsm.ErrTokenFull, hsm.ErrTimeout, hsm.ErrUnavailable, hsm.ErrBadInput, hsm.ErrLockedOut,
+	hsm.ErrMechanism, hsm.ErrTokenFull, hsm.ErrTimeout, hsm.ErrUnavailable, hsm.ErrBadInput, hsm.ErrLockedOut, errLastAttempt,
 }
 
 func statusOf(err error) replyStatus {
-	for i, sentinel := range errorsByStatus {
+	for i, sentinel := range slices.Backward(errorsByStatus) { // errLastAttempt wraps an earlier one
 		if errors.Is(err, sentinel) {
 			return replyStatus(i + 1)
 		}

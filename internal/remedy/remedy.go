@@ -22,9 +22,6 @@ const BotPolicyPrefix = "bot-"
 // ModelGroup is the group of the bots that a language model drives. Their own refusals name no command, because a model may run it.
 const ModelGroup = "warder-models"
 
-// OpenStream ends the note about a bot whose WebSocket does not reach its agent.
-const OpenStream = "Its WebSocket library may ignore the proxy; docs/guides/websockets.md has the settings."
-
 // Scope selects trading, as the flags of "warder halt" do. An empty field matches everything.
 type Scope struct {
 	Namespace, Credential string // the credential's namespace and name

@@ -42,8 +42,10 @@ type BotStatus struct {
 	Notes []string `protobuf:"bytes,7,rep,name=notes,proto3" json:"notes,omitempty"`
 	// True if one of the bot's limits only observes.
 	LimitNotEnforced bool `protobuf:"varint,8,opt,name=limit_not_enforced,json=limitNotEnforced,proto3" json:"limit_not_enforced,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// The note about a bot whose WebSocket does not reach its agent, or empty.
+	UnopenedStream string `protobuf:"bytes,9,opt,name=unopened_stream,json=unopenedStream,proto3" json:"unopened_stream,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *BotStatus) Reset() {
@@ -130,6 +132,13 @@ func (x *BotStatus) GetLimitNotEnforced() bool {
 		return x.LimitNotEnforced
 	}
 	return false
+}
+
+func (x *BotStatus) GetUnopenedStream() string {
+	if x != nil {
+		return x.UnopenedStream
+	}
+	return ""
 }
 
 type ListBotStatusesRequest struct {
@@ -233,7 +242,7 @@ var File_warder_v1_botstatus_proto protoreflect.FileDescriptor
 
 const file_warder_v1_botstatus_proto_rawDesc = "" +
 	"\n" +
-	"\x19warder/v1/botstatus.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x16warder/v1/common.proto\"\x82\x02\n" +
+	"\x19warder/v1/botstatus.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x16warder/v1/common.proto\"\xab\x02\n" +
 	"\tBotStatus\x120\n" +
 	"\bidentity\x18\x01 \x01(\v2\x14.warder.v1.PrincipalR\bidentity\x12\x1e\n" +
 	"\n" +
@@ -244,7 +253,8 @@ const file_warder_v1_botstatus_proto_rawDesc = "" +
 	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x1b\n" +
 	"\tnext_step\x18\x06 \x01(\tR\bnextStep\x12\x14\n" +
 	"\x05notes\x18\a \x03(\tR\x05notes\x12,\n" +
-	"\x12limit_not_enforced\x18\b \x01(\bR\x10limitNotEnforced\"\x80\x01\n" +
+	"\x12limit_not_enforced\x18\b \x01(\bR\x10limitNotEnforced\x12'\n" +
+	"\x0funopened_stream\x18\t \x01(\tR\x0eunopenedStream\"\x80\x01\n" +
 	"\x16ListBotStatusesRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x12%\n" +
 	"\x0eall_namespaces\x18\x02 \x01(\bR\rallNamespaces\"C\n" +

@@ -735,9 +735,11 @@ type GetStatusResponse struct {
 	// True if the node is up to date, and the cluster has neither a halt nor a credential that bots can use.
 	TradingUnused bool `protobuf:"varint,40,opt,name=trading_unused,json=tradingUnused,proto3" json:"trading_unused,omitempty"`
 	// The products that are turned off: "trading" and "devices".
-	ProductsOff   []string `protobuf:"bytes,45,rep,name=products_off,json=productsOff,proto3" json:"products_off,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	ProductsOff []string `protobuf:"bytes,45,rep,name=products_off,json=productsOff,proto3" json:"products_off,omitempty"`
+	// Those of the warnings that a list of their own shows too: open alerts, and secrets that expire.
+	ListedWarnings []string `protobuf:"bytes,46,rep,name=listed_warnings,json=listedWarnings,proto3" json:"listed_warnings,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *GetStatusResponse) Reset() {
@@ -1004,6 +1006,13 @@ func (x *GetStatusResponse) GetTradingUnused() bool {
 func (x *GetStatusResponse) GetProductsOff() []string {
 	if x != nil {
 		return x.ProductsOff
+	}
+	return nil
+}
+
+func (x *GetStatusResponse) GetListedWarnings() []string {
+	if x != nil {
+		return x.ListedWarnings
 	}
 	return nil
 }
@@ -1557,8 +1566,7 @@ const file_warder_v1_system_proto_rawDesc = "" +
 	"\bidentity\x18\x01 \x01(\v2\x13.warder.v1.IdentityR\bidentity\x128\n" +
 	"\vcertificate\x18\x02 \x01(\v2\x16.warder.v1.CertificateR\vcertificate\x12\x1c\n" +
 	"\tendpoints\x18\x03 \x03(\tR\tendpoints\"\x12\n" +
-	"\x10GetStatusRequest\"\xf2\n" +
-	"\n" +
+	"\x10GetStatusRequest\"\x9b\v\n" +
 	"\x11GetStatusResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x1d\n" +
 	"\n" +
@@ -1601,7 +1609,8 @@ const file_warder_v1_system_proto_rawDesc = "" +
 	"\tmore_bots\x18\x1f \x01(\rR\bmoreBots\x12,\n" +
 	"\x05local\x18# \x01(\v2\x16.warder.v1.LocalStatusR\x05local\x12%\n" +
 	"\x0etrading_unused\x18( \x01(\bR\rtradingUnused\x12!\n" +
-	"\fproducts_off\x18- \x03(\tR\vproductsOff\"\xa1\x01\n" +
+	"\fproducts_off\x18- \x03(\tR\vproductsOff\x12'\n" +
+	"\x0flisted_warnings\x18. \x03(\tR\x0elistedWarnings\"\xa1\x01\n" +
 	"\vLocalStatus\x12\x1d\n" +
 	"\n" +
 	"api_listen\x18\x01 \x01(\tR\tapiListen\x12\x1d\n" +

@@ -75,8 +75,8 @@ async function approvalsTile() {
 async function nodeList() {
   const { nodes } = await read("nodes");
   const ofBackups = (may("backup.read") && (await read("GetBackupStatus").catch(() => undefined))?.warnings) || []; // its own panel shows the error
-  const isShownElsewhere = (/** @type {string} */ text) => ofBackups.includes(text) || /^(alerts are open|the secret .* (expires|has expired) at )/.test(text);
-  const warnings = new Set(nodes.flatMap((node) => node.status?.warnings ?? []).filter((text) => !isShownElsewhere(text)));
+  const shownElsewhere = [...ofBackups, ...nodes.flatMap((node) => node.status?.listedWarnings ?? [])];
+  const warnings = new Set(nodes.flatMap((node) => node.status?.warnings ?? []).filter((text) => !shownElsewhere.includes(text)));
   return [
     table(["Node", "State", "HSM", "Version", "Started"], nodes.map(({ id, address, status, error }) => [
       [h("strong", {}, id), detail(address)],

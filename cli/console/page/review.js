@@ -67,8 +67,8 @@ const coverageOf = ({ since, until, requests, nodes, gaps }) => [
 /** Returns an element that fills itself with the replay of a request for approval. Nobody has to wait for it. @param {string} hash */
 export function replayOf(hash) {
   const element = h("div", { class: "replay" }, note("Replaying the recorded requests…"));
-  /** @param {string} line */
-  const draw = (line) => (/^(would|not) /.test(line) ? warning : note)(sentence(withLocalTimes(line)));
+  /** @param {{ text: string, isWarning: boolean }} line */
+  const draw = ({ text, isWarning }) => (isWarning ? warning : note)(sentence(withLocalTimes(text)));
   read("replay", { hash }).then(
     ({ lines }) => show(element, lines && [h("h3", {}, "Replay of the recorded requests"), lines.map(draw)]),
     (/** @type {unknown} */ error) => show(element, problem(error)));

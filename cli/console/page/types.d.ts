@@ -13,6 +13,7 @@ export interface Scope { namespace?: string; credential?: string; broker?: strin
 export interface Halt { scope?: Scope; reduceOnly: boolean; reason: string; haltedBy?: Principal; haltedAt: string; byLossLimit: boolean; byDrawdown?: boolean; byAlert?: string }
 export interface Status {
   version: string; role: string; sealed: boolean; leaderId: string; startedAt: string; problems: string[]; warnings: string[];
+  listedWarnings: string[];
   hsm?: { tokenLabel: string; software: boolean; healthy: boolean; detail: string };
   endingCertificates: { principal: Principal; notAfter: string }[]; moreEndingCertificates: number;
 }
@@ -119,7 +120,7 @@ export interface Results {
   searchAudit: { records: AuditRecord[]; older: string; missing: string };
   exportAudit: { csv: string; count: number; missing: string };
   review: { resource: string; unused?: ReviewedObject[]; kept?: ReviewedObject[]; users?: SecretUser[]; coverage: Coverage };
-  replay: { lines: string[] | null };
+  replay: { lines: { text: string; isWarning: boolean }[] | null };
   chart: { width: number; height: number; shapes: Shape[] };
   AcknowledgeAlert: { alert: Alert };
   Approve: { approval: Approval };

@@ -102,7 +102,7 @@ func (e exposure) addRows(t *output.Table) {
 	}
 	t.AppendText("\n")
 	for _, line := range e.coverage.lines() {
-		t.Row(strings.TrimSuffix(line, withTodaysGroups))
+		t.Row(strings.TrimSuffix(line.Text, withTodaysGroups))
 	}
 }
 

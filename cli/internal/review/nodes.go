@@ -39,14 +39,15 @@ const LastSeenNotice = "people from an identity provider count with the groups t
 
 const withTodaysGroups = ", with today's groups"
 
-func (c Coverage) lines() []string {
-	lines := []string{fmt.Sprintf("covers %s from %s to %s on %s (%s)"+withTodaysGroups, output.Count(c.Requests, "request"),
-		c.Since.Format(time.RFC3339), c.Until.Format(time.RFC3339), output.Count(len(c.Nodes), "node"), strings.Join(c.Nodes, ", "))}
+func (c Coverage) lines() []Line {
+	covers := fmt.Sprintf("covers %s from %s to %s on %s (%s)"+withTodaysGroups, output.Count(c.Requests, "request"),
+		c.Since.Format(time.RFC3339), c.Until.Format(time.RFC3339), output.Count(len(c.Nodes), "node"), strings.Join(c.Nodes, ", "))
+	lines := []Line{{Text: covers}}
 	if c.UsesLastMappedGroups {
-		lines = append(lines, LastSeenNotice)
+		lines = append(lines, Line{Text: LastSeenNotice})
 	}
 	for _, gap := range c.Gaps {
-		lines = append(lines, "not covered: "+gap)
+		lines = append(lines, Line{Text: "not covered: " + gap, IsWarning: true})
 	}
 	return lines
 }

@@ -51,7 +51,7 @@ You need audit.read, or policy.review in the policy's namespace. The exit code i
 			r := addDifferences(messages, coverage)
 			return cmp.Or(c.Show(r, func(t *output.Table) {
 				for _, line := range r.lines(len(r.Differences)) {
-					t.Row(line)
+					t.Row(line.Text)
 				}
 			}), coverage.check())
 		}),
@@ -165,8 +165,15 @@ var verbs = map[warderv1.ReplayOutcome]string{
 	warderv1.ReplayOutcome_REPLAY_OUTCOME_FEWER_STEPS:  "would have dropped a factor or approval from",
 }
 
+// Line is one sentence about a replay.
+type Line struct {
+	Text string `json:"text"`
+	// IsWarning is set for a difference, and for what the replay does not cover.
+	IsWarning bool `json:"isWarning"`
+}
+
 // lines returns the replay as sentences, with at most limit differences of each outcome.
-func (r replay) lines(limit int) (lines []string) {
+func (r replay) lines(limit int) (lines []Line) {
 	seen := map[warderv1.ReplayOutcome]int{}
 	for _, d := range r.Differences {
 		seen[d.outcome]++
@@ -178,12 +185,12 @@ func (r replay) lines(limit int) (lines []string) {
 		if d.Requests == 0 {
 			line = fmt.Sprintf("a request %s %s, whose program may still run", what, r.Coverage.ago(d.LastAt))
 		}
-		lines = append(lines, strings.TrimSuffix(cmp.Or(verbs[d.outcome], d.Outcome)+" "+line+": "+d.Detail, ": "))
+		lines = append(lines, Line{Text: strings.TrimSuffix(cmp.Or(verbs[d.outcome], d.Outcome)+" "+line+": "+d.Detail, ": "), IsWarning: true})
 	}
 	if more := len(r.Differences) - len(lines); more > 0 {
-		lines = append(lines, fmt.Sprintf("and %d more, which warder policy replay lists", more))
+		lines = append(lines, Line{Text: fmt.Sprintf("and %d more, which warder policy replay lists", more)})
 	} else if len(lines) == 0 {
-		lines = append(lines, "no difference in the covered requests")
+		lines = append(lines, Line{Text: "no difference in the covered requests"})
 	}
 	return append(lines, r.Coverage.lines()...)
 }
@@ -195,7 +202,7 @@ const (
 
 // Summary replays changes for somebody who is about to make or approve them. It is only advice: it takes at most two seconds, asks the
 // person nothing, and cannot fail. It is empty for a caller who lacks the right. arguments are those of "warder policy replay", for a hint.
-func Summary(ctx context.Context, c *session.Client, arguments string, changes ...*warderv1.PolicyChange) []string {
+func Summary(ctx context.Context, c *session.Client, arguments string, changes ...*warderv1.PolicyChange) []Line {
 	if len(changes) == 0 || c.Config.Certificate == nil || c.Config.Token != nil { // a node would record a refusal
 		return nil
 	}
@@ -203,8 +210,8 @@ func Summary(ctx context.Context, c *session.Client, arguments string, changes .
 	defer cancel()
 	deadline, _ := ctx.Deadline()
 	isLate := func() bool { return time.Until(deadline) < summaryTime/100 } // a node rounds the time limit down
-	leftOut := func(why string) []string {
-		return []string{"left out, because " + why + "; see warder policy replay " + arguments}
+	leftOut := func(why string) []Line {
+		return []Line{{Text: "left out, because " + why + "; see warder policy replay " + arguments}}
 	}
 	listed, err := service(c).ListReviewNodes(ctx, &warderv1.ListReviewNodesRequest{Namespace: namespaceOf(changes)})
 	switch {
@@ -230,7 +237,7 @@ func Summary(ctx context.Context, c *session.Client, arguments string, changes .
 }
 
 // summary has details only if there is a difference or a gap. It is empty if there was nothing to replay.
-func (r replay) summary() []string {
+func (r replay) summary() []Line {
 	switch covered := r.Coverage; {
 	case len(r.Differences) > 0 || len(covered.Gaps) > 0 || covered.UsesLastMappedGroups:
 		return r.lines(summaryLines)
@@ -238,7 +245,7 @@ func (r replay) summary() []string {
 		return nil
 	default:
 		requests := output.Count(covered.Requests, "request")
-		return []string{"no difference in " + requests + " since " + covered.Since.Format(time.RFC3339)}
+		return []Line{{Text: "no difference in " + requests + " since " + covered.Since.Format(time.RFC3339)}}
 	}
 }
 
@@ -250,7 +257,7 @@ func PrintSummary(c *session.Client, arguments string, changes ...*warderv1.Poli
 	}
 	lines := Summary(c.Context(), c, arguments, changes...)
 	for _, line := range lines {
-		c.Notice("replay: " + line)
+		c.Notice("replay: " + line.Text)
 	}
 	return len(lines) > 0
 }

@@ -177,6 +177,6 @@ func (r *Review) addRows(t *output.Table) {
 	}
 	t.AppendText("\n")
 	for _, line := range r.Coverage.lines() {
-		t.Row(line)
+		t.Row(line.Text)
 	}
 }

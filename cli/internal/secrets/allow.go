@@ -80,7 +80,7 @@ func replayReplacement(c *session.Client, p secretpermit.Permit) (warnings []str
 		warnings = nil
 	}
 	for _, line := range review.Summary(c.Context(), c, "--help", &warderv1.PolicyChange{Namespace: p.Namespace, Name: p.Name, Text: p.Text}) {
-		warnings = append(warnings, "replay: "+line)
+		warnings = append(warnings, "replay: "+line.Text)
 	}
 	return warnings
 }

@@ -21,7 +21,6 @@ import (
 	"warder/cli/internal/failure"
 	"warder/cli/internal/output"
 	"warder/cli/internal/session"
-	"warder/internal/remedy"
 )
 
 // checkTimeout exceeds the node's own times for a check and for a test order, so that the user learns the result.
@@ -86,10 +85,8 @@ func (o *botCheckOptions) run(c *session.Client) error {
 	result := botCheck{Bot: b.String(), Exchange: reply.GetExchange(), Environment: reply.GetEnvironment(), RateLimitPercent: reply.RateLimitPercent, RateLimit: reply.GetRateLimit()}
 	items, summary := reply.GetItems(), botSummary{Bot: b.String(), Credential: b.fullCredential()}
 	summary.addStatus(readBotStatuses(ctx, c, b.namespace))
-	for _, note := range summary.status.GetNotes() {
-		if strings.HasSuffix(note, remedy.OpenStream) {
-			items = append(items, &warderv1.CheckItem{Name: "stream", Result: warderv1.CheckResult_CHECK_RESULT_WARNING, Detail: note})
-		}
+	if note := summary.status.GetUnopenedStream(); note != "" {
+		items = append(items, &warderv1.CheckItem{Name: "stream", Result: warderv1.CheckResult_CHECK_RESULT_WARNING, Detail: note})
 	}
 	if o.testOrder {
 		var order *warderv1.TestOrder

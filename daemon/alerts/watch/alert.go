@@ -58,6 +58,7 @@ type Alert struct {
 	Identity   identity.Principal `json:"identity,omitzero"`
 	Credential string             `json:"credential,omitempty"`
 	Symbol     string             `json:"symbol,omitempty"`
+	Moved      string             `json:"moved,omitempty"` // see [detect.Finding]
 	Summary    string             `json:"summary"`
 	Evidence   []detect.Evidence  `json:"evidence,omitempty"`
 	Raised     time.Time          `json:"raised"`
@@ -146,8 +147,8 @@ func newAlert(f *detect.Finding, now time.Time) (a Alert, err error) {
 	var id [6]byte
 	_, _ = rand.Read(id[:]) // it never fails
 	a = Alert{
-		ID: hex.EncodeToString(id[:]), Subject: f.Subject(), Kind: f.Kind, Credential: f.Credential, Symbol: OneLine(f.Symbol), Summary: OneLine(f.Summary),
-		Evidence: f.Evidence, Raised: now.UTC(), LastSeen: f.Time.UTC(), Count: 1,
+		ID: hex.EncodeToString(id[:]), Subject: f.Subject(), Kind: f.Kind, Credential: f.Credential, Symbol: OneLine(f.Symbol),
+		Moved: OneLine(f.Moved), Summary: OneLine(f.Summary), Evidence: f.Evidence, Raised: now.UTC(), LastSeen: f.Time.UTC(), Count: 1,
 	}
 	if a.Namespace, err = identity.ParseName(f.Namespace()); err != nil {
 		return a, err

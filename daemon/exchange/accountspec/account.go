@@ -52,8 +52,10 @@ type Spec struct {
 	// Unfilled is for a broker whose Orders have no lookup.
 	Unfilled *UnfilledSpec `yaml:"unfilled"`
 	// Withdrawals lists the withdrawals that the flows of Equity lack.
-	Withdrawals []FlowSpec   `yaml:"withdrawals"`
-	Keys        *KeyListSpec `yaml:"keys"`
+	Withdrawals []FlowSpec `yaml:"withdrawals"`
+	// OmitsWithdrawals means that the flows of Equity have only transfers, and that no list has the withdrawals.
+	OmitsWithdrawals bool         `yaml:"omits_withdrawals"`
+	Keys             *KeyListSpec `yaml:"keys"`
 	// NotCovered names the kinds of orders that no entry of Orders cancels.
 	NotCovered []string `yaml:"not_covered"`
 

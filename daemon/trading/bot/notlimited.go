@@ -77,7 +77,7 @@ func ReviewGaps(profile *broker.Profile, accounts int) (gaps []string) {
 		unlisted = "foreign fills"
 	case !spec.ListsOutflows():
 		unlisted = "withdrawals or transfers"
-	case strings.HasPrefix(profile.Notes["review_outflows"], "no withdrawals"):
+	case spec.OmitsWithdrawals:
 		unlisted = "withdrawals"
 	}
 	if unlisted != "" {

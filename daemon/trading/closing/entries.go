@@ -21,7 +21,7 @@ import (
 
 // cancelsEntries reports whether this node must cancel the open entries under a halt. Closing does that too.
 func (c *Closer) cancelsEntries(h risk.Halt) bool {
-	isLoss := h.ByLossLimit && !h.IsFalse()
+	isLoss := h.ByLossLimit && !h.IsFalse
 	return isLoss && !c.cfg.Controls.Halts.IsClosingDue(h) && c.cfg.IsLeader()
 }
 

@@ -132,6 +132,9 @@ type Halt struct {
 	// ByLossLimit means that the credential's daily loss limit was reached, or with ByDrawdown its maximum drawdown.
 	ByLossLimit bool `json:"by_loss_limit,omitempty"`
 	ByDrawdown  bool `json:"by_drawdown,omitempty"`
+	// Corrections counts the losses that the exchange has taken back. IsFalse means that the latest cause is one of them.
+	Corrections int  `json:"corrections,omitempty"`
+	IsFalse     bool `json:"is_false,omitempty"`
 	// ByAlert is the ID of the alert to which the halt is the response.
 	ByAlert string `json:"by_alert,omitempty"`
 	// IsLocal means that only this node has the halt so far, because it had no quorum.

@@ -34,10 +34,12 @@ func (s *HaltStore) haltForLoss(tx *kv.Tx, of credential.Handle, cause error) er
 	}
 	breach, isLoss := errors.AsType[*loss.Error](cause)
 	reason := cause.Error()
-	closes, namesLoss := s.rules.closesOnLoss(of), h.ByLossLimit && !h.IsFalse()
+	closes, namesLoss := s.rules.closesOnLoss(of), h.ByLossLimit && !h.IsFalse
+	h.IsFalse = errors.Is(cause, loss.ErrFalseHalt)
 	switch {
-	case errors.Is(cause, loss.ErrFalseHalt):
+	case h.IsFalse:
 		h.ClosingDue = false
+		h.Corrections++
 	case isLoss && !breach.IsConfirmed && closes:
 		reason += fmt.Sprintf(", but the positions do not explain that, so Warder closes them only if it lasts %s", timing.Unexplained)
 	case isLoss && namesLoss && !closes: // the confirmation changes nothing
@@ -62,6 +64,3 @@ func isResumed(tx *kv.Tx, of credential.Handle) bool {
 	h, _, err := credentialHalt(tx, of)
 	return err == nil && !h.ByLossLimit
 }
-
-// IsFalse reports whether the exchange has taken back the last loss that the halt names.
-func (h *Halt) IsFalse() bool { return strings.HasSuffix(h.Reason, loss.ErrFalseHalt.Error()) }

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"warder/daemon/core/lifecycle/attention"
-	"warder/internal/remedy"
 )
 
 // State is a bot's state, as programs get it.
@@ -88,7 +87,8 @@ type Status struct {
 	State            State
 	Reason, NextStep string
 	Notes            []string
-	isNew            bool // the bot has never sent a request
+	UnopenedStream   string // one of the notes, or empty
+	isNew            bool   // the bot has never sent a request
 }
 
 // finding is one thing that applies to a bot. Without a state, it is only a note.
@@ -111,13 +111,14 @@ func Judge(f Facts) Status {
 	all = append(all, f.halts()...)
 	use := cmp.Or(f.Record.Uses[f.Credential], &Use{})
 	all = slices.Concat(all, f.offline(), f.deadKey(use), f.failures(use))
-	if problem := f.Record.UnopenedStream(f.Credential, f.Now, failureTime); problem != "" {
-		all = append(all, newFinding("", problem, ""))
+	unopened := f.Record.UnopenedStream(f.Credential, f.Now, failureTime)
+	if unopened != "" {
+		all = append(all, newFinding("", unopened, ""))
 	}
 	if excess := f.EquityExcess; excess.Problem != "" {
 		all = append(all, newFinding(Blocked, attention.Sentence(excess.Problem), attention.Sentence(excess.Remedy)))
 	}
-	status := Status{isNew: f.Record.lastSeen().IsZero()}
+	status := Status{UnopenedStream: unopened, isNew: f.Record.lastSeen().IsZero()}
 	for _, one := range all {
 		if one.state != "" && status.State == "" {
 			status.State, status.Reason, status.NextStep = one.state, one.Problem, one.Remedy
@@ -197,8 +198,9 @@ func (r *Record) UnopenedStream(credential string, now time.Time, countsFor time
 	if s.Count == 0 || now.Sub(s.First) < openingTime || now.Sub(s.Last) > openingTime+countsFor || !latest(r.Agent, r.lastSeen()).After(s.First) {
 		return ""
 	}
-	return fmt.Sprintf("The bot %s got the token for a private stream at %s, but has opened no WebSocket through Warder, so it may miss its fills. %s",
-		r.Identity, stamp(s.First), remedy.OpenStream)
+	return fmt.Sprintf("The bot %s got the token for a private stream at %s, but has opened no WebSocket through Warder, "+
+		"so it may miss its fills. Its WebSocket library may ignore the proxy; docs/guides/websockets.md has the settings.",
+		r.Identity, stamp(s.First))
 }
 
 func (f *Facts) keyRemedy() string {

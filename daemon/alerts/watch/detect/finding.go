@@ -85,6 +85,7 @@ type Finding struct {
 	Identity   string // empty if the finding is about an account or a price
 	Credential string
 	Symbol     string
+	Moved      string // the symbol of an order, or the asset of an outflow, that has changed the account's balances
 	Event      string // if set, findings about other events get alerts of their own
 	IsCut      bool   // it is about an order that Warder has cut, and not about a refusal
 	Summary    string // one sentence

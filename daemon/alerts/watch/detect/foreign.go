@@ -6,7 +6,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 )
@@ -309,12 +308,14 @@ func (d *Detector) judge(a *Account, now time.Time) {
 	})
 	for g, orders := range unknown {
 		o := slices.MaxFunc(orders, func(a, b ListedOrder) int { return cmp.Or(cmp.Compare(a.Value, b.Value), cmp.Compare(a.Qty, b.Qty)) })
-		f := Finding{Kind: ForeignOrder, Credential: a.Credential, Event: g.event, Time: now}
+		f := Finding{Kind: ForeignOrder, Credential: a.Credential, Moved: o.Symbol, Event: g.event, Time: now}
 		f.Summary = fmt.Sprintf("The account of %s has the order %s to %s%s", a.Credential, o.ID, o.Describe(), AndMore(len(orders)))
 		if g.doubt == "" {
 			f.Summary += ", which did not come through Warder; usually all its orders do."
 		} else {
-			f.Kind, f.Summary = Blind, fmt.Sprintf(`%s. %s, because %s. Compare with "warder orders search --credential %s".`, f.Summary, unknownSender, g.doubt, a.Credential)
+			f.Kind = Blind
+			f.Summary += fmt.Sprintf(`. Warder cannot tell whether it has sent that, because %s. `+
+				`Compare with "warder orders search --credential %s".`, g.doubt, a.Credential)
 		}
 		d.findings = append(d.findings, f)
 	}
@@ -352,11 +353,4 @@ func (s *accounts) forget(now time.Time) {
 			delete(s.byNamespace, namespace)
 		}
 	}
-}
-
-const unknownSender = "Warder cannot tell whether it has sent that"
-
-// NamesOrder reports whether a finding or an alert names an order that Warder has not sent, or may not have sent.
-func NamesOrder(kind Kind, summary string) bool {
-	return kind == ForeignOrder || kind == Blind && strings.Contains(summary, unknownSender)
 }

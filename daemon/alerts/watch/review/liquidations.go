@@ -37,7 +37,8 @@ func (v *review) reportLiquidations(ctx context.Context, orders []trade.ListedOr
 		if o := &orders[i]; o.Forced && !o.Created.IsZero() {
 			listed, at := v.withValue(ctx, o), o.Created.UTC()
 			v.findings = append(v.findings, detect.Finding{
-				Kind: detect.Liquidation, Credential: v.account.Credential.String(), Symbol: listed.Symbol, Event: at.Truncate(liquidationTime).Format(time.RFC3339), Time: at,
+				Kind: detect.Liquidation, Credential: v.account.Credential.String(), Symbol: listed.Symbol, Moved: listed.Symbol,
+				Event: at.Truncate(liquidationTime).Format(time.RFC3339), Time: at,
 				Summary: fmt.Sprintf("The exchange has liquidated, deleveraged or settled a position of %s at %s, with the order %s to %s. "+
 					"Check the account's margin, and the bot's open trades.", v.account.Credential, at.Format(time.RFC3339), listed.ID, listed.Describe()),
 			})

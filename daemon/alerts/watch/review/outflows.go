@@ -120,7 +120,8 @@ func (v *review) reportOutflows(kind detect.Kind, outflows []trade.Outflow) {
 		origin = ". Warder has allowed a transfer in the namespace at about that time, and cannot tell whether it is this one."
 	}
 	v.findings = append(v.findings, detect.Finding{
-		Kind: kind, Credential: v.account.Credential.String(), Event: detect.Shorten(first.Asset) + " " + detect.Shorten(first.ID), Time: v.now,
+		Kind: kind, Credential: v.account.Credential.String(), Moved: first.Asset,
+		Event: detect.Shorten(first.Asset) + " " + detect.Shorten(first.ID), Time: v.now,
 		Summary: fmt.Sprintf("%s %s left the account of %s by the withdrawal or transfer %s%s%s", sum, first.Asset, v.account.Credential, first.ID, detect.AndMore(len(outflows)), origin),
 	})
 }

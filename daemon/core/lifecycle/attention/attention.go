@@ -20,6 +20,7 @@ type Condition struct {
 	Problem, Remedy string
 	IsFault         bool // something has stopped working
 	IsUrgent        bool // it has stopped working, or soon will
+	IsListed        bool // a list of its own shows it too, so a page with that list can leave it out
 	// IsShownTo reports whether a request's caller may read the condition. If it is nil, callers of all namespaces may.
 	IsShownTo func(context.Context) bool
 
@@ -122,10 +123,14 @@ func (all Sources) shown(ctx context.Context, in Output, show func(Source, Condi
 	}
 }
 
-// Warnings returns the lines for the status. ctx is a handler's context.
-func (all Sources) Warnings(ctx context.Context) (warnings []string) {
-	all.shown(ctx, Status, func(_ Source, c Condition) { warnings = append(warnings, c.Warning()) })
-	return warnings
+// AddWarnings adds the lines for the status. ctx is a handler's context.
+func (all Sources) AddWarnings(ctx context.Context, status *warderv1.GetStatusResponse) {
+	all.shown(ctx, Status, func(_ Source, c Condition) {
+		status.Warnings = append(status.Warnings, c.Warning())
+		if c.IsListed {
+			status.ListedWarnings = append(status.ListedWarnings, c.Warning())
+		}
+	})
 }
 
 // Findings returns the findings for the diagnosis. ctx is a handler's context.

@@ -365,6 +365,7 @@ account:
   empty: "[] null"
   interval: 6s # above 5s, the ledger and the account's mode, which weighs 30, are read only when needed
   lag: 2m
+  omits_withdrawals: true
   selectors: symbol orderId clientOid status side type startAt endAt limit lastId pageSize
   ok: is('/code', '200000')
   no_access: is('/code', '400007') # the key lacks the permission

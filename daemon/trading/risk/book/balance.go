@@ -276,11 +276,16 @@ func (b *Book) newComparing(asset string, last *balance, s *Snapshot) *comparing
 	return h
 }
 
-// report tells the owner of a difference that no order explains. In a shared account, it stops the entries in the asset's symbols.
+// report tells the owner of a difference that no order explains, and stops entries.
 func (h *comparing) report(format string, args ...any) {
 	h.notify(h.s.Began, format, args...)
+	h.stopEntries(fmt.Sprintf(format, args...))
+}
+
+// stopEntries stops the entries in the asset's symbols, in a shared account.
+func (h *comparing) stopEntries(reason string) {
 	for _, c := range where(h.coins, func(c *coins) bool { return !h.s.Rules.IsDedicated && c.Qty.Sign() > 0 }) {
-		c.Stopped = fmt.Sprintf(format, args...)
+		c.Stopped = reason
 	}
 }
 
@@ -339,7 +344,7 @@ func (h *comparing) compare() {
 		h.takeAway(h.now.Difference.Neg())
 	default:
 		if text := h.describeMissing(rest(zero, h.now.Difference)); isConfirmed && text != "" { // the owner should not wait for the lag
-			h.notify(h.s.Began, "%s", text)
+			h.addNotice(notice{At: h.s.Began, Text: text, Missing: h.asset})
 		}
 		return
 	}

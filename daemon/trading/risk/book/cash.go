@@ -1,14 +1,12 @@
 package book
 
 import (
+	"fmt"
 	"time"
 
 	"warder/daemon/exchange/money"
 	"warder/daemon/trading/risk/timing"
 )
-
-// cashHasLeft ends the notice about missing cash, after its asset.
-const cashHasLeft = " have left the account, which is more than the bots' orders can have spent"
 
 // Cash is the balance of the currency with which the bots pay. In a book, it is the highest of the last hour.
 type Cash struct {
@@ -29,7 +27,8 @@ func (b *Book) compareCash(last, now Cash, s *Snapshot) Cash {
 	switch {
 	case now.Asset == "" || last.Asset != now.Asset || fall.Sign() <= 0:
 	case most.Less(fall) && last.IsLow:
-		b.notify(s.Began, "%s %s"+cashHasLeft, fall, now.Asset)
+		text := fmt.Sprintf("%s %s have left the account, which is more than the bots' orders can have spent", fall, now.Asset)
+		b.addNotice(notice{At: s.Began, Text: text, Missing: now.Asset})
 	case most.Less(fall) || now.Since.Sub(last.Since) < timing.Memory:
 		last.IsLow = most.Less(fall)
 		return last

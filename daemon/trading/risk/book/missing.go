@@ -9,9 +9,6 @@ import (
 	"warder/daemon/trading/risk/timing"
 )
 
-// haveLeft ends the notice about missing coins, after their asset.
-const haveLeft = " have left the account without their orders, so they no longer count"
-
 // missing is what the comparison with the balance has lately taken from a bot.
 type missing struct {
 	At    time.Time    `json:"at"`
@@ -31,7 +28,7 @@ func (h *comparing) describeMissing(qty money.Amount) string {
 	if isWithinHundredth(qty, held) || !h.s.Rules.Dust.Less(Scale(sum(h.coins, valueOf), qty, held)) {
 		return ""
 	}
-	return fmt.Sprintf("%s of the bots' %s %s"+haveLeft, qty, held, h.asset)
+	return fmt.Sprintf("%s of the bots' %s %s have left the account without their orders, so they no longer count", qty, held, h.asset)
 }
 
 // takeAway takes coins from the bots in proportion, at their last value.
@@ -40,7 +37,8 @@ func (h *comparing) takeAway(qty money.Amount) {
 	canReturn := !slices.ContainsFunc(h.coins, func(c *coins) bool { return c.Stopped != "" && c.Missing.Qty.IsZero() }) // an operator must look anyway
 	text := h.describeMissing(qty)
 	if text != "" {
-		h.report("%s", text)
+		h.addNotice(notice{At: h.s.Began, Text: text, Missing: h.asset})
+		h.stopEntries(text)
 	}
 	mayBeSold := !h.unfollowedSince().IsZero()
 	for _, c := range h.coins {

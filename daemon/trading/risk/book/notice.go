@@ -3,7 +3,6 @@ package book
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"warder/daemon/core/authorization/identity"
@@ -19,15 +18,20 @@ const maxNotices = 20
 type notice struct {
 	At   time.Time `json:"at"`
 	Text string    `json:"text"`
+	// Missing is the asset that the balance lacks, if the notice is about that.
+	Missing string `json:"missing,omitempty"`
 }
 
 // notify adds a notice, unless the book has it.
 func (b *Book) notify(now time.Time, format string, args ...any) {
-	text := fmt.Sprintf(format, args...)
-	b.Notices = slices.DeleteFunc(b.Notices, func(n notice) bool { return now.Sub(n.At) > timing.Day })
-	if !slices.ContainsFunc(b.Notices, func(n notice) bool { return n.Text == text }) {
-		b.Notices = append(b.Notices[max(0, len(b.Notices)+1-maxNotices):], notice{now, text})
-		b.News.Notices = append(b.News.Notices, text)
+	b.addNotice(notice{At: now, Text: fmt.Sprintf(format, args...)})
+}
+
+func (b *Book) addNotice(added notice) {
+	b.Notices = slices.DeleteFunc(b.Notices, func(n notice) bool { return added.At.Sub(n.At) > timing.Day })
+	if !slices.ContainsFunc(b.Notices, func(n notice) bool { return n.Text == added.Text }) {
+		b.Notices = append(b.Notices[max(0, len(b.Notices)+1-maxNotices):], added)
+		b.News.Notices = append(b.News.Notices, added.Text)
 	}
 }
 
@@ -117,8 +121,8 @@ type MissingCoins struct {
 // MissingCoins returns these notices.
 func (b *Book) MissingCoins() (all []MissingCoins) {
 	for _, n := range b.Notices {
-		if start := strings.TrimSuffix(strings.TrimSuffix(n.Text, haveLeft), cashHasLeft); start != n.Text {
-			all = append(all, MissingCoins{n.At.UTC(), start[strings.LastIndexByte(start, ' ')+1:], n.Text})
+		if n.Missing != "" {
+			all = append(all, MissingCoins{n.At.UTC(), n.Missing, n.Text})
 		}
 	}
 	return all
