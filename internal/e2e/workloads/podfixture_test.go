@@ -187,10 +187,18 @@ func (f podFixture) manageLogin() {
 	f.postgres.SQL(f.T, "shop", "ALTER ROLE first NOLOGIN")
 }
 
+// awaitRefusal opens no session, because a rotation waits while the old login has new ones.
+// The server checks the login before the database.
 func (f podFixture) awaitRefusal(url string) {
 	f.Helper()
+	config, err := pgconn.ParseConfig(url)
+	if err != nil {
+		f.Fatal(err)
+	}
+	config.Database = "missing"
 	f.await("the refusal of an old login", func() bool {
-		refusal, ok := errors.AsType[*pgconn.PgError](queryWith(url))
+		_, err := pgconn.ConnectConfig(f.Context(), config)
+		refusal, ok := errors.AsType[*pgconn.PgError](err)
 		return ok && strings.HasPrefix(refusal.Code, "28") // invalid authorization
 	})
 }
