@@ -44,8 +44,7 @@ func (v View) adoptGood(r Report) {
 func (v View) advanceGood() {
 	oldest, isSettled := map[string]Version{}, !slices.ContainsFunc(v.Members, v.mayStillFail)
 	for _, m := range v.Members {
-		hasDoneItsJob := m.State == Finished && len(m.Troubles) == 0
-		if !m.IsWorking() && !hasDoneItsJob {
+		if !m.IsWorking() && !v.hasJustDoneItsJob(m) {
 			continue
 		}
 		for name, version := range m.Uses {
@@ -60,6 +59,12 @@ func (v View) advanceGood() {
 		}
 		v.notePass(name, version)
 	}
+}
+
+// hasJustDoneItsJob reports whether a finished member stands for its successor. One that is kept only for its health does not:
+// its versions would keep the group from a later good one.
+func (v View) hasJustDoneItsJob(m *Member) bool {
+	return m.State == Finished && len(m.Troubles) == 0 && v.now.Sub(m.Since) <= downPause
 }
 
 // notePass notes when the rollout of the oldest version that works has ended. The all-clear can follow at once.

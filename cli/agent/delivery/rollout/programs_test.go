@@ -1,6 +1,7 @@
 package rollout_test
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -37,6 +38,7 @@ type slot struct {
 	faultyAt          time.Time // when its program last failed for another reason than the active version
 	wasStoppedInStart bool      // its last command
 	flawedAt          time.Time
+	firstStart        time.Time // of a command
 }
 
 type program struct {
@@ -140,6 +142,7 @@ func (s *slot) supervise(pause time.Duration) {
 	s.w.after(pause, func() {
 		s.w.whenReachable(func() {
 			if s.starts == starts && !s.isVanished {
+				s.firstStart = cmp.Or(s.firstStart, s.w.now)
 				s.startCommand()
 			}
 		})

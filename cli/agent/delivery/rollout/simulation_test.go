@@ -178,7 +178,7 @@ func (w *world) couldWork(s *slot) bool {
 		return false
 	case s.faultyAt.After(s.worksUntil) && w.now.Sub(s.worksUntil) > 30*time.Second: // it was down, also with another version
 		return false
-	case w.now.Sub(s.worksUntil) < reportTime:
+	case w.now.Sub(s.worksUntil) < reportTime, w.now.Sub(s.firstStart) < reportTime:
 		return false
 	case s.worksUntil.Before(w.downUntil) && w.now.Sub(w.downUntil) < 2*refresh: // its reports wait for the next round
 		return false
@@ -372,6 +372,14 @@ func (w *world) live() {
 		}
 	}
 	w.settle()
+}
+
+// In this history, a job that has long finished with a replaced version is still a member when two further versions arrive.
+func TestFinishedJobKeepsNoRevokedVersionAsTheWayBack(t *testing.T) {
+	w := newWorld(1, 58069, &stats{}, nil)
+	if w.live(); w.problem != "" {
+		t.Error(w.problem)
+	}
 }
 
 // TestSimulation runs the real machine and the cluster's real rules in virtual time, and checks them against simulated programs.
