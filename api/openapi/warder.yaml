@@ -5312,6 +5312,12 @@ components:
           title: worst_case
           description: Set if the request has equity_for.
           $ref: '#/components/schemas/warder.v1.WorstCase'
+        unassignedSymbols:
+          type: array
+          items:
+            type: string
+          title: unassigned_symbols
+          description: The symbols that somebody has bought since a restored backup. The bots may have more coins there than Warder counts.
       title: GetAccountResponse
       additionalProperties: false
     warder.v1.GetAlertRequest:

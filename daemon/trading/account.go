@@ -10,12 +10,14 @@ import (
 	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
 	"warder/daemon/secrets"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/bot"
 	"warder/daemon/trading/reader"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/book"
+	"warder/daemon/trading/risk/ledger"
 	"warder/daemon/trading/risk/loss"
 	"warder/internal/slicesx"
 )
@@ -53,6 +55,7 @@ func (s riskService) GetAccount(ctx context.Context, request *warderv1.GetAccoun
 	}
 	response.Positions, response.SpotPositionsOfBots = rpc.ConvertAll(status.Positions, fromPosition), rpc.ConvertAll(status.OfBots, fromPosition)
 	response.Coins, response.Notices = rpc.ConvertAll(status.Coins, fromCoins), status.Notices
+	response.UnassignedSymbols = s.controls.Accounts.Ledger().Book(of).Restore.Unassigned
 	response.ReviewGaps = bot.ReviewGaps(profile, bot.CountAccounts(ctx, s.controls, s.credentials, profile))
 	if read := s.controls.Accounts.Ledger().Book(of).Reading; read.Collateral.Unread != "" {
 		response.Equity = &warderv1.AccountEquity{Error: read.Collateral.Unread}
@@ -96,7 +99,8 @@ func (s riskService) worstCase(
 
 func (s riskService) AssignCoins(ctx context.Context, request *warderv1.AssignCoinsRequest) (*warderv1.AssignCoinsResponse, error) {
 	owner := rpc.AuthorizedObject[identity.Principal](ctx)
-	if _, err := profileOf(ctx, s.credentials, secrets.AuthorizedCredential(ctx)); err != nil {
+	profile, err := profileOf(ctx, s.credentials, secrets.AuthorizedCredential(ctx))
+	if err != nil {
 		return nil, err
 	}
 	if err := s.selectors.CheckIdentity(ctx, owner, secrets.AuthorizedCredential(ctx).Namespace); err != nil {
@@ -106,8 +110,16 @@ func (s riskService) AssignCoins(ctx context.Context, request *warderv1.AssignCo
 	if err != nil {
 		return nil, fmt.Errorf("quantity: %w", err)
 	}
-	done, err := s.controls.Accounts.Ledger().Assign(ctx, secrets.AuthorizedCredential(ctx), owner, request.GetSymbol(), quantity)
+	done, err := s.assign(ctx, profile, book.Slot{Owner: owner, Symbol: request.GetSymbol()}, quantity)
 	return &warderv1.AssignCoinsResponse{Coins: fromCoins(done.Coins), PreviousQuantity: done.Before.String()}, err
+}
+
+func (s riskService) assign(ctx context.Context, profile *broker.Profile, slot book.Slot, qty money.Amount) (ledger.Assignment, error) {
+	of, books := secrets.AuthorizedCredential(ctx), s.controls.Accounts.Ledger()
+	if lowest := s.controls.Rules.EnforcedLimits(of, slot.Owner).LowestPrice(slot.Symbol, "", profile); !lowest.IsZero() {
+		return books.AssignCredit(ctx, of, slot, book.Credit{Coins: qty, Price: lowest})
+	}
+	return books.Assign(ctx, of, slot.Owner, slot.Symbol, qty)
 }
 
 func fromSample(s loss.Sample) *warderv1.LossSample {

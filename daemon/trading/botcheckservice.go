@@ -112,7 +112,7 @@ func (s botCheckService) CheckBot(ctx context.Context, request *warderv1.CheckBo
 		return nil, err
 	}
 	mayReadPolicies := rpc.Permits(ctx, policy.PolicyRead, policy.Resource{Type: policy.Namespace, Namespace: b.Credential.Namespace})
-	items := b.CheckRules(s.Risk.Halts.All(), mayReadPolicies)
+	items := b.CheckRules(s.Risk.Halts.All(), s.Risk.Accounts.Ledger().Book(b.Credential), mayReadPolicies)
 	ctx, cancel := context.WithTimeout(ctx, maxChecking)
 	defer cancel()
 	checker, err := s.newChecker(ctx, b, request.GetWithShapes())

@@ -178,7 +178,8 @@ func (s riskService) HaltTrading(ctx context.Context, request *warderv1.HaltTrad
 	var withoutExits []string
 	for _, c := range credentials {
 		response.Credentials = append(response.Credentials, c.String())
-		if halted.ReduceOnly && !c.Profile.RecognizesExits() && !c.Profile.TakesStakes() { // closing a binary option is always an exit
+		hasExits := c.Profile.RecognizesExits() || c.Profile.TakesStakes() // closing a binary option is always an exit
+		if halted.ReduceOnly && !hasExits && !s.controls.Rules.EnforcedLimits(c.Handle, scope.Identity).SellOnCredit() {
 			withoutExits = append(withoutExits, c.String())
 		}
 	}

@@ -1964,9 +1964,11 @@ type GetAccountResponse struct {
 	// With equity_for: that bot's. Otherwise it is from the last reading, and absent unless a limit has max_equity.
 	Equity *AccountEquity `protobuf:"bytes,17,opt,name=equity,proto3" json:"equity,omitempty"`
 	// Set if the request has equity_for.
-	WorstCase     *WorstCase `protobuf:"bytes,18,opt,name=worst_case,json=worstCase,proto3" json:"worst_case,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	WorstCase *WorstCase `protobuf:"bytes,18,opt,name=worst_case,json=worstCase,proto3" json:"worst_case,omitempty"`
+	// The symbols that somebody has bought since a restored backup. The bots may have more coins there than Warder counts.
+	UnassignedSymbols []string `protobuf:"bytes,19,rep,name=unassigned_symbols,json=unassignedSymbols,proto3" json:"unassigned_symbols,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *GetAccountResponse) Reset() {
@@ -2107,6 +2109,13 @@ func (x *GetAccountResponse) GetEquity() *AccountEquity {
 func (x *GetAccountResponse) GetWorstCase() *WorstCase {
 	if x != nil {
 		return x.WorstCase
+	}
+	return nil
+}
+
+func (x *GetAccountResponse) GetUnassignedSymbols() []string {
+	if x != nil {
+		return x.UnassignedSymbols
 	}
 	return nil
 }
@@ -3146,7 +3155,7 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\arefresh\x18\x03 \x01(\bR\arefresh\x12*\n" +
 	"\x11with_loss_history\x18\x04 \x01(\bR\x0fwithLossHistory\x123\n" +
 	"\n" +
-	"equity_for\x18\x05 \x01(\v2\x14.warder.v1.PrincipalR\tequityFor\"\xd1\x05\n" +
+	"equity_for\x18\x05 \x01(\v2\x14.warder.v1.PrincipalR\tequityFor\"\x80\x06\n" +
 	"\x12GetAccountResponse\x123\n" +
 	"\aread_at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x06readAt\x128\n" +
 	"\x18reading_interval_seconds\x18\x02 \x01(\x03R\x16readingIntervalSeconds\x12#\n" +
@@ -3167,7 +3176,8 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"reviewGaps\x120\n" +
 	"\x06equity\x18\x11 \x01(\v2\x18.warder.v1.AccountEquityR\x06equity\x123\n" +
 	"\n" +
-	"worst_case\x18\x12 \x01(\v2\x14.warder.v1.WorstCaseR\tworstCase\"\xb0\x01\n" +
+	"worst_case\x18\x12 \x01(\v2\x14.warder.v1.WorstCaseR\tworstCase\x12-\n" +
+	"\x12unassigned_symbols\x18\x13 \x03(\tR\x11unassignedSymbols\"\xb0\x01\n" +
 	"\tWorstCase\x12\x16\n" +
 	"\x06amount\x18\x01 \x01(\tR\x06amount\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x17\n" +

@@ -132,14 +132,14 @@ func (b tradingBot) describeOpenTrades(ctx context.Context, c *session.Client, o
 	if err != nil {
 		return "Warder cannot see whether something is open: " + err.Error()
 	}
-	var open []string
+	open := account.GetUnassignedSymbols()
 	for _, p := range account.GetPositions() {
 		if p.GetMarket() != "spot" || parseNumber(p.GetValue()) > dustShare*parseNumber(o.sharedLimit.GetMaxPosition()) {
 			open = append(open, p.GetSymbol())
 		}
 	}
 	for _, coins := range account.GetCoins() {
-		if parseNumber(coins.GetInOpenSales()) > 0 {
+		if parseNumber(coins.GetInOpenSales()) > 0 || parseNumber(coins.GetCredit()) > 0 {
 			open = append(open, coins.GetSymbol())
 		}
 	}

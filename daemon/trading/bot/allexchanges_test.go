@@ -256,6 +256,24 @@ func TestLowestPriceRefusesNoExitAndNoPurchaseForMoney(t *testing.T) {
 	}
 }
 
+func TestCoinsKeepTheirExitWhenTheirSymbolLeavesALimitWithoutPrices(t *testing.T) {
+	b, form := atBitvavo(t)
+	if err := b.send(form, "buy", 9, coinPrice); err != nil {
+		t.Fatal(err)
+	}
+	limit := b.controls.Rules.LimitsOf(b.request.Credential)[0]
+	limit.Symbols, limit.BySymbol = []string{"ETH/EUR"}, map[string]risk.SymbolLimit{"ETH/EUR": {LowestPrice: lowestPrice}}
+	b.store(limit)
+	if err := b.send(form, "sell", 9, coinPrice); err != nil {
+		t.Errorf("the sale of its coins: %v", err)
+	}
+	for _, side := range []string{"sell", "buy"} {
+		if b.send(form, side, 1, coinPrice) == nil {
+			t.Errorf("the bot can %s outside its limit", side)
+		}
+	}
+}
+
 // The bot bids so low that nothing is filled, and then sells whatever Warder admits.
 func TestBotThatCancelsNothingSellsNoMoreThanStated(t *testing.T) {
 	for name, lowestInRange := range map[string]int64{"with a lowest price": 0, "with a low price range too": 1} {

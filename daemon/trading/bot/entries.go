@@ -73,7 +73,7 @@ func (e Entries) Check(ctx context.Context) (warnings []string, noneFits bool) {
 // checkSmallest returns "" unless a limit is known to refuse the smallest order in each market that lists a symbol.
 func (e Entries) checkSmallest(ctx context.Context, client account.ClosingClient, prices *market.Prices, name string, listings []listing) (refusal string) {
 	for len(listings) > 0 {
-		in, _, err := findPrice(ctx, prices, listings)
+		in, price, err := findPrice(ctx, prices, listings)
 		if err != nil {
 			break
 		}
@@ -82,15 +82,44 @@ func (e Entries) checkSmallest(ctx context.Context, client account.ClosingClient
 			return ""
 		}
 		value, err := client.SmallestValue(ctx, in.market, in.name, unit)
-		most, limit := largestEntry(e.Limits, name)
-		if err != nil || most.IsZero() || !most.Less(value) {
+		if err != nil {
 			return ""
 		}
-		refusal = cmp.Or(refusal, fmt.Sprintf("the smallest order for %s is worth %s, and the limit allows only %s, so the bot cannot enter there; raise its amounts with: %s",
-			name, value.Round(valueDecimals(value), money.Up), most, limit.SetCommand()))
+		problem := cmp.Or(e.refuseValue(name, value), e.refuseBounds(name, price, value.Div(unit, money.Down)))
+		if problem == "" {
+			return ""
+		}
+		refusal = cmp.Or(refusal, problem)
 		listings = slices.DeleteFunc(listings, func(other listing) bool { return other.market.Kind == in.market.Kind })
 	}
 	return refusal
+}
+
+// refuseValue says which limit refuses an entry of a value, or returns "".
+func (e Entries) refuseValue(name string, value money.Amount) string {
+	most, limit := largestEntry(e.Limits, name)
+	if most.IsZero() || !most.Less(value) {
+		return ""
+	}
+	return fmt.Sprintf("the smallest order for %s is worth %s, and the limit allows only %s, so the bot cannot enter there; "+
+		"raise its amounts with: %s", name, value.Round(valueDecimals(value), money.Up), most, limit.SetCommand())
+}
+
+// refuseBounds says which of a symbol's own bounds refuses an entry of a quantity at the market's price, or returns "".
+func (e Entries) refuseBounds(name string, price, qty money.Amount) string {
+	for _, l := range e.Limits {
+		own := l.BySymbol[name]
+		isAbove := !own.MaxPrice.IsZero() && own.MaxPrice.Less(price)
+		if isAbove || price.Less(own.MinPrice) {
+			return fmt.Sprintf("the price of %s is %s, so the bot cannot enter at it; widen the range with: %s --price-range",
+				name, price, l.SetCommand())
+		}
+		if !own.MaxQuantity.IsZero() && own.MaxQuantity.Less(qty) {
+			return fmt.Sprintf("the smallest order for %s has the quantity %s, so the bot cannot enter there; run: %s --max-order-quantity",
+				name, qty, l.SetCommand())
+		}
+	}
+	return ""
 }
 
 // largestEntry returns the lowest bound on the value of one entry, and the limit that has it. 0 means that there is none.

@@ -11,10 +11,13 @@ import (
 	"warder/daemon/core/authorization/identity/registry"
 	"warder/daemon/core/authorization/policy"
 	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk"
+	"warder/daemon/trading/risk/book"
 	"warder/internal/limitfield"
+	"warder/internal/slicesx"
 )
 
 // Stored is a bot that exists, with one of its credentials. It says what Warder itself allows the bot.
@@ -130,7 +133,7 @@ func CannotSell(l *risk.Limit, p *broker.Profile, symbols []string) string {
 }
 
 // CheckRules returns the items about what Warder itself allows the bot.
-func (b *Stored) CheckRules(halts []risk.Halt, withPolicies bool) (items []Item) {
+func (b *Stored) CheckRules(halts []risk.Halt, account *book.Book, withPolicies bool) (items []Item) {
 	add := func(name string, result Result, format string, args ...any) {
 		items = append(items, Item{Name: name, Result: result, Detail: fmt.Sprintf(format, args...)})
 	}
@@ -156,16 +159,54 @@ func (b *Stored) CheckRules(halts []risk.Halt, withPolicies bool) (items []Item)
 			add("sales", Failed, "%s", CannotSell(l, b.Profile, symbols))
 		}
 	}
+	halts = slices.DeleteFunc(slices.Clone(halts), func(h risk.Halt) bool {
+		return !h.Scope.Includes(b.Credential, b.Profile.Name, b.Principal)
+	})
 	for _, h := range halts {
 		result := Failed
-		if h.Scope.Symbol != "" { // the bot can trade its other symbols
+		if h.Scope.Symbol != "" { // the bot may have other symbols
 			result = Warning
 		}
-		if h.Scope.Includes(b.Credential, b.Profile.Name, b.Principal) {
-			add("halt", result, `%s is halted: %s; see "warder halt list"`, h.Scope, h.Reason)
-		}
+		add("halt", result, `%s is halted: %s; see "warder halt list"`, h.Scope, h.Reason)
+	}
+	if reasons := b.whyNoSymbolIsOpen(halts, account); len(reasons) > 0 {
+		add("entries", Failed, "the bot cannot enter in any symbol: %s", strings.Join(reasons, ". Also, "))
 	}
 	return items
+}
+
+// whyNoSymbolIsOpen returns nil if the bot can enter in one of the symbols that its enforced limits name, or if they name none.
+func (b *Stored) whyNoSymbolIsOpen(halts []risk.Halt, account *book.Book) (reasons []string) {
+	var enforced risk.Limits
+	for i := range b.Limits {
+		if !b.Limits[i].Observe {
+			enforced = append(enforced, &b.Limits[i])
+		}
+	}
+	var named []string
+	for _, l := range enforced {
+		named = appendNew(named, l.Symbols)
+	}
+	for _, name := range named {
+		isHalted := slices.ContainsFunc(halts, func(h risk.Halt) bool { return h.Scope.Symbol != "" && h.Scope.HasSymbol(name) })
+		switch {
+		case !allowsEntriesIn(enforced, name):
+			reasons = append(reasons, fmt.Sprintf(`only one of its limits allows %s; see "warder limit show %s"`, name, b.Credential))
+		case isHalted:
+			reasons = append(reasons, name+" is halted")
+		case account.Stopped(name) != "" && !enforced.AllowMarket(trade.Futures):
+			reasons = slicesx.AppendNew(reasons, account.Stopped(name))
+		default:
+			return nil
+		}
+	}
+	return reasons
+}
+
+// allowsEntriesIn reports whether the limits may agree on a symbol. A pattern stands for symbols that are not known here.
+func allowsEntriesIn(limits risk.Limits, name string) bool {
+	kinds := []trade.MarketKind{"", trade.Spot, trade.Futures, trade.Margin}
+	return symbol.IsPattern(name) || slices.ContainsFunc(kinds, func(kind trade.MarketKind) bool { return limits.AllowSymbol(name, kind) })
 }
 
 // Rights says what the policies could let a bot do that no limit bounds.

@@ -10,6 +10,7 @@
 package closing
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -29,6 +30,7 @@ import (
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/market"
 	"warder/daemon/trading/risk"
+	"warder/daemon/trading/risk/book"
 	"warder/internal/slicesx"
 	"warder/internal/wait"
 	"warder/keystore/kv"
@@ -149,6 +151,7 @@ type run struct {
 	Request
 	account *gateway.ClosingAccount
 	limits  botLimits
+	left    []book.LeftPosition // the selected bots' positions that have left their limits
 	own     ownPlan
 }
 
@@ -188,6 +191,9 @@ func (c *Closer) Close(ctx context.Context, request Request) (result Result) {
 }
 
 func (r *run) openAccount(ctx context.Context) (err error) {
+	r.left = filter(r.cfg.Controls.Accounts.Ledger().LeftPositions(ctx, r.Credential), func(p book.LeftPosition) bool {
+		return p.Owner == identity.Principal{} || p.Owner == cmp.Or(r.Scope.Identity, p.Owner)
+	})
 	if r.limits, err = r.cfg.Controls.Rules.LimitsOfBots(r.Credential, r.Scope.Identity); err == nil {
 		r.account, err = r.cfg.Open(ctx, r.Credential, r.By)
 	}
@@ -216,7 +222,17 @@ func (c *Closer) takeTurn(ctx context.Context, of credential.Handle) (end func()
 // selects reports whether a position or an order for futures or margin is to be closed.
 func (r *run) selects(symbol string, kind trade.MarketKind) bool {
 	isNamed := r.Scope.Symbol != "" && !r.Scope.Credential.IsZero()
-	return r.Scope.HasSymbol(symbol) && (isNamed || r.limits.allowSymbol(symbol, kind))
+	isLeft := slices.ContainsFunc(r.left, func(p book.LeftPosition) bool { return p.Kind == kind && book.IsSamePair(p.Symbol, symbol) })
+	return r.Scope.HasSymbol(symbol) && (isNamed || isLeft || r.limits.allowSymbol(symbol, kind))
+}
+
+// symbols returns the symbols in which the bots can have positions, or nil if a bot may trade all.
+func (r *run) symbols() []string {
+	symbols := r.limits.symbols()
+	if symbols == nil {
+		return nil
+	}
+	return append(symbols, slicesx.Map(r.left, func(p book.LeftPosition) string { return p.Symbol })...)
 }
 
 // closesWallets reports whether the coins in margin wallets count as positions. They may be the owner's, so an operator must have named the market.

@@ -64,7 +64,10 @@ type positionsRun struct {
 }
 
 func (r *run) newPositionsRun() *positionsRun {
-	isTraded := func(k trade.MarketKind) bool { return r.limits.allowMarket(k) && r.account.Profile.HasMarket(k) }
+	isTraded := func(k trade.MarketKind) bool {
+		isLeft := slices.ContainsFunc(r.left, func(p book.LeftPosition) bool { return p.Kind == k })
+		return isLeft || (r.limits.allowMarket(k) && r.account.Profile.HasMarket(k))
+	}
 	return &positionsRun{run: r, began: time.Now(), kinds: filter([]trade.MarketKind{trade.Futures, trade.Margin}, isTraded)}
 }
 
@@ -145,7 +148,7 @@ func (w *positionsRun) openOrders(ctx context.Context) ([]account.Open, error) {
 	if w.Scope.Symbol != "" {
 		f.Symbols, f.HasSymbol = []string{w.Scope.Symbol}, w.Scope.HasSymbol
 	} else {
-		f.Symbols = w.limits.symbols()
+		f.Symbols = w.symbols()
 	}
 	orders, err := w.account.Open(ctx, f)
 	return filter(orders, func(o account.Open) bool {
@@ -162,7 +165,7 @@ func (w *positionsRun) openOrders(ctx context.Context) ([]account.Open, error) {
 }
 
 func (w *positionsRun) readPositions(ctx context.Context) {
-	f := account.Filter{Kinds: w.kinds, Symbols: w.limits.symbols()}
+	f := account.Filter{Kinds: w.kinds, Symbols: w.symbols()}
 	if w.closesWallets() && w.Scope.Symbol != "" {
 		f.Symbols = []string{w.Scope.Symbol}
 	}

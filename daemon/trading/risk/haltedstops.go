@@ -71,7 +71,8 @@ func (a *Accounts) hasPositionFor(ctx context.Context, of credential.Handle, sto
 		if stop.IsHedged {
 			return stop.Effect == trade.Reduces && account.Lists(stop.Symbol, side)
 		}
-		return a.Holds(of, stop.Symbol, side, isFresh)
+		addsToPosition := isFresh && account.Lists(stop.Symbol, stop.Side)
+		return !addsToPosition && a.Holds(of, stop.Symbol, side, isFresh)
 	case trade.Spot:
 		return stop.Side == book.Sell && !a.ledger.Known(of).HasSoldOut(stop.Symbol, stop.Qty)
 	default:

@@ -6,6 +6,7 @@ import (
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/risk/book"
 	"warder/internal/limitfield"
 )
 
@@ -52,14 +53,23 @@ func (l *Limit) boundsOf(name string, kind trade.MarketKind) SymbolLimit {
 	return l.BySymbol[entry]
 }
 
+// SellOnCredit reports whether a bot can sell what it has ordered, although Warder recognizes no exit at its exchange.
+func (all Limits) SellOnCredit() bool {
+	return all.AllowDoubt() && slices.ContainsFunc(all, (*Limit).hasLowestPrices)
+}
+
 func (l *Limit) hasLowestPrices() bool { return l.sets(limitfield.ByFlag("lowest-price")) }
 
 // noteLowestPrice gives a plain order for coins, or for an amount of money, its symbol's lowest price. The size of a contract is unknown.
 func (a *admission) noteLowestPrice(o *order) {
 	isPlain := o.Effect == trade.Increases && a.isPlainAndUnread(o)
 	statesSize := o.QtyInCoins || (o.Qty.IsZero() && !o.QuoteQty.IsZero())
-	if isPlain && statesSize {
-		o.lowestPrice = Limits(a.limits).LowestPrice(o.Symbol, o.Kind, a.request.Profile)
+	if !isPlain || !statesSize {
+		return
+	}
+	o.lowestPrice = Limits(a.limits).LowestPrice(o.Symbol, o.Kind, a.request.Profile)
+	if o.Side == book.Sell && needsLowestPrices(a.request.Profile) && a.isOutsideLimits(o) { // the coins keep their exit
+		o.lowestPrice = a.accounts.ledger.Known(a.request.Credential).CreditPrice(a.request.Principal, o.Symbol)
 	}
 }
 

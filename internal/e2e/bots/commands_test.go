@@ -438,6 +438,24 @@ func TestNewLimitLetsExitsPassAndOnlyNoneRemovesABound(t *testing.T) {
 	})
 }
 
+func TestCheckFailsIfTheBotCanEnterNowhere(t *testing.T) {
+	withNode(t, func(t *testing.T, f *fixture) {
+		u := f.newUserAt(t, "binance")
+		u.run("bot add grid --out DIR/a --exchange binance --symbols BTC/USDT --budget 1000" + keyFlags)
+		for _, c := range []struct{ change, text, undo string }{
+			{"halt --symbol BTC/USDT --reason news", "BTC/USDT is halted", "resume --symbol BTC/USDT"},
+			{"limit set grid --price-range BTC/USDT=1-2", "widen the range", "limit set grid --price-range none"},
+			{"limit set grid --max-order-quantity BTC/USDT=0.0000001", "has the quantity", "limit set grid --max-order-quantity none"},
+			{"limit set grid --identity workload:trading/grid --symbols ETH/USDT", "only one of its limits", "limit show grid"},
+		} {
+			u.run("bot check grid", "has passed")
+			u.run(c.change)
+			u.refuse("bot check grid", "!has passed", c.text)
+			u.run(c.undo)
+		}
+	})
+}
+
 func TestBotAtAnExchangeWithoutPricesNeedsALowestPrice(t *testing.T) {
 	withNode(t, func(t *testing.T, f *fixture) {
 		u := f.newUserAt(t, "binance") // one simulator serves all exchanges
@@ -448,7 +466,10 @@ func TestBotAtAnExchangeWithoutPricesNeedsALowestPrice(t *testing.T) {
 		u.run(add+" --lowest-price 25000", "up to 0.04 BTC for each day's turnover")
 		u.run("bot check euro", "has passed")
 
-		u.run("halt trading/euro --reduce-only --reason news")
+		u.run("limit assign euro --identity workload:trading/euro BTC-EUR=0.02", "0.02")
+		u.refuse("limit assign euro --identity workload:trading/euro ETH-EUR=1", "cannot assign")
+
+		u.run("halt trading/euro --reduce-only --reason news", "!also exits")
 		u.refuse("bot check euro", "!has passed", "is halted")
 		u.run("resume trading/euro")
 		u.run("limit set euro --lowest-price none")

@@ -4,11 +4,14 @@ import (
 	"fmt"
 	"math"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/trading/risk/ledger"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/stubexchange/engine"
@@ -120,11 +123,44 @@ func TestEntriesWaitForTheOwnerOfAPurchaseSinceTheBackup(t *testing.T) {
 		b.wantRefused(b.send(b.Entry, b.newOrder(engine.Buy, b.lots(900), b.price())), step)
 		b.poll(90 * time.Second)
 		b.wantMessagesWith(1, step)
+		b.node.closingOperator().expect(&warderv1.ClosePositionsRequest{Scope: scopeOfBot(), DryRun: true}, false, step)
+		b.wantFailedCheck(step)
+		account, err := b.node.owner.Risk.GetAccount(b.t.Context(), &warderv1.GetAccountRequest{Namespace: namespace, Name: "bot"})
+		if len(account.GetUnassignedSymbols()) != 1 {
+			b.t.Errorf("bot remove would delete the key: %v, %v", account, err)
+		}
 		must(b.t, b.assign(b.held(engine.Buy)))
 		b.awaitReading()
 		b.wantNoRoom(engine.Buy, 900)
 		b.submit(exiting, b.MarketExit, engine.Sell, b.held(engine.Buy), 0.99)
 		b.bid(900, 1.001)
+	})
+}
+
+func (b *ordinaryBot) wantFailedCheck(text string) {
+	b.t.Helper()
+	checks := client.Service(b.node.owner, warderv1connect.NewBotCheckServiceClient)
+	reply, err := checks.CheckBot(b.t.Context(), &warderv1.CheckBotRequest{Namespace: namespace, Name: "bot", Identity: botIdentity()})
+	must(b.t, err)
+	if !slices.ContainsFunc(reply.GetItems(), func(i *warderv1.CheckItem) bool {
+		return i.GetResult() == warderv1.CheckResult_CHECK_RESULT_FAILED && strings.Contains(i.GetDetail(), text)
+	}) {
+		b.t.Errorf("want a failure with %q, got %v", text, reply)
+	}
+}
+
+func TestRestoreHaltsADedicatedAccountThatHasTradedSince(t *testing.T) {
+	inLimitedMarkets(t, mainMarkets+"spot$", func(b *ordinaryBot) {
+		b.changeLimit(func(l *warderv1.TradingLimit) { l.DedicatedAccount, l.MaxDrawdown = true, "500" })
+		b.awaitReading()
+		restore := b.backUpBook()
+		b.bid(400, 1.001)
+		b.poll(time.Minute)
+		restore()
+		b.poll(time.Minute)
+
+		b.wantRefused(b.send(b.Entry, b.newOrder(engine.Buy, b.lots(100), b.price())), "since the restored backup")
+		b.submit(exiting, b.MarketExit, engine.Sell, b.lots(200), 0.99)
 	})
 }
 

@@ -77,6 +77,16 @@ func TestFullHaltLetsABotCancelAStopWithoutAPosition(t *testing.T) {
 	})
 }
 
+func TestFullHaltLetsABotCancelAStopThatAddsToItsPosition(t *testing.T) {
+	inLimitedMarkets(t, mainMarkets+"futures$", func(b *ordinaryBot) {
+		b.bid(300, 1.001)
+		b.submit(entering, b.stopEntry(), engine.Sell, b.held(engine.Buy), 0.96)
+		entry := b.submit(entering, b.stopEntry(), engine.Buy, b.lots(200), 1.02)
+		b.haltFully()
+		b.cancelOrder(entry)
+	})
+}
+
 func TestOwnerHearsOfAStopThatEndsUnderAFullHalt(t *testing.T) {
 	for name, c := range map[string]struct {
 		end   func(*ordinaryBot)
@@ -176,6 +186,17 @@ func TestPositionKeepsItsExitWhenItsSymbolLeavesTheLimit(t *testing.T) {
 
 		b.tradeByHand(b.instrument, engine.Buy, b.lots(300))
 		b.wantRefused(b.tryToSell(200), "is not allowed")
+	})
+}
+
+func TestCloseTakesAPositionWhoseSymbolHasLeftTheLimit(t *testing.T) {
+	inLimitedMarkets(t, mainMarkets+"futures$", func(b *ordinaryBot) {
+		b.buyWithStop()
+		b.dropFirstSymbol()
+		b.node.closingOperator().close(scopeOfBot(), true)
+		if open := b.open(); len(open) > 0 || b.held(engine.Buy) > 0 {
+			b.t.Fatalf("closing has left %v, and the orders %+v", b.held(engine.Buy), open)
+		}
 	})
 }
 

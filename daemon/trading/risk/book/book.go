@@ -48,6 +48,7 @@ type News struct {
 	Counts   [][2]loss.Count // each step of the count of the loss
 	Overruns []Overrun
 
+	lacksResult bool // see errLacksResult
 	// displaced are the sales whose late answers name orders that the book lacks, because a search has taken other orders for them.
 	displaced []*Order
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"warder/daemon/core/authorization/identity"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk/timing"
@@ -43,6 +44,11 @@ func (c *coins) addUnread(o creditOrder) {
 func (c *coins) sellOnCredit(sale Order) {
 	c.Overdrawn, c.Credit, c.Traded = c.Overdrawn.Add(rest(sale.Qty, c.Credit)), rest(c.Credit, sale.Qty), later(c.Traded, sale.Sent)
 	c.addUnread(creditOrder{Order: sale, Coins: sale.Qty})
+}
+
+// CreditPrice returns the price at which a bot has last got credit for a symbol, or 0.
+func (b *Book) CreditPrice(owner identity.Principal, name string) money.Amount {
+	return b.coinsOrNone(owner, name).CreditPrice
 }
 
 // CreditOrders returns the orders on credit that keep selects. The caller must not change them.

@@ -48,11 +48,14 @@ func (b *Book) countLoss(s *Snapshot) bool {
 	return true
 }
 
-// Halts returns what the credential's halt must say now: the result of [loss.Counter.Decide], and an [Overrun].
+// Halts returns what the credential's halt must say now: the result of [loss.Counter.Decide], errLacksResult, and an [Overrun].
 // Rounding explains an overrun of a thousandth, or of a cent if that is dust.
 func (b *Book) Halts(r *Rules, now time.Time) (causes []error) {
 	if cause := b.Decide(&r.Limits, now); cause != nil {
 		causes = append(causes, cause)
+	}
+	if b.News.lacksResult && r.CountsLoss() && !r.ObservesLoss {
+		causes = append(causes, errLacksResult)
 	}
 	for _, o := range b.News.Overruns {
 		rounding := money.Max(Scale(o.Value, money.Int(1), money.Int(1000)), money.Min(r.Dust, money.FromUnits(1e6)))

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"warder/daemon/core/requests/problem"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk/timing"
 	"warder/internal/remedy"
@@ -32,7 +33,11 @@ func (b *Book) SearchSinceBackup(now time.Time) {
 	b.Restore.Until = now
 }
 
-// findPurchasesSinceBackup notes the unknown purchases in a whole snapshot. In a dedicated account, the balances show their coins.
+// errLacksResult halts a dedicated account. In a shared one, entries wait until the coins are assigned.
+var errLacksResult = problem.Internal("the bots have traded since the restored backup, and the loss limits lack what they have lost there")
+
+// findPurchasesSinceBackup notes the unknown purchases in a whole snapshot. In a dedicated account, the balances show their coins,
+// but not their result.
 func (b *Book) findPurchasesSinceBackup(s *Snapshot) {
 	r := &b.Restore
 	if r.From.IsZero() {
@@ -40,9 +45,15 @@ func (b *Book) findPurchasesSinceBackup(s *Snapshot) {
 	}
 	for _, o := range slices.Concat(s.Orders.openSpot(), s.SinceBackup) {
 		name := o.Symbol + " " + o.ID
-		if !s.Rules.IsDedicated && b.lacksPurchase(&o) && !slices.Contains(r.Found, name) {
-			r.Found, r.Unassigned = append(slices.Clip(r.Found), name), slicesx.AppendNew(slices.Clip(r.Unassigned), o.Symbol)
+		if !b.lacksPurchase(&o) || slices.Contains(r.Found, name) {
+			continue
 		}
+		if s.Rules.IsDedicated {
+			b.News.lacksResult = true
+		} else {
+			r.Unassigned = slicesx.AppendNew(slices.Clip(r.Unassigned), o.Symbol)
+		}
+		r.Found = append(slices.Clip(r.Found), name)
 	}
 	if s.Began.Sub(r.Until) < s.Orders.Validity+s.Lag {
 		return
@@ -64,6 +75,14 @@ func (b *Book) lacksPurchase(o *trade.ListedOrder) bool {
 	return !b.Knows(o.Symbol, o.ID)
 }
 
+// UnknownPurchases says for each selected symbol that Warder does not know which coins the bots have, and names the next step.
+func (b *Book) UnknownPurchases(selects func(symbol string) bool) []string {
+	return slicesx.Map(where(b.Restore.Unassigned, selects), func(name string) string {
+		problem, advice := b.askForBuyer(name)
+		return problem + ": " + advice
+	})
+}
+
 // askForBuyer returns the problem and the remedy for a symbol of Restore.Unassigned.
 func (b *Book) askForBuyer(name string) (problem, advice string) {
 	bot := "workload:" + b.Credential.String() // as "warder bot add" names it
@@ -71,7 +90,7 @@ func (b *Book) askForBuyer(name string) (problem, advice string) {
 	if len(bots) > 0 {
 		bot = withFirst(bots, func(c *coins) bool { return IsSamePair(c.Symbol, name) })[0].Owner.String()
 	}
-	return fmt.Sprintf("somebody has bought %s since the restored backup, so spot entries wait", name),
+	return fmt.Sprintf("somebody has bought %s since the restored backup, so spot entries wait; the loss limits lack that result", name),
 		fmt.Sprintf(`check the account, and run "%s" with what the bot has, and likewise for other bots`,
 			remedy.Assign(b.Credential.String(), bot, name, remedy.Quantity))
 }

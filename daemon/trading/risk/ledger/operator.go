@@ -31,6 +31,16 @@ type Assignment struct {
 	Before money.Amount // their quantity
 }
 
+// AssignCredit sets what a bot may sell of a symbol where Warder has no prices.
+func (l *Ledger) AssignCredit(ctx context.Context, of credential.Handle, slot book.Slot, credit book.Credit) (done Assignment, err error) {
+	err = l.replica(of).update(ctx, func(b *book.Book) error {
+		done.Before = b.Assign(book.Place{Slot: slot}, credit.Coins, credit.Price, true)
+		done.Coins, _ = b.CoinsOf(slot.Owner, slot.Symbol)
+		return nil
+	})
+	return done, err
+}
+
 // Assign sets a bot's own coins of a symbol. The change is neither a gain nor a loss.
 func (l *Ledger) Assign(
 	ctx context.Context, of credential.Handle, owner identity.Principal, name string, qty money.Amount,
