@@ -49,7 +49,7 @@ You need audit.read, or policy.review in the policy's namespace. The exit code i
 				return err
 			}
 			r := addDifferences(messages, coverage)
-			return cmp.Or(c.Show(r, func(t *output.Table) {
+			return errors.Join(c.Show(r, func(t *output.Table) {
 				for _, line := range r.lines(len(r.Differences)) {
 					t.Row(line.Text)
 				}
@@ -185,7 +185,8 @@ func (r replay) lines(limit int) (lines []Line) {
 		if d.Requests == 0 {
 			line = fmt.Sprintf("a request %s %s, whose program may still run", what, r.Coverage.ago(d.LastAt))
 		}
-		lines = append(lines, Line{Text: strings.TrimSuffix(cmp.Or(verbs[d.outcome], d.Outcome)+" "+line+": "+d.Detail, ": "), IsWarning: true})
+		text := strings.TrimSuffix(cmp.Or(verbs[d.outcome], d.Outcome)+" "+line+": "+d.Detail, ": ")
+		lines = append(lines, Line{Text: text, IsWarning: true})
 	}
 	if more := len(r.Differences) - len(lines); more > 0 {
 		lines = append(lines, Line{Text: fmt.Sprintf("and %d more, which warder policy replay lists", more)})

@@ -221,9 +221,12 @@ func (c *Closer) takeTurn(ctx context.Context, of credential.Handle) (end func()
 
 // selects reports whether a position or an order for futures or margin is to be closed.
 func (r *run) selects(symbol string, kind trade.MarketKind) bool {
+	if !r.Scope.HasSymbol(symbol) {
+		return false
+	}
 	isNamed := r.Scope.Symbol != "" && !r.Scope.Credential.IsZero()
 	isLeft := slices.ContainsFunc(r.left, func(p book.LeftPosition) bool { return p.Kind == kind && book.IsSamePair(p.Symbol, symbol) })
-	return r.Scope.HasSymbol(symbol) && (isNamed || isLeft || r.limits.allowSymbol(symbol, kind))
+	return isNamed || isLeft || r.limits.allowSymbol(symbol, kind)
 }
 
 // symbols returns the symbols in which the bots can have positions, or nil if a bot may trade all.
