@@ -1,8 +1,8 @@
 // Package limitfield has the table of a trading limit's fields. The flags of "warder limit set", what commands show, the conversion
 // between the API and the stored record, validation and the warnings about a removed bound all follow from it.
 //
-// To add a field, add it to the message warder.v1.TradingLimit and to risk.Limit, and give it a row in [All]. The commands may not import
-// the daemon, so the table finds both by name.
+// A row in [All] finds its field in the message warder.v1.TradingLimit and in risk.Limit by name, because the commands may not import
+// the daemon. The table enforces nothing: docs/develop/adding-a-feature.md has all steps for a new field.
 package limitfield
 
 import (
@@ -63,7 +63,7 @@ const (
 	Position                     // it bounds the value of positions
 	Loss                         // it bounds a loss
 	Option                       // it changes how other fields apply, and limits nothing by itself
-	Permissive                   // with it, or with more of it, bots may do more; all other fields allow more when they are removed or raised
+	Permissive                   // with it, or with more of it, bots may do more; all other fields allow more when they are removed
 
 	Money   = OrderValue | Position | Loss // its amount is in the limit's currency
 	Reading = Position | Loss              // it needs readings of the account
