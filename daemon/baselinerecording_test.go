@@ -95,6 +95,7 @@ var storedByFeature = map[string][]string{
 		`issuer/system/sso "mappings".*"provider_only"`, `issuer-person "operator"`, `session "groups".*"created"`,
 		`identity/people "created_by".*"seen_groups"`, `identity/staff "only_at"`, `approval "approver_needs"`, `policy database-role\.write`,
 	},
+	"release-0.9.0": {`policy @until`},
 }
 
 // findMissingRecords returns an error for each entry of storedByFeature that no record matches, except those of some features.

@@ -37,6 +37,8 @@ func createBaselineGuess(t *testing.T, n *testnode.Node) recordedCall {
 	n.Permit(t, "vendor", "mail", `
 @only("secret") permit (principal is Workload, action == Action::"credential.reveal", resource == Credential::"vendor/mail");
 @only("secret") permit (principal is Workload, action == Action::"token.issue", resource);`)
+	n.Permit(t, "vendor", "timed", `@only("secret") @until("9999-01-01T00:00:00Z")
+permit (principal in Group::"vendor/viewers", action == Action::"credential.read", resource in Namespace::"vendor");`)
 	n.CallJSON(t, "CredentialService/RotateCredential", secret+`,"keepOtherFields":true,"fields":[{"name":"guess","value":"a2V5"}]}`)
 	return readBack(t, n, "SecretService/GetSecretHistory", secret+"}")
 }

@@ -67,6 +67,7 @@ func (m *member) wire(self seal.NodeIdentity) error {
 
 	// What the access pipeline needs to decide about a request.
 	policies, authority := policy.New(db, m.logger), pki.NewAuthority(db, self.TrustDomain, clock)
+	policies.Clock = clock
 	identities := registry.New(db, clock, policies.PreventAdminLockout, devices.FollowIdentities(m.holder.Derive, clock))
 	identities.SteadyClock = m.steady.Now
 	sessions := session.New(session.Config{DB: db, Authority: authority, Registry: identities, Clock: clock})

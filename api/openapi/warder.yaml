@@ -1976,6 +1976,16 @@ components:
           type: boolean
           title: needs_second_factor
           description: Whether the plan needs a second factor because of this step.
+        unchecked:
+          type: array
+          items:
+            type: string
+          title: unchecked
+          description: The checks that the node has left out for a caller with plan.check.
+        asDeployer:
+          type: boolean
+          title: as_deployer
+          description: The caller has plan.check, and the node has rehearsed the step as the workload that may apply it.
       title: CheckPlanResponse
       additionalProperties: false
     warder.v1.CheckResult:
@@ -9989,6 +9999,10 @@ components:
         updatedAt:
           title: updated_at
           $ref: '#/components/schemas/google.protobuf.Timestamp'
+        endsAt:
+          title: ends_at
+          description: When the last of its statements ends, if each is a permit with @until. It can be in the past.
+          $ref: '#/components/schemas/google.protobuf.Timestamp'
       title: Policy
       additionalProperties: false
     warder.v1.PolicyChange:
@@ -12817,6 +12831,10 @@ components:
           type: boolean
           title: uses_last_mapped_groups
           description: The identity counts with the groups of its last sign-in at an identity provider.
+        endsAt:
+          title: ends_at
+          description: When the last of the permits ends, if each has @until. Only ListSecretReaders sets it.
+          $ref: '#/components/schemas/google.protobuf.Timestamp'
       title: SecretUser
       additionalProperties: false
       description: SecretUser is an identity that may use a secret with one action, or has done so.

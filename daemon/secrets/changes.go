@@ -40,6 +40,11 @@ func credentialSettings(tx *kv.Tx, namespace, name identity.Name) ([]any, error)
 	return []any{c.Profile, c.ProfileVersion, c.Environment, c.Active().Number, c.Active().Created}, err
 }
 
+func judgeProfile(_ context.Context, _ *kv.Tx, change *access.Change) error {
+	change.IsAboutKey = change.Message.(*warderv1.PutCredentialRequest).GetProfile() != credential.Static
+	return nil
+}
+
 // judgeVaultPath judges a new value of a secret. Policies choose its readers by its path, and later values inherit that. So it is neutral
 // only if the name keeps its path. A new name may have none, or a path that agents look up under this name.
 func judgeVaultPath(_ context.Context, tx *kv.Tx, change *access.Change) error {

@@ -50,6 +50,7 @@ func consumerParts(n *feature.Node, credentials *credential.Store, consumers *co
 		Loops: []func(context.Context) error{consumers.RunReports, consumers.RunReads},
 		Jobs: []feature.Job{
 			{Every: time.Second, Run: s.wakeIfStale},
+			{Every: time.Second, Run: s.wakeIfPermitEnded},
 			{Every: 5 * time.Second, Run: func(context.Context) error {
 				consumers.NoteAvailability(n.Current())
 				return nil

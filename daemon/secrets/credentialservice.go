@@ -66,7 +66,7 @@ func NewCredentialService(
 	return rpc.NewService[warderv1connect.CredentialServiceHandler](warderv1connect.NewCredentialServiceHandler, s, rpc.Rows{
 		"PutCredential": {
 			Action: policy.CredentialWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential),
-			Judge: judgeVaultPath, JudgedFields: 13, Asks: access.Asks{access.Shows: {policy.CredentialRead}},
+			Judge: access.Both(judgeProfile, judgeVaultPath), JudgedFields: 13, Asks: access.Asks{access.Shows: {policy.CredentialRead}},
 		},
 		"ListCredentials": {
 			Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: rpc.NamespaceTarget,
@@ -149,12 +149,16 @@ func (s credentialService) ListCredentials(ctx context.Context, request *warderv
 		return nil, err
 	}
 	response, size, rules := &warderv1.ListCredentialsResponse{}, 0, s.policies.Latest(ctx)
+	listsKeys := rpc.ListsKeys(ctx)
 	for i, name := range names {
 		stored, err := s.credentials.Get(ctx, credential.Handle{Namespace: namespace, Name: identity.MustName(name)})
 		if errors.Is(err, credential.ErrNotFound) { // deleted since the first page
 			continue
 		} else if err != nil {
 			return nil, err
+		}
+		if stored.Profile != credential.Static && !listsKeys {
+			continue
 		}
 		message := s.fromCredential(ctx, s.asListed(ctx, rules, stored))
 		if size += proto.Size(message); size > maxPageBytes && i > 0 { // the names of one credential's fields can have 1 MiB in all its versions

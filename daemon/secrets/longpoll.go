@@ -59,6 +59,7 @@ type longPolls struct {
 	waiting     *semaphore.Weighted
 	count       atomic.Int64        // of the waiting requests
 	checking    *semaphore.Weighted // keeps thousands of woken requests from taking all processors
+	lastEnd     time.Time           // of a permit; only wakeIfPermitEnded uses it
 	// Programs that lose a value do not wait behind those that get a new one.
 	rotations, revocations *wakeQueue
 }
@@ -74,6 +75,15 @@ func newLongPolls(n *feature.Node, credentials *credential.Store, consumers *con
 // wakeIfStale sends the waiting programs to other nodes if this one may miss changes.
 func (l *longPolls) wakeIfStale(context.Context) error {
 	if !l.node.Current() {
+		l.changes.WakeAll()
+	}
+	return nil
+}
+
+// wakeIfPermitEnded checks all waiting requests again, because the end of a permit changes no record.
+func (l *longPolls) wakeIfPermitEnded(context.Context) error {
+	if end := l.node.Policies.Current().LastEnd(); !end.Equal(l.lastEnd) {
+		l.lastEnd = end
 		l.changes.WakeAll()
 	}
 	return nil

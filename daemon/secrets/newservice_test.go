@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -14,7 +13,7 @@ import (
 	"warder/internal/testkit/testnode"
 )
 
-// repository is a folder that a CI job applies with the permits of docs/guides/apply.md.
+// repository is a folder that a CI job applies.
 type repository struct {
 	*testnode.Fixture
 	server *programs.Postgres
@@ -33,15 +32,32 @@ func newRepository(t *testing.T) repository {
 	return r
 }
 
-// permit stores the first blocks of policies in the guide.
-func (r repository) permit(blocks int) {
-	page, err := os.ReadFile("../../docs/guides/apply.md")
-	r.Check(err)
-	var text strings.Builder
-	for _, block := range regexp.MustCompile("(?s)```cedar\n(.*?)```").FindAllSubmatch(page, blocks) {
-		text.Write(block[1])
-	}
-	r.Pipe(text.String(), "policy put system/ci -")
+// handwrittenPermits are those that the manual of release 0.8.0 gives a job: for a folder, and for its database roles.
+var handwrittenPermits = []string{`permit (
+    principal == Workload::"shop/ci",
+    action in [
+        Action::"identity.read", Action::"identity.create", Action::"identity.update", Action::"identity.set-groups",
+        Action::"policy.read", Action::"policy.write", Action::"issuer.read", Action::"issuer.add", Action::"issuer.remove",
+        Action::"limit.read", Action::"limit.write", Action::"device.read", Action::"device.configure",
+        Action::"signer.read", Action::"signer.write", Action::"credential.read", Action::"rotation.configure",
+        Action::"database-role.read"
+    ],
+    resource in Namespace::"shop"
+);
+
+permit (principal == Workload::"shop/ci", action == Action::"credential.rotate", resource in Namespace::"shop")
+when { context.loosens };
+`, `permit (
+    principal == Workload::"shop/ci",
+    action in [Action::"database-role.write", Action::"credential.write"],
+    resource in Namespace::"shop"
+)
+when { context.loosens };
+`}
+
+// permit stores the first of the handwrittenPermits.
+func (r repository) permit(count int) {
+	r.Pipe(strings.Join(handwrittenPermits[:count], ""), "policy put system/ci -")
 }
 
 func (r repository) write(file, text string) {

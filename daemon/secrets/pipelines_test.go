@@ -3,21 +3,18 @@ package secrets_test
 import (
 	"os"
 	"path/filepath"
-	"regexp"
 	"testing"
 
 	"warder/internal/testkit/stubissuer"
 	"warder/internal/testkit/testnode"
 )
 
-func TestJobWithTheGuidesPolicyAppliesSourcesAndLinks(t *testing.T) {
+func TestJobWithItsOwnPolicyAppliesSourcesAndLinks(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) {
 		f, _, _ := newDatabaseFixture(t)
-		guide, err := os.ReadFile("../../docs/guides/apply.md")
-		f.Check(err)
 		job := identityIn(f.Fixture, "workload:shop/ci", "")
 		apply := "apply $DIR/config/shop --prune --yes" + job
-		f.Pipe(string(regexp.MustCompile("(?s)```cedar\n(.*?)```").FindSubmatch(guide)[1]), "policy put system/ci -")
+		f.Pipe(handwrittenPermits[0], "policy put system/ci -")
 		f.Warder("secret put shop/app --generate note")
 		f.Warder("secret put shop/other --generate note")
 		f.Warder("rotation source shop/app --database app --field username,password")

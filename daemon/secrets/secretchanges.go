@@ -31,6 +31,7 @@ func withHistory(clock func() time.Time, judge func(*credential.History, *access
 		if err != nil {
 			history = &credential.History{}
 		}
+		change.IsAboutKey = history.Exists() && history.Profile != credential.Static
 		judge(history, change)
 		return nil
 	})

@@ -113,6 +113,7 @@ func (l secretList) describe(ctx context.Context, c credential.Credential, resto
 	path := l.pathContext(ctx, l.rules, c)
 	caller := rpc.CallerOf(ctx)
 	asked := caller.PolicyRequest(policy.CredentialRead, policy.Resource{Type: policy.Namespace, Namespace: c.Handle.Namespace}, nil)
+	asked.IsAboutKey = c.Profile != credential.Static
 	list, read := l.rules.Decide(asked), l.rules.Decide(caller.PolicyRequest(policy.CredentialRead, c.Handle.Resource(), path))
 	item := &warderv1.ListedSecret{
 		MayRead: !read.Denied(), MayReveal: !l.rules.Decide(caller.PolicyRequest(policy.CredentialReveal, c.Handle.Resource(), path)).Denied(),

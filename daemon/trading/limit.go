@@ -110,6 +110,10 @@ func (s riskService) SetLimit(ctx context.Context, request *warderv1.SetLimitReq
 	if err := limit.FitTo(profile); err != nil {
 		return nil, err
 	}
+	if kvwrite.LeavesOut(ctx, "whether the limit fits the account at the exchange") {
+		_, err := s.controls.Limits.Set(ctx, limit, request.ExpectedRevision) // the rehearsal ends there
+		return nil, err
+	}
 	if limit.DeadMan != 0 || !limit.MaxEquity.IsZero() || profile.Account.HasAccountCurrencies() {
 		rpc.Release(ctx) // the broker may be slow
 	}

@@ -85,6 +85,9 @@ func (s loginService) EndBrokerLogin(ctx context.Context, _ *warderv1.EndBrokerL
 }
 
 func (s loginService) ListBrokerLogins(ctx context.Context, _ *warderv1.ListBrokerLoginsRequest) (*warderv1.ListBrokerLoginsResponse, error) {
+	if !rpc.ListsKeys(ctx) {
+		return &warderv1.ListBrokerLoginsResponse{}, nil
+	}
 	namespace := rpc.AuthorizedResource(ctx).Namespace
 	logins, err := s.list(ctx, func(one brokerlogin.Status) bool { return one.Credential.Namespace == namespace })
 	return &warderv1.ListBrokerLoginsResponse{Logins: logins}, err

@@ -26,7 +26,7 @@ import (
 func TestTutorial(t *testing.T) {
 	t.Parallel()
 	enter := followPages(t, tutorialPage{"tutorial.md", ""}, tutorialPage{"guides/secrets.md", "web.cedar"})
-	enter("ln -s bots.cedar readers.cedar; ln -s bots.cedar developers.cedar; ln -s bots.cedar services.cedar")
+	enter("ln -s bots.cedar developers.cedar; ln -s bots.cedar services.cedar")
 	followPagesIn(t, enter, tutorialPage{"guides/policies.md", "bots.cedar"}, tutorialPage{"reference/policies.md", "bots.cedar"})
 }
 
@@ -117,8 +117,7 @@ func TestApplyPage(t *testing.T) {
 	enter := startTutorial(t)
 	enter("export ACTIONS_ID_TOKEN_REQUEST_URL=" + tokens.URL + " ACTIONS_ID_TOKEN_REQUEST_TOKEN=runner; echo '" + github.JWKS() + "' >keys.json")
 	enter(`warder() { [ "$1 $2" != "issuer add" ] || set -- "$@" --keys-file keys.json --url ` + github.URL + `; command warder "$@"; }`)
-	enter("ln -s ci.cedar rotator.cedar")
-	followPagesIn(t, enter, tutorialPage{"guides/apply.md", "ci.cedar"}, tutorialPage{"reference/apply.md", "ci.cedar"})
+	followPagesIn(t, enter, tutorialPage{"guides/apply.md", ""}, tutorialPage{"reference/apply.md", "rotator.cedar"})
 }
 
 // TestFreqtradePage has testdata/bin/freqtrade in place of the real program.

@@ -408,8 +408,12 @@ type CheckPlanResponse struct {
 	Approvals []*ApprovalDemand `protobuf:"bytes,5,rep,name=approvals,proto3" json:"approvals,omitempty"`
 	// Whether the plan needs a second factor because of this step.
 	NeedsSecondFactor bool `protobuf:"varint,6,opt,name=needs_second_factor,json=needsSecondFactor,proto3" json:"needs_second_factor,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// The checks that the node has left out for a caller with plan.check.
+	Unchecked []string `protobuf:"bytes,7,rep,name=unchecked,proto3" json:"unchecked,omitempty"`
+	// The caller has plan.check, and the node has rehearsed the step as the workload that may apply it.
+	AsDeployer    bool `protobuf:"varint,8,opt,name=as_deployer,json=asDeployer,proto3" json:"as_deployer,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CheckPlanResponse) Reset() {
@@ -480,6 +484,20 @@ func (x *CheckPlanResponse) GetApprovals() []*ApprovalDemand {
 func (x *CheckPlanResponse) GetNeedsSecondFactor() bool {
 	if x != nil {
 		return x.NeedsSecondFactor
+	}
+	return false
+}
+
+func (x *CheckPlanResponse) GetUnchecked() []string {
+	if x != nil {
+		return x.Unchecked
+	}
+	return nil
+}
+
+func (x *CheckPlanResponse) GetAsDeployer() bool {
+	if x != nil {
+		return x.AsDeployer
 	}
 	return false
 }
@@ -612,14 +630,17 @@ const file_warder_v1_plan_proto_rawDesc = "" +
 	"\x0fenable_identity\x18\x11 \x01(\v2 .warder.v1.EnableIdentityRequestH\x00R\x0eenableIdentityB\x10\n" +
 	"\arequest\x12\x05\xbaH\x02\b\x01\"J\n" +
 	"\x10CheckPlanRequest\x126\n" +
-	"\x05steps\x18\x01 \x03(\v2\x13.warder.v1.PlanStepB\v\xbaH\b\x92\x01\x05\b\x01\x10\xe8\aR\x05steps\"\x83\x02\n" +
+	"\x05steps\x18\x01 \x03(\v2\x13.warder.v1.PlanStepB\v\xbaH\b\x92\x01\x05\b\x01\x10\xe8\aR\x05steps\"\xc2\x02\n" +
 	"\x11CheckPlanResponse\x12\x12\n" +
 	"\x04step\x18\x01 \x01(\rR\x04step\x12+\n" +
 	"\aeffects\x18\x02 \x03(\v2\x11.warder.v1.EffectR\aeffects\x12\x18\n" +
 	"\aproblem\x18\x03 \x01(\tR\aproblem\x12*\n" +
 	"\x05error\x18\x04 \x01(\v2\x14.warder.v1.ErrorInfoR\x05error\x127\n" +
 	"\tapprovals\x18\x05 \x03(\v2\x19.warder.v1.ApprovalDemandR\tapprovals\x12.\n" +
-	"\x13needs_second_factor\x18\x06 \x01(\bR\x11needsSecondFactor\"J\n" +
+	"\x13needs_second_factor\x18\x06 \x01(\bR\x11needsSecondFactor\x12\x1c\n" +
+	"\tunchecked\x18\a \x03(\tR\tunchecked\x12\x1f\n" +
+	"\vas_deployer\x18\b \x01(\bR\n" +
+	"asDeployer\"J\n" +
 	"\x10ApplyPlanRequest\x126\n" +
 	"\x05steps\x18\x01 \x03(\v2\x13.warder.v1.PlanStepB\v\xbaH\b\x92\x01\x05\b\x01\x10\xe8\aR\x05steps\"C\n" +
 	"\x11ApplyPlanResponse\x12\x12\n" +

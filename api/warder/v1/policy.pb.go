@@ -80,9 +80,11 @@ type Policy struct {
 	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	Name      string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	// The Cedar text. Empty in a list.
-	Text          string                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
-	Revision      uint64                 `protobuf:"varint,4,opt,name=revision,proto3" json:"revision,omitempty"`
-	UpdatedAt     *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=updated_at,json=updatedAt,proto3" json:"updated_at,omitempty"`
+	Text      string                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
+	Revision  uint64                 `protobuf:"varint,4,opt,name=revision,proto3" json:"revision,omitempty"`
+	UpdatedAt *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=updated_at,json=updatedAt,proto3" json:"updated_at,omitempty"`
+	// When the last of its statements ends, if each is a permit with @until. It can be in the past.
+	EndsAt        *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -148,6 +150,13 @@ func (x *Policy) GetRevision() uint64 {
 func (x *Policy) GetUpdatedAt() *timestamppb.Timestamp {
 	if x != nil {
 		return x.UpdatedAt
+	}
+	return nil
+}
+
+func (x *Policy) GetEndsAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.EndsAt
 	}
 	return nil
 }
@@ -1256,14 +1265,15 @@ var File_warder_v1_policy_proto protoreflect.FileDescriptor
 
 const file_warder_v1_policy_proto_rawDesc = "" +
 	"\n" +
-	"\x16warder/v1/policy.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18warder/v1/approval.proto\x1a\x16warder/v1/common.proto\"\xa5\x01\n" +
+	"\x16warder/v1/policy.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18warder/v1/approval.proto\x1a\x16warder/v1/common.proto\"\xda\x01\n" +
 	"\x06Policy\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
 	"\x04text\x18\x03 \x01(\tR\x04text\x12\x1a\n" +
 	"\brevision\x18\x04 \x01(\x04R\brevision\x129\n" +
 	"\n" +
-	"updated_at\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\tupdatedAt\"\xf3\x01\n" +
+	"updated_at\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\tupdatedAt\x123\n" +
+	"\aends_at\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\x06endsAt\"\xf3\x01\n" +
 	"\x10PutPolicyRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12\x1f\n" +
@@ -1395,38 +1405,39 @@ var file_warder_v1_policy_proto_goTypes = []any{
 }
 var file_warder_v1_policy_proto_depIdxs = []int32{
 	19, // 0: warder.v1.Policy.updated_at:type_name -> google.protobuf.Timestamp
-	1,  // 1: warder.v1.PutPolicyResponse.policy:type_name -> warder.v1.Policy
-	1,  // 2: warder.v1.GetPolicyResponse.policy:type_name -> warder.v1.Policy
-	1,  // 3: warder.v1.ListPoliciesResponse.policies:type_name -> warder.v1.Policy
-	20, // 4: warder.v1.TestPolicyRequest.principal:type_name -> warder.v1.Principal
-	21, // 5: warder.v1.TestPolicyRequest.resource:type_name -> warder.v1.Resource
-	10, // 6: warder.v1.TestPolicyRequest.context:type_name -> warder.v1.ContextAttribute
-	12, // 7: warder.v1.TestPolicyRequest.sign_in:type_name -> warder.v1.SignInFacts
-	22, // 8: warder.v1.SignInFacts.age:type_name -> google.protobuf.Duration
-	22, // 9: warder.v1.SignInFacts.second_factor_age:type_name -> google.protobuf.Duration
-	0,  // 10: warder.v1.TestPolicyResponse.decision:type_name -> warder.v1.Decision
-	14, // 11: warder.v1.TestPolicyResponse.findings:type_name -> warder.v1.PolicyFinding
-	22, // 12: warder.v1.TestPolicyResponse.second_factor_within:type_name -> google.protobuf.Duration
-	23, // 13: warder.v1.TestPolicyResponse.approvals:type_name -> warder.v1.ApprovalDemand
-	2,  // 14: warder.v1.PolicyService.PutPolicy:input_type -> warder.v1.PutPolicyRequest
-	4,  // 15: warder.v1.PolicyService.GetPolicy:input_type -> warder.v1.GetPolicyRequest
-	6,  // 16: warder.v1.PolicyService.ListPolicies:input_type -> warder.v1.ListPoliciesRequest
-	8,  // 17: warder.v1.PolicyService.DeletePolicy:input_type -> warder.v1.DeletePolicyRequest
-	11, // 18: warder.v1.PolicyService.TestPolicy:input_type -> warder.v1.TestPolicyRequest
-	15, // 19: warder.v1.PolicyService.GetPolicySchema:input_type -> warder.v1.GetPolicySchemaRequest
-	17, // 20: warder.v1.PolicyService.ListOwnActions:input_type -> warder.v1.ListOwnActionsRequest
-	3,  // 21: warder.v1.PolicyService.PutPolicy:output_type -> warder.v1.PutPolicyResponse
-	5,  // 22: warder.v1.PolicyService.GetPolicy:output_type -> warder.v1.GetPolicyResponse
-	7,  // 23: warder.v1.PolicyService.ListPolicies:output_type -> warder.v1.ListPoliciesResponse
-	9,  // 24: warder.v1.PolicyService.DeletePolicy:output_type -> warder.v1.DeletePolicyResponse
-	13, // 25: warder.v1.PolicyService.TestPolicy:output_type -> warder.v1.TestPolicyResponse
-	16, // 26: warder.v1.PolicyService.GetPolicySchema:output_type -> warder.v1.GetPolicySchemaResponse
-	18, // 27: warder.v1.PolicyService.ListOwnActions:output_type -> warder.v1.ListOwnActionsResponse
-	21, // [21:28] is the sub-list for method output_type
-	14, // [14:21] is the sub-list for method input_type
-	14, // [14:14] is the sub-list for extension type_name
-	14, // [14:14] is the sub-list for extension extendee
-	0,  // [0:14] is the sub-list for field type_name
+	19, // 1: warder.v1.Policy.ends_at:type_name -> google.protobuf.Timestamp
+	1,  // 2: warder.v1.PutPolicyResponse.policy:type_name -> warder.v1.Policy
+	1,  // 3: warder.v1.GetPolicyResponse.policy:type_name -> warder.v1.Policy
+	1,  // 4: warder.v1.ListPoliciesResponse.policies:type_name -> warder.v1.Policy
+	20, // 5: warder.v1.TestPolicyRequest.principal:type_name -> warder.v1.Principal
+	21, // 6: warder.v1.TestPolicyRequest.resource:type_name -> warder.v1.Resource
+	10, // 7: warder.v1.TestPolicyRequest.context:type_name -> warder.v1.ContextAttribute
+	12, // 8: warder.v1.TestPolicyRequest.sign_in:type_name -> warder.v1.SignInFacts
+	22, // 9: warder.v1.SignInFacts.age:type_name -> google.protobuf.Duration
+	22, // 10: warder.v1.SignInFacts.second_factor_age:type_name -> google.protobuf.Duration
+	0,  // 11: warder.v1.TestPolicyResponse.decision:type_name -> warder.v1.Decision
+	14, // 12: warder.v1.TestPolicyResponse.findings:type_name -> warder.v1.PolicyFinding
+	22, // 13: warder.v1.TestPolicyResponse.second_factor_within:type_name -> google.protobuf.Duration
+	23, // 14: warder.v1.TestPolicyResponse.approvals:type_name -> warder.v1.ApprovalDemand
+	2,  // 15: warder.v1.PolicyService.PutPolicy:input_type -> warder.v1.PutPolicyRequest
+	4,  // 16: warder.v1.PolicyService.GetPolicy:input_type -> warder.v1.GetPolicyRequest
+	6,  // 17: warder.v1.PolicyService.ListPolicies:input_type -> warder.v1.ListPoliciesRequest
+	8,  // 18: warder.v1.PolicyService.DeletePolicy:input_type -> warder.v1.DeletePolicyRequest
+	11, // 19: warder.v1.PolicyService.TestPolicy:input_type -> warder.v1.TestPolicyRequest
+	15, // 20: warder.v1.PolicyService.GetPolicySchema:input_type -> warder.v1.GetPolicySchemaRequest
+	17, // 21: warder.v1.PolicyService.ListOwnActions:input_type -> warder.v1.ListOwnActionsRequest
+	3,  // 22: warder.v1.PolicyService.PutPolicy:output_type -> warder.v1.PutPolicyResponse
+	5,  // 23: warder.v1.PolicyService.GetPolicy:output_type -> warder.v1.GetPolicyResponse
+	7,  // 24: warder.v1.PolicyService.ListPolicies:output_type -> warder.v1.ListPoliciesResponse
+	9,  // 25: warder.v1.PolicyService.DeletePolicy:output_type -> warder.v1.DeletePolicyResponse
+	13, // 26: warder.v1.PolicyService.TestPolicy:output_type -> warder.v1.TestPolicyResponse
+	16, // 27: warder.v1.PolicyService.GetPolicySchema:output_type -> warder.v1.GetPolicySchemaResponse
+	18, // 28: warder.v1.PolicyService.ListOwnActions:output_type -> warder.v1.ListOwnActionsResponse
+	22, // [22:29] is the sub-list for method output_type
+	15, // [15:22] is the sub-list for method input_type
+	15, // [15:15] is the sub-list for extension type_name
+	15, // [15:15] is the sub-list for extension extendee
+	0,  // [0:15] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_policy_proto_init() }

@@ -891,8 +891,10 @@ type SecretUser struct {
 	LacksToken bool `protobuf:"varint,7,opt,name=lacks_token,json=lacksToken,proto3" json:"lacks_token,omitempty"`
 	// The identity counts with the groups of its last sign-in at an identity provider.
 	UsesLastMappedGroups bool `protobuf:"varint,8,opt,name=uses_last_mapped_groups,json=usesLastMappedGroups,proto3" json:"uses_last_mapped_groups,omitempty"`
-	unknownFields        protoimpl.UnknownFields
-	sizeCache            protoimpl.SizeCache
+	// When the last of the permits ends, if each has @until. Only ListSecretReaders sets it.
+	EndsAt        *timestamppb.Timestamp `protobuf:"bytes,9,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SecretUser) Reset() {
@@ -979,6 +981,13 @@ func (x *SecretUser) GetUsesLastMappedGroups() bool {
 		return x.UsesLastMappedGroups
 	}
 	return false
+}
+
+func (x *SecretUser) GetEndsAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.EndsAt
+	}
+	return nil
 }
 
 type ReviewExposureRequest struct {
@@ -1237,7 +1246,7 @@ const file_warder_v1_review_proto_rawDesc = "" +
 	"\x04used\x18\x03 \x01(\bR\x04used\x12!\n" +
 	"\fkeep_because\x18\x04 \x01(\tR\vkeepBecause\x129\n" +
 	"\n" +
-	"created_at\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\tcreatedAt\"\xae\x02\n" +
+	"created_at\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\tcreatedAt\"\xe3\x02\n" +
 	"\n" +
 	"SecretUser\x12\x1a\n" +
 	"\bidentity\x18\x01 \x01(\tR\bidentity\x12\x16\n" +
@@ -1248,7 +1257,8 @@ const file_warder_v1_review_proto_rawDesc = "" +
 	"\alast_at\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\x06lastAt\x12\x1f\n" +
 	"\vlacks_token\x18\a \x01(\bR\n" +
 	"lacksToken\x125\n" +
-	"\x17uses_last_mapped_groups\x18\b \x01(\bR\x14usesLastMappedGroups\"S\n" +
+	"\x17uses_last_mapped_groups\x18\b \x01(\bR\x14usesLastMappedGroups\x123\n" +
+	"\aends_at\x18\t \x01(\v2\x1a.google.protobuf.TimestampR\x06endsAt\"S\n" +
 	"\x15ReviewExposureRequest\x12:\n" +
 	"\tprincipal\x18\x01 \x01(\v2\x14.warder.v1.PrincipalB\x06\xbaH\x03\xc8\x01\x01R\tprincipal\"\x82\x01\n" +
 	"\x16ReviewExposureResponse\x121\n" +
@@ -1349,25 +1359,26 @@ var file_warder_v1_review_proto_depIdxs = []int32{
 	17, // 15: warder.v1.ReviewedObject.created_at:type_name -> google.protobuf.Timestamp
 	1,  // 16: warder.v1.SecretUser.may:type_name -> warder.v1.SecretAccess
 	17, // 17: warder.v1.SecretUser.last_at:type_name -> google.protobuf.Timestamp
-	21, // 18: warder.v1.ReviewExposureRequest.principal:type_name -> warder.v1.Principal
-	16, // 19: warder.v1.ReviewExposureResponse.exposures:type_name -> warder.v1.Exposure
-	6,  // 20: warder.v1.ReviewExposureResponse.coverage:type_name -> warder.v1.ReviewCoverage
-	2,  // 21: warder.v1.Exposure.state:type_name -> warder.v1.ExposureState
-	17, // 22: warder.v1.Exposure.last_at:type_name -> google.protobuf.Timestamp
-	17, // 23: warder.v1.Exposure.expires_at:type_name -> google.protobuf.Timestamp
-	3,  // 24: warder.v1.ReviewService.ListReviewNodes:input_type -> warder.v1.ListReviewNodesRequest
-	7,  // 25: warder.v1.ReviewService.ReplayPolicies:input_type -> warder.v1.ReplayPoliciesRequest
-	10, // 26: warder.v1.ReviewService.ReviewAccess:input_type -> warder.v1.ReviewAccessRequest
-	14, // 27: warder.v1.ReviewService.ReviewExposure:input_type -> warder.v1.ReviewExposureRequest
-	4,  // 28: warder.v1.ReviewService.ListReviewNodes:output_type -> warder.v1.ListReviewNodesResponse
-	8,  // 29: warder.v1.ReviewService.ReplayPolicies:output_type -> warder.v1.ReplayPoliciesResponse
-	11, // 30: warder.v1.ReviewService.ReviewAccess:output_type -> warder.v1.ReviewAccessResponse
-	15, // 31: warder.v1.ReviewService.ReviewExposure:output_type -> warder.v1.ReviewExposureResponse
-	28, // [28:32] is the sub-list for method output_type
-	24, // [24:28] is the sub-list for method input_type
-	24, // [24:24] is the sub-list for extension type_name
-	24, // [24:24] is the sub-list for extension extendee
-	0,  // [0:24] is the sub-list for field type_name
+	17, // 18: warder.v1.SecretUser.ends_at:type_name -> google.protobuf.Timestamp
+	21, // 19: warder.v1.ReviewExposureRequest.principal:type_name -> warder.v1.Principal
+	16, // 20: warder.v1.ReviewExposureResponse.exposures:type_name -> warder.v1.Exposure
+	6,  // 21: warder.v1.ReviewExposureResponse.coverage:type_name -> warder.v1.ReviewCoverage
+	2,  // 22: warder.v1.Exposure.state:type_name -> warder.v1.ExposureState
+	17, // 23: warder.v1.Exposure.last_at:type_name -> google.protobuf.Timestamp
+	17, // 24: warder.v1.Exposure.expires_at:type_name -> google.protobuf.Timestamp
+	3,  // 25: warder.v1.ReviewService.ListReviewNodes:input_type -> warder.v1.ListReviewNodesRequest
+	7,  // 26: warder.v1.ReviewService.ReplayPolicies:input_type -> warder.v1.ReplayPoliciesRequest
+	10, // 27: warder.v1.ReviewService.ReviewAccess:input_type -> warder.v1.ReviewAccessRequest
+	14, // 28: warder.v1.ReviewService.ReviewExposure:input_type -> warder.v1.ReviewExposureRequest
+	4,  // 29: warder.v1.ReviewService.ListReviewNodes:output_type -> warder.v1.ListReviewNodesResponse
+	8,  // 30: warder.v1.ReviewService.ReplayPolicies:output_type -> warder.v1.ReplayPoliciesResponse
+	11, // 31: warder.v1.ReviewService.ReviewAccess:output_type -> warder.v1.ReviewAccessResponse
+	15, // 32: warder.v1.ReviewService.ReviewExposure:output_type -> warder.v1.ReviewExposureResponse
+	29, // [29:33] is the sub-list for method output_type
+	25, // [25:29] is the sub-list for method input_type
+	25, // [25:25] is the sub-list for extension type_name
+	25, // [25:25] is the sub-list for extension extendee
+	0,  // [0:25] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_review_proto_init() }

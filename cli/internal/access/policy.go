@@ -26,7 +26,10 @@ import (
 )
 
 func newPolicyCmd(sess *session.Session) *cobra.Command {
-	cmd := command.Parent("policy", "Manage and test the Cedar policies that authorize requests",
+	cmd := command.Parent("policy", "Grant roles, and manage and test the Cedar policies that authorize requests",
+		newPolicyGrantCmd(sess),
+		newPolicyGrantsCmd(sess),
+		newPolicyRevokeCmd(sess),
 		sess.CompleteArg(newPolicyPutCmd(sess), "policy.read", policyNames),
 		sess.CompleteArg(newPolicyShowCmd(sess), "policy.read", policyNames),
 		newPolicyListCmd(sess),
@@ -121,9 +124,10 @@ func newPolicyListCmd(sess *session.Session) *cobra.Command {
 				return pages.FetchAll(c.Context(), c.Policies.ListPolicies, request)
 			})
 			return c.ShowResponse(reply, err, func(t *output.Table) {
-				t.Row("POLICY", "REVISION", "UPDATED")
+				t.Row("POLICY", "REVISION", "UPDATED", "UNTIL")
 				for _, p := range reply.GetPolicies() {
-					t.Row(output.FullName(p.GetNamespace(), p.GetName()), p.GetRevision(), output.Time(p.GetUpdatedAt()))
+					name := output.FullName(p.GetNamespace(), p.GetName())
+					t.Row(name, p.GetRevision(), output.Time(p.GetUpdatedAt()), describeEnd(p.GetEndsAt()))
 				}
 			})
 		}),

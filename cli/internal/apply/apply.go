@@ -106,7 +106,7 @@ func (c *cluster) apply(ctx context.Context, dir string, o applyOptions) error {
 	case len(p.Refusals) > 0:
 		err = failure.Refusal("nothing was changed; correct the folder or the cluster", "%s", strings.Join(p.Refusals, "\n"))
 	case o.dryRun && errors.Is(unchecked, client.ErrPermissionDenied):
-		err = failure.Refusal("a dry run needs the rights of the real run; to compare without them, use --check",
+		err = failure.Refusal("a dry run needs the rights of the real run, or the role planner; to compare without them, use --check",
 			"no node has checked the plan: %s", failure.Summary(unchecked))
 	case unchecked != nil:
 		err = fmt.Errorf("nothing was changed: %w", unchecked)
@@ -117,6 +117,8 @@ func (c *cluster) apply(ctx context.Context, dir string, o applyOptions) error {
 		c.PrintText("no changes")
 	case o.check:
 		err = failure.WithExitCode(failure.New("run warder apply to change the cluster, or warder export to change the folder", "the cluster differs from %s", dir), exitDrift)
+	case p.isPlanners && p.checkAccepted(o) != nil: // the deployer's run would fail
+		err = p.checkAccepted(o)
 	case isDry:
 		c.PrintText("dry run: %s not made", output.Count(len(p.Changes), "change"))
 	default:
@@ -141,12 +143,21 @@ func (c *cluster) printPrunable(p *plan, isCheck bool) {
 	}
 }
 
-func (c *cluster) execute(ctx context.Context, p *plan, o applyOptions) error {
+// checkAccepted refuses a plan that needs a flag which the run lacks.
+func (p *plan) checkAccepted(o applyOptions) error {
 	if at := slices.IndexFunc(p.Changes, func(ch *change) bool { return len(ch.Stops) > 0 }); at >= 0 && !o.stopPrograms {
 		return failure.Refusal(session.StopProgramsHint, "nothing was changed: the change of %s %s", p.Changes[at].ref, p.Changes[at].Stops[0])
 	}
 	if at := slices.IndexFunc(p.Changes, func(ch *change) bool { return len(ch.Risks) > 0 }); at >= 0 && !o.acceptRisks {
-		return failure.New("if you mean all the risks that are shown, add --accept-risks", "nothing was changed, because of the risk for %s: %s", p.Changes[at].ref, p.Changes[at].Risks[0])
+		return failure.New("if you mean all the risks that are shown, add --accept-risks",
+			"nothing was changed, because of the risk for %s: %s", p.Changes[at].ref, p.Changes[at].Risks[0])
+	}
+	return nil
+}
+
+func (c *cluster) execute(ctx context.Context, p *plan, o applyOptions) error {
+	if err := p.checkAccepted(o); err != nil {
+		return err
 	}
 	if err := c.Confirm(o.yes, "make %s", output.Count(len(p.Changes), "change")); err != nil {
 		return err
@@ -199,6 +210,9 @@ func (p *plan) print(to io.Writer) {
 		}
 		for _, effect := range ch.Loosens {
 			fmt.Fprintf(&text, "  widens access: %s\n", effect)
+		}
+		for _, check := range ch.Unchecked {
+			fmt.Fprintf(&text, "  not checked: %s\n", check)
 		}
 	}
 	for _, need := range p.Needs {

@@ -80,6 +80,10 @@ func (p *plan) note(ch *change, result *warderv1.CheckPlanResponse) {
 			addOnce(&ch.Interrupts, output.Safe(effect.GetText()))
 		}
 	}
+	p.isPlanners = result.GetAsDeployer()
+	for _, check := range result.GetUnchecked() {
+		addOnce(&ch.Unchecked, output.Safe(check))
+	}
 	for _, demand := range result.GetApprovals() {
 		addOnce(&p.Needs, fmt.Sprintf("%s for the policy %s", output.Count(int(demand.GetCount()), "approval"), demand.GetPolicy()))
 	}

@@ -49,7 +49,8 @@ A cluster has no list of its namespaces, so name each one. The default is those 
 context's namespace and that of your identity. If neither the cluster nor the folder has a namespace that you name, the command fails and writes nothing.
 
 A file that already matches the cluster stays as it is, with its comments. The command asks before it replaces other files, and before it
-deletes those whose objects are gone. Devices that enrol get no file. NAMESPACE/.exported lists the policies of "warder secret allow",
+deletes those whose objects are gone. Devices that enrol get no file, and neither does access that was given with --for.
+NAMESPACE/.exported lists the policies of "warder secret allow" and "warder policy grant",
 so that "warder apply --prune" can tell when their files are deleted. The command touches nothing else in the folder.`,
 		Example: "  warder export config system trading",
 		RunE: sess.Call(func(c *session.Client) error {
@@ -89,6 +90,7 @@ func (c *cluster) export(ctx context.Context, dir string, namespaces []string, o
 			return err
 		}
 	}
+	maps.DeleteFunc(stored, func(r ref, o *object) bool { return existing[r] == nil && !endOfGrant(r, o).IsZero() })
 	for _, namespace := range result.Namespaces {
 		switch {
 		case slices.Contains(stored.namespaces(), namespace):

@@ -8,8 +8,6 @@ import (
 	"path"
 	"path/filepath"
 	"strings"
-
-	"warder/cli/internal/secretpermit"
 )
 
 // exportedList is a file in a namespace's folder. It tells a deleted file of a policy from one that the folder has never had.
@@ -19,7 +17,7 @@ const exportedList = ".exported"
 func addExportedList(texts map[string]string, dir, namespace string, stored objects) {
 	var entries strings.Builder
 	for _, r := range stored.sorted() {
-		if r.namespace == namespace && r.kind == policy && secretpermit.IsOne(r.name, stored[r].policyText()) {
+		if maker, _ := commandsOf(r, stored[r]); r.namespace == namespace && maker != "" {
 			fmt.Fprintln(&entries, r.path(), stored[r].version)
 		}
 	}
@@ -29,7 +27,7 @@ func addExportedList(texts map[string]string, dir, namespace string, stored obje
 	}
 }
 
-// readExportedLists returns the policies of "warder secret allow" that exports have written, with their revisions.
+// readExportedLists returns the policies of [commandsOf] that exports have written, with their revisions.
 // dir can also be a namespace's subfolder. A list that was copied to the folder of another namespace names nothing.
 func readExportedLists(dir string) (revisions map[ref]uint64, _ error) {
 	revisions = map[ref]uint64{}

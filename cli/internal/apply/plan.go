@@ -14,7 +14,6 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
-	"warder/cli/internal/secretpermit"
 )
 
 // What a change does. Identities cannot be deleted.
@@ -40,6 +39,9 @@ type change struct {
 	Interrupts []string `json:"interrupts,omitempty"`
 	Loosens    []string `json:"loosens,omitempty"`
 
+	// Unchecked has the checks that a planner's run leaves to the real one.
+	Unchecked []string `json:"unchecked,omitempty"`
+
 	Done     bool     `json:"done"`
 	Warnings []string `json:"warnings,omitempty"` // from the node
 
@@ -62,6 +64,7 @@ type plan struct {
 	Prunable []string `json:"prunable,omitempty"`
 
 	files, stored objects
+	isPlanners    bool     // a node has checked it for a caller with the role planner
 	parts         [][]step // the requests; one unless the plan is very large
 }
 
@@ -179,6 +182,9 @@ func (c *cluster) noteWithoutFile(ctx context.Context, p *plan) {
 		if _, isOfWorkload := r.workloadOfLink(); isOfWorkload {
 			continue
 		}
+		if p.noteTimedGrant(r, all[r]) {
+			continue
+		}
 		p.WithoutFile++
 		if c.reasonToKeep(withAll, r) == "" {
 			p.Prunable = append(p.Prunable, r.String())
@@ -286,12 +292,17 @@ func (c *cluster) storedIdentity(ctx context.Context, p *plan, who ref) (*object
 
 // planPruning adds the change that ends an object without a file.
 func (c *cluster) planPruning(p *plan, r ref) {
+	if p.noteTimedGrant(r, p.stored[r]) {
+		return
+	}
 	if reason := c.reasonToKeep(p, r); reason != "" {
 		p.skip(r, "it has no file, but stays, because "+reason)
 		return
 	}
 	if listed := c.exported[r]; listed != 0 && listed != p.stored[r].version {
-		p.refuse(r, "its file is deleted, but it has changed since the export; keep it with warder export, or use warder secret disallow")
+		_, remover := commandsOf(r, p.stored[r])
+		p.refuse(r, "its file is deleted, but it has changed since the export; keep it with warder export, or use %s",
+			cmp.Or(remover, "warder policy delete"))
 		return
 	}
 	ch := newChange(remove, r, p.stored[r], nil)
@@ -303,6 +314,7 @@ func (c *cluster) planPruning(p *plan, r ref) {
 
 // reasonToKeep returns why pruning leaves an object alone, or "".
 func (c *cluster) reasonToKeep(p *plan, r ref) string {
+	maker, remover := commandsOf(r, p.stored[r])
 	switch who, isOfWorkload := r.workloadOfLink(); {
 	case isOfWorkload:
 		return c.reasonToKeep(p, who)
@@ -312,8 +324,8 @@ func (c *cluster) reasonToKeep(p *plan, r ref) string {
 		return "you have signed in with it"
 	case r == ref{kind: policy, namespace: systemNamespace, name: "bootstrap"}:
 		return "the cluster has made it; use warder policy delete"
-	case r.kind == policy && secretpermit.IsOne(r.name, p.stored[r].policyText()) && c.exported[r] == 0:
-		return "warder secret allow has made it, and no export has listed it; use warder secret disallow"
+	case maker != "" && c.exported[r] == 0:
+		return maker + " has made it, and no export has listed it; use " + remover
 	case r.kind == issuer && p.files.linksTo(r):
 		return "the files of workloads link to it"
 	case r.kind == signer:

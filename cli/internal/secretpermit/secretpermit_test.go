@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"warder/cli/internal/secretpermit"
 )
@@ -15,7 +16,7 @@ func FuzzPermit(f *testing.F) {
 	f.Add("shop", "db", `operator:shop/a", action, resource); permit (principal, action, resource); //`)
 	validName := regexp.MustCompile(`^[a-z0-9]+(-[a-z0-9]+)*$`)
 	f.Fuzz(func(t *testing.T, namespace, name, reader string) {
-		p, err := secretpermit.New(namespace, name, reader, "shop")
+		p, err := secretpermit.New(namespace, name, reader, "shop", time.Time{})
 		if err != nil {
 			return
 		}

@@ -2,40 +2,49 @@ package secrets
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/failure"
+	"warder/cli/internal/grant"
 	"warder/cli/internal/output"
 	"warder/cli/internal/pages"
 	"warder/cli/internal/review"
 	"warder/cli/internal/secretpermit"
 	"warder/cli/internal/session"
-	"warder/internal/lazy"
-	"warder/internal/slicesx"
 )
 
 func newSecretAllowCmd(sess *session.Session) *cobra.Command {
-	return &cobra.Command{
+	var ends grant.EndFlags
+	cmd := &cobra.Command{
 		Use: "allow NAME READER", Short: "Let an identity or a group read a secret",
 		Long: `Let a workload, an operator or a group read a secret. The command stores an ordinary policy that permits credential.read and
 credential.reveal on this secret, and lets workloads get tokens for it alone. So it needs the action policy.write.
 
-If the reader is in another namespace, the policy is stored in the namespace system. The command fails if a forbid overrides it.`,
+If the reader is in another namespace, the policy is stored in the namespace system. The command fails if a forbid overrides it.
+
+With --for, the access ends by itself, and the reader's programs then stop. Permanent access of the same reader stays as it is.`,
 		Example: `  warder secret allow shop/db workload:shop/web
+  warder secret allow shop/db operator:shop/ann --for 2h
   warder secret allow vendors/cards group:shop/backend`,
-		RunE: sess.CallWithName(allow),
+		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error { return allow(c, namespace, name, &ends) }),
 	}
+	ends.Add(cmd)
+	return cmd
 }
 
-func allow(c *session.Client, namespace, name string) error {
-	p, err := secretpermit.New(namespace, name, c.Args[1], c.Settings.Namespace)
+func allow(c *session.Client, namespace, name string, ends *grant.EndFlags) error {
+	end, err := ends.End(c.Cmd)
+	if err != nil {
+		return err
+	}
+	p, err := secretpermit.New(namespace, name, c.Args[1], c.Settings.Namespace, end)
 	if err == nil {
 		err = checkIsSecret(c, namespace, name, "warder bot add lets a program use it without seeing it")
 	}
@@ -43,13 +52,17 @@ func allow(c *session.Client, namespace, name string) error {
 		return err
 	}
 	c.DescribesOwnEffects = true
-	losses := replayReplacement(c, p)
+	var losses []string
+	if end.IsZero() {
+		losses = replayReplacement(c, p)
+	}
 	reply, err := c.Policies.PutPolicy(c.Context(), &warderv1.PutPolicyRequest{Namespace: p.Namespace, Name: p.Name, Text: p.Text})
 	if err != nil {
+		ends.NoteApproval(c, end, err)
 		return failure.WithHint(err, client.ErrPermissionDenied, "ask somebody who may write the policies of the namespace "+p.Namespace)
 	}
 	policy := output.FullName(p.Namespace, p.Name)
-	reply.Warnings = append(withoutPositions(reply.GetWarnings()), losses...)
+	reply.Warnings = append(grant.WithoutPositions(reply.GetWarnings()), losses...)
 	readers, err := listReaders(c, namespace, name, p.Reader)
 	if err != nil {
 		reply.Warnings = append(reply.Warnings, "could not check whether a forbid overrides the policy: "+failure.Summary(err))
@@ -64,6 +77,7 @@ func allow(c *session.Client, namespace, name string) error {
 	}
 	return c.Show(reply, func(t *output.Table) {
 		t.Row("allowed", p.Reader+" may read "+p.Secret)
+		t.RowIfSet("until", output.Time(reply.GetPolicy().GetEndsAt()))
 		t.Row("policy", policy)
 		t.Rows("warning", reply.GetWarnings())
 	})
@@ -85,21 +99,11 @@ func replayReplacement(c *session.Client, p secretpermit.Permit) (warnings []str
 	return warnings
 }
 
-var position = lazy.Regexp(`^\d+:\d+: `)
-
-// withoutPositions returns each warning about a policy once, for a user who has not seen its text.
-func withoutPositions(warnings []string) (plain []string) {
-	for _, warning := range warnings {
-		plain = slicesx.AppendNew(plain, position().ReplaceAllString(warning, ""))
-	}
-	return plain
-}
-
 func newSecretDisallowCmd(sess *session.Session) *cobra.Command {
 	return &cobra.Command{
 		Use: "disallow NAME READER", Short: "Revoke the access that allow granted",
-		Long: `Delete the policy that "warder secret allow" has stored. The reader's programs stop if they use the secret. Change the value
-too, because the reader may remember it.
+		Long: `Delete the policies that "warder secret allow" has stored, with and without --for. The reader's programs stop if they use the
+secret. Change the value too, because the reader may remember it.
 
 If another permit still gives access to the reader, or to a member of the group, the command names it and fails. That check needs
 the action policy.test.`,
@@ -109,18 +113,18 @@ the action policy.test.`,
 }
 
 func disallow(c *session.Client, namespace, name string) error {
-	p, err := secretpermit.New(namespace, name, c.Args[1], c.Settings.Namespace)
+	p, err := secretpermit.New(namespace, name, c.Args[1], c.Settings.Namespace, time.Time{})
 	if err != nil {
 		return err
 	}
-	policy := output.FullName(p.Namespace, p.Name)
-	review.PrintSummary(c, "--help", &warderv1.PolicyChange{Namespace: p.Namespace, Name: p.Name})
-	reply, missing := c.Policies.DeletePolicy(c.Context(), &warderv1.DeletePolicyRequest{Namespace: p.Namespace, Name: p.Name})
-	done := "the policy " + policy + " is deleted"
-	if errors.Is(missing, client.ErrNotFound) {
+	timed, _ := secretpermit.New(namespace, name, p.Reader, "", grant.AnyEnd) // it has the same valid names
+	deleted, err := grant.Delete(c, p.Namespace, p.Name, timed.Name)
+	if err != nil {
+		return err
+	}
+	done := "the policy " + strings.Join(deleted, " and ") + " is deleted"
+	if len(deleted) == 0 {
 		done = fmt.Sprintf("warder secret allow has stored no policy for %s and %s", p.Secret, p.Reader)
-	} else if missing != nil {
-		return missing
 	}
 	readers, err := listReaders(c, namespace, name, p.Reader)
 	others := session.NamesOf(readers.GetReaders(), func(r *warderv1.SecretUser) string {
@@ -136,10 +140,10 @@ func disallow(c *session.Client, namespace, name string) error {
 			"%s, but other permits could not be checked: %s", done, failure.Summary(err))
 	case len(others) > 0:
 		return failure.Refusal("change those policies, or the reader's groups", "%s, but access remains for %s", done, strings.Join(others, ", "))
-	case missing != nil:
+	case len(deleted) == 0:
 		return failure.Refusal("check the names with warder secret readers "+p.Secret, "%s, which has no access", done)
 	}
-	return c.Show(reply, func(t *output.Table) { t.Row(p.Reader + " may no longer read " + p.Secret) })
+	return c.Show(&warderv1.DeletePolicyResponse{}, func(t *output.Table) { t.Row(p.Reader + " may no longer read " + p.Secret) })
 }
 
 func newSecretReadersCmd(sess *session.Session) *cobra.Command {
@@ -154,9 +158,10 @@ shows who did. A workload whose permit applies, but that may not get a token for
 				c.Notice(review.LastSeenNotice)
 			}
 			return c.ShowResponse(reply, err, func(t *output.Table) {
-				t.Row("IDENTITY", "MAY", "PERMITS")
+				t.Row("IDENTITY", "MAY", "PERMITS", "UNTIL")
 				for _, r := range reply.GetReaders() {
-					t.Row(r.GetIdentity(), review.DescribeAccess(output.Enum(r.GetMay()), r.GetLacksToken()), strings.Join(r.GetPermits(), " "))
+					may := review.DescribeAccess(output.Enum(r.GetMay()), r.GetLacksToken())
+					t.Row(r.GetIdentity(), may, strings.Join(r.GetPermits(), " "), output.Time(r.GetEndsAt()))
 				}
 			})
 		}),

@@ -26,6 +26,15 @@ func undoText(until *timestamppb.Timestamp, arguments string) string {
 	return fmt.Sprintf("until %s, with warder secret restore %s", output.Time(until), arguments)
 }
 
+const onlyPeopleRestore = "only a person can restore a secret, so ask an operator"
+
+// noteWhoRestores tells a workload that it cannot run the undo that the command prints.
+func noteWhoRestores(c *session.Client, restorableUntil *timestamppb.Timestamp) {
+	if restorableUntil != nil && c.NeedsToken(c.Settings) {
+		c.Notice("to undo this: " + onlyPeopleRestore)
+	}
+}
+
 // addCreationRows shows a new credential.
 func addCreationRows(t *output.Table, c *warderv1.Credential) {
 	addResultRows(t, c)
@@ -82,6 +91,9 @@ The command needs the action credential.restore, and also credential.rotate if t
 				}
 			}
 			reply, err := secretService(c).RestoreSecret(c.Context(), request)
+			if c.NeedsToken(c.Settings) {
+				err = failure.WithHint(err, client.ErrPermissionDenied, onlyPeopleRestore)
+			}
 			return c.ShowResponse(reply, err, func(t *output.Table) {
 				source := reply.GetSource()
 				t.Row("restored", fmt.Sprintf("the value that was stored as version %d at %s", source.GetNumber(), output.Time(source.GetCreatedAt())))

@@ -38,7 +38,7 @@ func NewPlanService(policies *policy.Store, identities *registry.Registry, revie
 	check.Asks = access.Asks{access.MayNeedElsewhere: append([]policy.Action{
 		policy.PolicyWrite, policy.IdentityCreate, policy.IdentityUpdate, policy.IdentitySetGroups, policy.IssuerAdd, policy.IssuerRemove,
 		policy.LimitWrite, "device.configure", "signer.write", "rotation.configure", "database.write", policy.CredentialRotate,
-		"database-role.write", policy.CredentialWrite,
+		"database-role.write", policy.CredentialWrite, policy.PlanCheck,
 	}, reads...)}
 	return rpc.NewService[warderv1connect.PlanServiceHandler](warderv1connect.NewPlanServiceHandler, s, rpc.Rows{
 		"CheckPlan": check, "ApplyPlan": row,
@@ -50,6 +50,7 @@ type plan struct {
 	requests   []proto.Message
 	namespaces []identity.Name
 	isDryRun   bool
+	isPlanners bool         // see [planService.deployerFor]
 	results    []stepResult // from the rehearsal
 }
 
@@ -96,7 +97,13 @@ func namespaceOf(request proto.Message) string {
 // judgePlan rehearses a plan. The plan does and needs what all its steps do and need.
 func (s planService) judgePlan(ctx context.Context, tx *kv.Tx, change *access.Change) (err error) {
 	p := change.Target.Object.(*plan)
-	if p.results, err = s.rehearse(ctx, tx, change.Caller, p); err != nil || p.isDryRun {
+	caller := change.Caller
+	if p.isDryRun {
+		if caller, p.isPlanners, err = s.deployerFor(caller); err != nil {
+			return err
+		}
+	}
+	if p.results, err = s.rehearse(ctx, tx, caller, p); err != nil || p.isDryRun {
 		return err
 	}
 	change.IsPlan = true
@@ -120,6 +127,7 @@ func (s planService) CheckPlan(ctx context.Context, _ *warderv1.CheckPlanRequest
 		response := &warderv1.CheckPlanResponse{
 			Step: uint32(i), Effects: rpc.FromEffects(result.effects), //nolint:gosec // at most 1,000
 			Approvals: rpc.ConvertAll(result.required.Approvals, fromDemand), NeedsSecondFactor: result.required.SecondFactorWithin != 0,
+			Unchecked: result.unchecked, AsDeployer: p.isPlanners,
 		}
 		if result.problem != nil {
 			kind, _ := problem.KindOf(result.problem)

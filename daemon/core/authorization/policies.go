@@ -2,6 +2,7 @@ package authorization
 
 import (
 	"context"
+	"time"
 
 	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/feature"
@@ -24,6 +25,27 @@ func PolicyParts(n *feature.Node, newReviewer ReviewerFunc, features func() []fe
 		},
 		Resources: feature.Resources{policy.Policy: policy.IDs},
 		Judges:    policyService{n.Policies, n.Identities, reviewer, held}.lossJudges(),
-		Loops:     []func(context.Context) error{n.Policies.Run},
+		Jobs: []feature.Job{n.CleanUp(time.Hour, func(ctx context.Context, now time.Time) error {
+			return deleteEndedGrants(ctx, n, now)
+		})},
+		Loops: []func(context.Context) error{n.Policies.Run},
 	}
+}
+
+// endedGrantsKept is how long lists still show access that has ended by itself.
+const endedGrantsKept = 7 * 24 * time.Hour
+
+// deleteEndedGrants keeps them from filling a namespace's quota of policies.
+func deleteEndedGrants(ctx context.Context, n *feature.Node, now time.Time) error {
+	for _, ended := range n.Policies.Current().GrantsEndedBefore(now.Add(-endedGrantsKept)) {
+		resource := policy.Resource{Type: policy.Policy, Namespace: ended.Namespace, Name: ended.ID}
+		step := feature.OwnStep{Name: "DeleteEndedGrant", Action: policy.PolicyWrite, Resource: resource}
+		if err := n.AuditOwnStep(ctx, step); err != nil {
+			return err
+		}
+		if err := n.Policies.Delete(ctx, ended.Namespace, ended.ID, &ended.Revision); err != nil { // somebody may just have renewed it
+			return err
+		}
+	}
+	return nil
 }

@@ -287,7 +287,7 @@ func fromAttribute(attribute *warderv1.ContextAttribute) any {
 func fromPolicy(stored policy.Stored) *warderv1.Policy {
 	return &warderv1.Policy{
 		Namespace: stored.Namespace.String(), Name: stored.ID.String(), Text: stored.Text,
-		Revision: stored.Revision, UpdatedAt: rpc.Timestamp(stored.Updated),
+		Revision: stored.Revision, UpdatedAt: rpc.Timestamp(stored.Updated), EndsAt: rpc.Timestamp(stored.End()),
 	}
 }
 

@@ -29,6 +29,7 @@ type stepResult struct {
 	because          string
 	approverNeeds    []access.Right
 	problem          error
+	unchecked        []string // see [kvwrite.LeavesOut]
 }
 
 // rehearsal runs the steps of a plan in a view of the store, which discards their changes.
@@ -75,6 +76,9 @@ func (s planService) rehearse(ctx context.Context, tx *kv.Tx, caller access.Call
 
 // transaction rehearses the requests of one transaction, and fills in their results.
 func (r *rehearsal) transaction(ctx context.Context, requests []proto.Message, results []stepResult) error {
+	if r.plan.isPlanners {
+		ctx = kvwrite.Offline(ctx, &results[0].unchecked) // only policies have several steps in one transaction
+	}
 	steps := make([]context.Context, len(requests))
 	for i, request := range requests {
 		var err error
@@ -174,6 +178,9 @@ func (r *rehearsal) checkOwnSignIn(change *access.Change) error {
 	case *warderv1.LinkAccountRequest:
 		r.noSignIn[issuer+" "+who.String()] = false
 	}
+	if r.plan.isPlanners && (isOwn || slices.Contains(change.CutsOff, r.caller.Principal)) { // any of its issuers may be that of its job
+		return fmt.Errorf("%w: the deployer %s signs in with it", policy.ErrLocksOut, r.caller.Principal)
+	}
 	if isOwn {
 		return fmt.Errorf("%w: you have signed in with it", policy.ErrLocksOut)
 	}
@@ -210,7 +217,8 @@ func (r *rehearsal) checkOwnAccess(result *stepResult) error {
 func (r *rehearsal) currentAccess() (policy.OwnAccess, error) {
 	own, err := registry.GetTx(r.Tx, r.caller.Principal)
 	asked := r.caller.PolicyRequest("", policy.Resource{}, nil)
-	now := policy.OwnAccess{Policies: r.Policies, Caller: policy.Subject{Principal: own.Principal, Groups: own.Groups, SignIn: asked.SignIn}}
+	now := policy.OwnAccess{Caller: policy.Subject{Principal: own.Principal, Groups: own.Groups, SignIn: asked.SignIn}}
+	now.Policies = r.Policies.Permanent()
 	for _, namespace := range slices.Compact([]identity.Name{policy.SystemNamespace(), r.caller.Principal.Namespace}) {
 		operators, listErr := registry.ListTx(r.Tx, namespace, identity.Operator)
 		now.Operators, err = append(now.Operators, operators...), errors.Join(err, listErr)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"warder/daemon/core/storage/kvwrite"
 	"warder/daemon/secrets/database/engine"
 )
 
@@ -12,6 +13,9 @@ import (
 // It only reads, so a rehearsal calls it too.
 func (s *Store) checkOpenLogins(ctx context.Context, d Database, r, stored Role) error {
 	if r.AllowsLogin || r.MemberOf == stored.MemberOf {
+		return nil
+	}
+	if kvwrite.LeavesOut(ctx, "whether the server has the role, and that role cannot log in") {
 		return nil
 	}
 	release, err := s.takeSlot(ctx, d.ID)

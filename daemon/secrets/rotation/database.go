@@ -69,9 +69,7 @@ func (s *Store) nextLogin(ctx context.Context, r *Record) (map[string]string, er
 	for _, name := range r.Fields {
 		value, exists := all[r.part(name)]
 		if !exists {
-			known := strings.Join(slices.Sorted(maps.Keys(all)), ", ")
-			return nil, fmt.Errorf("%w: a database sets no field %s, but only %s; map other names, as in --field DB_USER=username",
-				errSettings, r.part(name), known)
+			return nil, errNoPart(r.part(name), all)
 		} else if r.part(name) == urlField {
 			present, ok := connstring.Parse(r.Active.Fields[name])
 			if !ok {
@@ -188,4 +186,10 @@ func HeldLogins(tx *kv.Tx, namespace, secret identity.Name) (map[string]string, 
 		held[other.Name] = other.Password
 	}
 	return held, err
+}
+
+func errNoPart(part string, all map[string]string) error {
+	known := strings.Join(slices.Sorted(maps.Keys(all)), ", ")
+	return fmt.Errorf("%w: a database sets no field %s, but only %s; map other names, as in --field DB_USER=username",
+		errSettings, part, known)
 }

@@ -178,6 +178,15 @@ func (s *Store) newRecord(h credential.Handle, settings Settings) Record {
 	return r
 }
 
+func (r *Record) hasOtherFieldsThan(wanted *Record) bool {
+	isRemapped := func(field string) bool { return r.part(field) != wanted.part(field) }
+	return !slices.Equal(r.Fields, wanted.Fields) || slices.ContainsFunc(wanted.Fields, isRemapped)
+}
+
+func errOtherSource(h credential.Handle) error {
+	return fmt.Errorf("%w: %s has another source or other fields; first remove it with --off", errSettings, h)
+}
+
 // CreateFunc creates a secret if it is missing, and reports whether it was.
 type CreateFunc func(tx *kv.Tx) (isNew bool, _ error)
 
@@ -185,6 +194,9 @@ type CreateFunc func(tx *kv.Tx) (isNew bool, _ error)
 func (s *Store) Put(
 	ctx context.Context, h credential.Handle, settings Settings, create CreateFunc,
 ) (r *Record, warnings []string, err error) {
+	if kvwrite.LeavesOut(ctx, "whether the secret's values fit the source") {
+		return nil, nil, kvwrite.Update(ctx, s.DB, func(tx *kv.Tx) error { return s.checkWithoutValues(ctx, tx, h, settings, create) })
+	}
 	if !settings.Role.IsZero() && len(settings.Fields) == 0 {
 		if settings.Fields, err = s.chooseFields(ctx, h, settings); err != nil {
 			return nil, nil, err
@@ -206,8 +218,7 @@ func (s *Store) Put(
 			return err
 		}
 		stored, found, err := Find(tx, h)
-		isRemapped := func(field string) bool { return stored.part(field) != wanted.part(field) }
-		hasOtherFields := !slices.Equal(stored.Fields, wanted.Fields) || slices.ContainsFunc(wanted.Fields, isRemapped)
+		hasOtherFields := stored.hasOtherFieldsThan(&wanted)
 		switch {
 		case err != nil:
 		case !found, hasOtherFields && stored.isUnused() && stored.Settings.Role == settings.Role:
@@ -216,7 +227,7 @@ func (s *Store) Put(
 				err = refusal(stored.obstacle(tx))
 			}
 		case hasOtherFields, stored.Settings.Role != settings.Role:
-			err = fmt.Errorf("%w: %s has another source or other fields; first remove it with --off", errSettings, h)
+			err = errOtherSource(h)
 		default:
 			err = stored.loadValues(tx)
 		}

@@ -17,6 +17,7 @@ import (
 	"syscall"
 	"time"
 
+	"warder/daemon/core/storage/kvwrite"
 	"warder/internal/publicip"
 	"warder/internal/sockets"
 )
@@ -36,19 +37,29 @@ type fetcher struct {
 	proxy           string // host:port, or empty
 }
 
+var errLeftOut = errors.New("a planner's rehearsal opens no connection")
+
 // probe fills in a new issuer's missing addresses by OIDC discovery. It then checks that the issuer has usable keys.
 func (f fetcher) probe(ctx context.Context, issuer *Issuer) (err error) {
 	if _, err := parseRoots(issuer.CA); err != nil {
 		return err
 	}
 	if issuer.Preset == OIDC || issuer.Keys == "" && issuer.KeysURL == "" {
-		if err := f.discover(ctx, issuer); err != nil {
+		err := f.discover(ctx, issuer)
+		if errors.Is(err, errLeftOut) {
+			return nil
+		}
+		if err != nil {
 			return fmt.Errorf("OIDC discovery at %q: %w", issuer.URL, err)
 		}
 	}
 	text := []byte(issuer.Keys)
 	if issuer.Keys == "" {
-		if text, err = f.get(ctx, issuer.KeysURL, issuer.CA); err != nil {
+		text, err = f.get(ctx, issuer.KeysURL, issuer.CA)
+		if errors.Is(err, errLeftOut) {
+			return nil
+		}
+		if err != nil {
 			return fmt.Errorf("fetch the keys from %.*q: %w", maxURL, issuer.KeysURL, err)
 		}
 	}
@@ -98,6 +109,9 @@ func (f fetcher) get(ctx context.Context, address, ca string) ([]byte, error) {
 	roots, err := parseRoots(ca)
 	if err != nil {
 		return nil, err
+	}
+	if kvwrite.LeavesOut(ctx, "whether the issuer's URL answers with its keys") {
+		return nil, errLeftOut
 	}
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()

@@ -7,11 +7,13 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
 	context "context"
 	errors "errors"
 	http "net/http"
 	strings "strings"
+
+	connect "connectrpc.com/connect"
+
 	v1 "warder/api/warder/v1"
 )
 
@@ -44,7 +46,8 @@ const (
 // PlanServiceClient is a client for the warder.v1.PlanService service.
 type PlanServiceClient interface {
 	// CheckPlan rehearses the steps, and sends one result for each. It writes nothing but its audit record, and neither stores nor uses
-	// approvals. It fails if the caller lacks a permit.
+	// approvals. It fails if the caller lacks a permit. For a workload with plan.check, it rehearses as the workload that may apply the
+	// plan, and neither opens a connection nor reads a secret's value.
 	CheckPlan(context.Context, *v1.CheckPlanRequest) (*connect.ServerStreamForClient[v1.CheckPlanResponse], error)
 	// ApplyPlan rehearses the steps, and changes nothing if one has a problem. Otherwise it makes them in order, and sends a message after
 	// each. One second factor and one set of approvals cover all steps. If a step fails, the earlier ones stay.
@@ -96,7 +99,8 @@ func (c *planServiceClient) ApplyPlan(ctx context.Context, req *v1.ApplyPlanRequ
 // PlanServiceHandler is an implementation of the warder.v1.PlanService service.
 type PlanServiceHandler interface {
 	// CheckPlan rehearses the steps, and sends one result for each. It writes nothing but its audit record, and neither stores nor uses
-	// approvals. It fails if the caller lacks a permit.
+	// approvals. It fails if the caller lacks a permit. For a workload with plan.check, it rehearses as the workload that may apply the
+	// plan, and neither opens a connection nor reads a secret's value.
 	CheckPlan(context.Context, *v1.CheckPlanRequest, *connect.ServerStream[v1.CheckPlanResponse]) error
 	// ApplyPlan rehearses the steps, and changes nothing if one has a problem. Otherwise it makes them in order, and sends a message after
 	// each. One second factor and one set of approvals cover all steps. If a step fails, the earlier ones stay.

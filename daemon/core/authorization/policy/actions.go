@@ -77,6 +77,11 @@ var (
 		Doc: "replay and review the recorded requests of a namespace other than system, without audit.read; " +
 			"only a permit that names this action gives it",
 	})
+	PlanCheck = Declare(ActionSpec{
+		Name: "plan.check", Resources: on(Identity), Principals: []identity.Kind{identity.Workload}, NeverLoosens: true, MustBeNamed: true,
+		Doc: "rehearse a plan as this workload of one's own namespace, without connections and values; " +
+			"only a permit that names this action gives it",
+	})
 	KeyEncrypt = Declare(ActionSpec{
 		Name: "key.encrypt", Resources: on(Key), Principals: allExceptNodes(),
 		Doc: "encrypt data, or generate a data key",

@@ -90,7 +90,7 @@ func (s *Store) currentAdminCapabilities(tx *kv.Tx, asCaller func(registry.Ident
 	if err != nil {
 		return tasks, err
 	}
-	set := Compile(s.Current(), stored)
+	set := Compile(s.Current(), stored).Permanent()
 	for _, operator := range operators {
 		if operator.State != registry.Enabled {
 			continue

@@ -62,7 +62,8 @@ func (s *Store) checkApproversExist(tx *kv.Tx, document *compiledDocument) error
 	if err != nil {
 		return err
 	}
-	if found := Compile(s.Current(), stored).countApprovers(demand, operators, identity.Principal{}); found < demand.Count {
+	permanent := Compile(s.Current(), stored).Permanent()
+	if found := permanent.countApprovers(demand, operators, identity.Principal{}); found < demand.Count {
 		return fmt.Errorf("%w: it demands %d approvals, but has only %d approvers; each approver needs permission for %s on this policy, and a certificate or a recent sign-in",
 			ErrInvalid, demand.Count, found, ApprovalApprove)
 	}

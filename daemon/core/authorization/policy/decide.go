@@ -131,7 +131,7 @@ func (s *Set) newQuery(r Request) (*cedarQuery, error) {
 	if s.readsChange {
 		context = withChange(context, &r)
 	}
-	r.isKey = s.namesKey(&r)
+	r.IsAboutKey = s.namesKey(&r)
 	subject := Subject{Principal: r.Principal, Groups: r.Groups}.entities()
 	principal, parents := subject[0], append(subject[1:], namespaceEntity(r.Principal.Namespace))
 	parents = append(parents, r.mappedParents()...)

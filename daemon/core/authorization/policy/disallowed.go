@@ -10,17 +10,23 @@ import (
 	"warder/keystore/kv"
 )
 
-// This file remembers the policies of "warder secret allow" that somebody has deleted, so that a folder's old file cannot bring the
-// access back.
+// This file remembers the policies of "warder secret allow" and "warder policy grant" that somebody has deleted, so that a folder's old
+// file cannot bring the access back.
 
 const (
 	disallowedPrefix = "policy-disallowed" // namespace, name → an empty JSON object
 	allowFirstWords  = "// warder secret allow "
+	grantFirstWords  = "// warder policy grant "
 )
 
 // ErrDisallowed refuses a plan that would store such a policy again.
-var ErrDisallowed = problem.Public(problem.IllegalState, "warder secret disallow has ended this access",
-	problem.Hint("delete the policy's file; to give the access back, run warder secret allow"))
+var ErrDisallowed = problem.Public(problem.IllegalState, "warder secret disallow or warder policy revoke has ended this access",
+	problem.Hint("delete the policy's file; to give the access back, run warder secret allow or warder policy grant"))
+
+// isGrant reports whether one of the two commands has written a policy.
+func (d Document) isGrant() bool {
+	return strings.HasPrefix(d.Text, allowFirstWords) || strings.HasPrefix(d.Text, grantFirstWords)
+}
 
 // followDisallowed keeps the record of one write's policy up to date. old is the stored policy's record, or nil.
 func (w Write) followDisallowed(tx *kv.Tx, old []byte) error {
@@ -46,7 +52,7 @@ func (w Write) noteDisallowed(tx *kv.Tx, key kv.Key, old []byte) error {
 		return nil
 	}
 	stored, _ := decode(kv.Item{Key: w.key(), Value: old}) // a damaged policy has no text
-	if !strings.HasPrefix(stored.Text, allowFirstWords) {
+	if !stored.isGrant() || !stored.End().IsZero() {       // no export writes a file for access that ends
 		return nil
 	}
 	isEnabled, err := upgrade.Enabled(tx, version.Release090)

@@ -2,6 +2,7 @@ package policy
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/cedar-policy/cedar-go/types"
 	"github.com/cedar-policy/cedar-go/x/exp/ast"
@@ -9,8 +10,8 @@ import (
 	"warder/daemon/core/authorization/identity"
 )
 
-// This file has the permits that give one plain secret and nothing else. With @only("secret") or @share, a permit for a credential does
-// not count while the name belongs to an exchange's key. With @only("secret"), one for token.issue covers only such permits of its policy.
+// This file has the permits that give plain secrets and nothing else. With @only("secret") or @share, a permit for a credential or a
+// namespace does not count for an exchange's key. With @only("secret"), one for token.issue covers only such permits of its policy.
 
 const onlyAnnotation = "only"
 
@@ -24,20 +25,49 @@ func (s *Store) RecognizeKeys(isKey func(namespace, name identity.Name) bool) {
 // isOnlyForSecret reports whether the statement has @only or @share, and checks the former.
 func (v *statementValidator) isOnlyForSecret(tree *ast.Policy) bool {
 	value, isSet := v.policy.Annotations()[onlyAnnotation]
-	fits := ResourceType(scopeEntity(tree.Resource).Type) == Credential || Action(scopeEntity(tree.Action).ID) == TokenIssue
+	fits := ResourceType(scopeEntity(tree.Resource).Type) == Credential || coversCredentialsOfNamespace(tree)
+	fits = fits || Action(scopeEntity(tree.Action).ID) == TokenIssue
 	if isSet && (value != "secret" || tree.Effect != ast.EffectPermit || !fits) {
-		v.report(onlyAnnotation, `@only needs the value "secret", and a permit for one credential or for token.issue`,
-			"warder secret allow writes such permits")
+		v.report(onlyAnnotation, `@only needs the value "secret", and a permit for one credential, those of a namespace, or token.issue`,
+			"warder secret allow and warder policy grant write such permits")
 	}
 	return isSet || v.policy.Annotations()[shareAnnotation] != ""
 }
 
+// coversCredentialsOfNamespace reports whether a scope has one namespace, and only actions that apply to credentials.
+func coversCredentialsOfNamespace(tree *ast.Policy) bool {
+	isForOthers := func(action types.EntityUID) bool { return !strings.HasPrefix(string(action.ID), "credential.") }
+	return ResourceType(scopeEntity(tree.Resource).Type) == Namespace && !slices.ContainsFunc(actionsInScope(tree), isForOthers)
+}
+
+// actionsInScope returns the zero entity for a scope with all actions.
+func actionsInScope(tree *ast.Policy) []types.EntityUID {
+	if set, ok := tree.Action.(ast.ScopeTypeInSet); ok {
+		return set.Entities
+	}
+	return []types.EntityUID{scopeEntity(tree.Action)}
+}
+
+func (s statement) isForNamespacesSecrets() bool {
+	return s.isOnlyForSecret && coversCredentialsOfNamespace(s.tree())
+}
+
 // namesKey looks up, once for each request, whether a permit for a secret names the resource although it is a key.
 func (s *Set) namesKey(r *Request) bool {
-	if !r.isLookedUp && r.Resource.Type == Credential && s.isKey != nil && len(s.secrets) > 0 {
-		r.isLookedUp, r.isKey = true, s.secrets[r.Resource.id()] && s.isKey(r.Resource.Namespace, r.Resource.Name)
+	if r.IsAboutKey || r.isLookedUp {
+		return r.IsAboutKey
 	}
-	return r.isKey
+	r.isLookedUp = true
+	if r.Resource.Type != Credential || s.isKey == nil {
+		return false
+	}
+	if len(s.secrets) == 0 {
+		return false
+	}
+	if s.secrets[r.Resource.Namespace.String()] || s.secrets[r.Resource.id()] {
+		r.IsAboutKey = s.isKey(r.Resource.Namespace, r.Resource.Name)
+	}
+	return r.IsAboutKey
 }
 
 // AreOnlyForSecrets reports whether all permits among the statements that have allowed a request have @only or @share.
@@ -51,8 +81,14 @@ func (s *Set) AreOnlyForSecrets(statements []string) bool {
 // CoversGrant reports whether one of the permits with @only that allow a token covers a grant.
 func (s *Set) CoversGrant(permits []string, action Action, on Resource) bool {
 	gives := func(one statement) bool {
-		return one.isOnlyForSecret && scopeEntity(one.tree().Resource) == types.NewEntityUID(types.EntityType(on.Type), types.String(on.id())) &&
-			one.coversAction(types.NewEntityUID("Action", types.String(action)))
+		if !one.isOnlyForSecret || !one.coversAction(types.NewEntityUID("Action", types.String(action))) {
+			return false
+		}
+		scope := scopeEntity(one.tree().Resource)
+		if scope != namespaceEntity(on.Namespace) {
+			return scope == types.NewEntityUID(types.EntityType(on.Type), types.String(on.id()))
+		}
+		return slices.Contains(action.Spec().Resources, on.Type) && !s.namesKey(&Request{Resource: on})
 	}
 	return slices.ContainsFunc(permits, func(id string) bool {
 		document := s.secretPermits[types.PolicyID(id)]

@@ -109,8 +109,10 @@ type Request struct {
 	Destroys *bool
 	// Approves means that the action stands for the right to approve another caller's request. It is then reserved: see provider.go.
 	Approves bool
+	// IsAboutKey means that the request stores, changes or lists an exchange's key. A set looks a stored key up by itself too.
+	IsAboutKey bool
 
-	isLookedUp, isKey bool // see [Set.namesKey]
+	isLookedUp bool // see [Set.namesKey]
 }
 
 // Decision is the result of evaluating a request.

@@ -177,6 +177,7 @@ func TestPoliciesPermitNothingInOtherNamespaces(t *testing.T) {
 					t.Errorf("%s on %s is permitted by a policy of another namespace: %+v", spec.Name, r.Resource, d)
 				}
 				mustBeNamed := r.Action == policy.PolicyReview || r.Action == policy.ApprovalBreakGlass || r.Action == policy.ExchangeConfigure || r.Action == policy.KeyDecrypt || r.Action == policy.ACMEOrder ||
+					r.Action == policy.PlanCheck ||
 					r.Action == policy.IdentityIssueCertificate && kind == identity.Workload || r.Action.NeedsWorkloadPermit(kind)
 				if path != "system" && system.Decide(r).Allow {
 					t.Errorf("%s on %s: an ordinary permit of system joins two namespaces", spec.Name, r.Resource)

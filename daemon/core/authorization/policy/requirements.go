@@ -104,7 +104,7 @@ func (v *statementValidator) requirements() (found Requirements) {
 	annotations := v.policy.Annotations()
 	for _, key := range slices.Sorted(maps.Keys(annotations)) {
 		switch name, value := string(key), string(annotations[key]); name {
-		case "id", shareAnnotation, onlyAnnotation:
+		case "id", shareAnnotation, onlyAnnotation, untilAnnotation:
 		case secondFactorAnnotation:
 			if value == forEachChange {
 				found.SecondFactorWithin, found.FactorForEachChange = ConfirmationLifetime, true
@@ -122,7 +122,7 @@ func (v *statementValidator) requirements() (found Requirements) {
 			}
 			found.Approvals = []Demand{{Namespace: v.doc.Namespace, Name: v.doc.ID, Count: count}}
 		default:
-			known := []string{"id", secondFactorAnnotation, approvalsAnnotation, shareAnnotation, onlyAnnotation}
+			known := []string{"id", secondFactorAnnotation, approvalsAnnotation, shareAnnotation, onlyAnnotation, untilAnnotation}
 			v.report(name, fmt.Sprintf("unknown annotation @%.40s", name), spellingHint(name, known))
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"iter"
 	"slices"
+	"time"
 
 	"github.com/cedar-policy/cedar-go"
 	"github.com/cedar-policy/cedar-go/types"
@@ -21,6 +22,7 @@ type Set struct {
 	decisions  cache.Recent[Decision] // they never become invalid, because the set is immutable
 	readsHost  bool
 	broken     error // if not nil, the set denies every request for this reason
+	period     period
 
 	readsSignIn    bool
 	readsVaultPath bool
@@ -28,7 +30,7 @@ type Set struct {
 	requirements   map[types.PolicyID]Requirements // of the statements that have any
 
 	secretPermits map[types.PolicyID]*compiledDocument     // the permits with @only or @share
-	secrets       map[string]bool                          // the credentials that they name
+	secrets       map[string]bool                          // the credentials and the namespaces that they name
 	isKey         func(namespace, name identity.Name) bool // may be nil
 }
 
@@ -52,6 +54,7 @@ type statement struct {
 	requirements    Requirements // zero unless the statement is a forbid with @second_factor or @approvals
 	shares          bool         // it is a permit with @share
 	isOnlyForSecret bool         // it is a permit with @only or @share
+	end             time.Time    // of a permit with @until
 	isForWorkloads  bool         // see [Stored.IsForWorkloads]; only set in a partition
 }
 
@@ -76,13 +79,19 @@ type partition struct {
 }
 
 // Compile compiles stored policies. An invalid policy denies every request that depends on its namespace's policies; see [Set.InvalidPolicies]. Other
-// requests are unaffected. Compile reuses unchanged policies from old, which can be nil.
+// requests are unaffected. Compile reuses unchanged policies from old, which can be nil. The result is for the same moment as old.
 func Compile(old *Set, stored []Stored) *Set {
+	if old == nil {
+		old = &Set{}
+	}
+	return compileAt(old, stored, old.period.asOf)
+}
+
+// compileAt leaves out the permits that have ended by now.
+func compileAt(old *Set, stored []Stored, now time.Time) *Set {
 	set := &Set{stored: stored, namespaces: map[identity.Name]*partition{}, documents: map[documentKey]*compiledDocument{}, requirements: map[types.PolicyID]Requirements{}}
 	set.secretPermits, set.secrets = map[types.PolicyID]*compiledDocument{}, map[string]bool{}
-	if old != nil {
-		set.isKey = old.isKey
-	}
+	set.isKey, set.period.asOf = old.isKey, now
 	for _, one := range stored {
 		p := set.namespaces[one.Namespace]
 		if p == nil {
@@ -91,7 +100,7 @@ func Compile(old *Set, stored []Stored) *Set {
 		}
 		key := documentKey{one.Namespace, one.ID}
 		document, err := (*compiledDocument)(nil), one.Fault
-		if old != nil && old.documents[key] != nil && old.documents[key].document == one.Document {
+		if old.documents[key] != nil && old.documents[key].document == one.Document {
 			document = old.documents[key]
 		}
 		if document == nil && err == nil {
@@ -104,12 +113,15 @@ func Compile(old *Set, stored []Stored) *Set {
 		set.documents[key] = document
 		for _, s := range document.statements {
 			s.isForWorkloads = one.IsForWorkloads
+			p.namesRenewal = p.namesRenewal || s.namesAction(DeviceRenew) // the end of a permit must not open renewal to all
+			if hasEnded := set.period.note(s.end); hasEnded {
+				continue
+			}
 			p.all = append(p.all, s)
 			set.readsHost = set.readsHost || hasHostCondition(s.policy)
 			set.readsSignIn = set.readsSignIn || s.mentions.signIn
 			set.readsChange = set.readsChange || s.mentions.change
 			set.readsVaultPath = set.readsVaultPath || s.mentions.vaultPath
-			p.namesRenewal = p.namesRenewal || s.namesAction(DeviceRenew)
 			p.index[s.scope] = append(p.index[s.scope], s)
 			if s.isOnlyForSecret {
 				set.secretPermits[s.id], set.secrets[string(scopeEntity(s.tree().Resource).ID)] = document, true

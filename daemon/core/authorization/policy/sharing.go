@@ -37,7 +37,7 @@ func (r *Request) ignores(s statement) bool {
 	switch {
 	case s.policy.Effect() != cedar.Permit:
 		return false
-	case r.isAboveCeiling(), r.isKey && s.isOnlyForSecret:
+	case r.isAboveCeiling(), r.IsAboutKey && s.isOnlyForSecret:
 		return true
 	case !s.coversNamespace(r.Resource.Namespace): // of the principal's own namespace, only the forbids count
 		return true
@@ -71,10 +71,6 @@ func (v *statementValidator) shares(tree *ast.Policy) bool {
 	if !isSet {
 		return false
 	}
-	actions := []types.EntityUID{scopeEntity(tree.Action)}
-	if set, ok := tree.Action.(ast.ScopeTypeInSet); ok {
-		actions = set.Entities
-	}
 	givesMore := func(a types.EntityUID) bool {
 		return Action(a.ID) != CredentialRead && Action(a.ID) != CredentialReveal
 	}
@@ -85,7 +81,7 @@ func (v *statementValidator) shares(tree *ast.Policy) bool {
 		v.report(shareAnnotation, "only a permit of the namespace system can have @share", shareHint)
 	case !slices.Contains([]types.EntityType{"Operator", "Workload", "Group"}, scopeEntity(tree.Principal).Type):
 		v.report("principal", "a permit with @share must name one operator, workload or group", shareHint)
-	case slices.ContainsFunc(actions, givesMore):
+	case slices.ContainsFunc(actionsInScope(tree), givesMore):
 		v.report("action", "a permit with @share must name credential.read, credential.reveal or both, and no other action", shareHint)
 	case ResourceType(scopeEntity(tree.Resource).Type) != Credential:
 		v.report("resource", "a permit with @share must name one credential", shareHint)

@@ -44,6 +44,9 @@ const (
 
 // Store stores policies, and keeps a compiled [Set] of them in memory.
 type Store struct {
+	// Clock ends the permits with @until. The default is [time.Now]. Set it before [Store.Run].
+	Clock func() time.Time
+
 	db      *kv.DB
 	log     *slog.Logger
 	current atomic.Pointer[Set]
@@ -58,7 +61,7 @@ type Store struct {
 // nil.
 func New(db *kv.DB, log *slog.Logger) *Store {
 	log = cmp.Or(log, slog.New(slog.DiscardHandler))
-	s := &Store{db: db, log: log, watcher: db.Watch(kv.K(keyPrefix))}
+	s := &Store{Clock: time.Now, db: db, log: log, watcher: db.Watch(kv.K(keyPrefix))}
 	s.current.Store(DenyAll(errors.New("the policies are not loaded yet")))
 	return s
 }
@@ -80,7 +83,17 @@ func (s *Store) reloadAndLog(ctx context.Context) {
 
 // Current returns the compiled policies. If the node is sealed or the storage fails, the set denies every request and [Set.Err] returns
 // the reason.
-func (s *Store) Current() *Set { return s.current.Load() }
+func (s *Store) Current() *Set {
+	set := s.current.Load()
+	if set.period.isEndless() {
+		return set
+	}
+	present := set.at(s.Clock())
+	if present != set {
+		s.current.CompareAndSwap(set, present) // a reload may have stored later policies
+	}
+	return present
+}
 
 // Reload compiles the stored policies. If they cannot be read, Current denies every request from then on. If ctx ends, nothing changes.
 func (s *Store) Reload(ctx context.Context) error {

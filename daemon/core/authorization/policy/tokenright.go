@@ -63,6 +63,9 @@ func (s *Set) permitsWithoutToken(among []Subject) map[cedar.PolicyID]identity.P
 		for _, use.Action = range usesWithToken {
 			for _, permit := range s.permitsOnAnyResource(use) {
 				use.Resource = permit.onlyResource()
+				if permit.isForNamespacesSecrets() {
+					use.Resource = placeholderResource(Credential, identity.MustName(scopeNamespace(permit.tree().Resource)))
+				}
 				first, isKnown := found[permit.id]
 				isFirst := !isKnown || who.Principal.String() < first.String()
 				if isFirst && s.EstimateToken(use).Denies() {

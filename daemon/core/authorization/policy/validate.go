@@ -165,7 +165,7 @@ func (v *statementValidator) compileStatement(before []statement) statement {
 	return statement{
 		id: id, document: documentKey{v.doc.Namespace, v.doc.ID}, policy: v.policy, strict: strictPolicy(v.policy), scope: scopeOf(tree.Principal),
 		mentions: findConditionReferences(tree), requirements: v.requirements(), shares: v.shares(tree),
-		isOnlyForSecret: v.isOnlyForSecret(tree),
+		isOnlyForSecret: v.isOnlyForSecret(tree), end: v.end(),
 	}
 }
 

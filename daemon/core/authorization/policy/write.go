@@ -61,6 +61,9 @@ func (s *Store) Write(ctx context.Context, writes ...Write) error {
 		} else if !w.Deletes {
 			compiled[i], err = compileDocument(w.Document)
 		}
+		if compiled[i] != nil && !w.IsStep { // a folder may keep the file of a permit that has ended
+			err = compiled[i].checkNotEnded(s.Clock())
+		}
 		if err != nil {
 			return WriteError{err, i}
 		}
@@ -99,6 +102,9 @@ func (s *Store) writeAll(tx *kv.Tx, writes []Write, compiled []*compiledDocument
 		}
 		if err := w.followDisallowed(tx, old); err != nil {
 			return WriteError{err, i}
+		}
+		if err := compiled[i].requireFeature(tx); err != nil {
+			return w.failed(err, i)
 		}
 		grown := growth[w.Namespace]
 		if exists {

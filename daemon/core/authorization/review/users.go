@@ -7,6 +7,9 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/authorization/identity"
@@ -97,12 +100,25 @@ func (n *Node) Readers(among []registry.Identity, secret policy.Resource, facts 
 		}
 		for _, version := range facts(known.Principal) {
 			if e := n.estimateUse(known, policy.CredentialReveal, secret, version); !e.Denies() {
-				readers[name] = cmp.Or(readers[name], &warderv1.SecretUser{Identity: name, Action: string(policy.CredentialReveal)})
+				if readers[name] == nil {
+					readers[name] = &warderv1.SecretUser{Identity: name, Action: string(policy.CredentialReveal)}
+					readers[name].EndsAt = timestamppb.New(e.End())
+				}
+				extendEnd(readers[name], e.End())
 				n.addAccess(readers[name], known, secret, e)
 			}
 		}
 	}
 	return slices.Collect(maps.Values(readers))
+}
+
+// extendEnd lets a user's access last at least until an end, which is zero for access without one.
+func extendEnd(user *warderv1.SecretUser, end time.Time) {
+	if end.IsZero() {
+		user.EndsAt = nil
+	} else if user.GetEndsAt() != nil {
+		user.EndsAt = later(user.GetEndsAt(), end)
+	}
 }
 
 // MayUse reports false only if the policies deny an action in every sign-in and context.

@@ -45,6 +45,8 @@ type Change struct {
 	CutsOff []identity.Principal
 	// SamePerson has the further identities of the person whom the request disables or revokes.
 	SamePerson []identity.Principal
+	// IsAboutKey means that the credential is an exchange's key, or becomes one. No permit for plain secrets counts then.
+	IsAboutKey bool
 	// IsPlan means that the request has steps, which must not loosen more than Effects say. They need not meet Waives.
 	IsPlan bool
 	Waives policy.Requirements
@@ -211,6 +213,9 @@ func (g *Grant) loosens() bool { return g.Effects().Loosens() }
 func (g *Grant) policyRequest(needed Permission) policy.Request {
 	asked := g.caller.PolicyRequest(needed.Action, needed.Resource, needed.Context)
 	asked.Approves = g.target.Approves
+	if g.change != nil && needed.Resource == g.target.Resource {
+		asked.IsAboutKey = g.change.IsAboutKey
+	}
 	if g.change != nil && (needed.Action == g.operation.Action || needed.Action.MayLoosen()) {
 		asked.Loosens, asked.Destroys = new(g.loosens()), new(g.Effects().Destroys())
 	}
@@ -237,6 +242,9 @@ func (g *Grant) Rejudge(ctx context.Context, tx *kv.Tx) error {
 	now, err := g.judgeIn(ctx, tx)
 	if err != nil {
 		return err
+	}
+	if now.IsAboutKey && !g.change.IsAboutKey { // a key has taken the name
+		return kv.ErrConflict
 	}
 	isNewNeed := func(n Permission) bool {
 		return !slices.ContainsFunc(g.change.Needs, func(was Permission) bool { return was.Action == n.Action && was.Resource == n.Resource })

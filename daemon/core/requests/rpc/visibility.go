@@ -29,3 +29,11 @@ func OtherNamespaces(ctx context.Context, action policy.Action, candidates func(
 		return other.Namespace == AuthorizedResource(ctx).Namespace || !Permits(ctx, action, other)
 	}), err
 }
+
+// ListsKeys reports whether a request that lists a namespace's credentials may show the keys of exchanges among them.
+func ListsKeys(ctx context.Context) bool {
+	caller := CallerOf(ctx)
+	asked := caller.PolicyRequest(policy.CredentialRead, AuthorizedResource(ctx), nil)
+	asked.IsAboutKey = true
+	return !PipelineOf(ctx).Policies.Current().Decide(asked).Denied()
+}

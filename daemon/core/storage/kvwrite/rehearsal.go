@@ -44,3 +44,19 @@ func View[Result any](ctx context.Context, db *kv.DB, read func(*kv.Tx) (Result,
 	}
 	return kvread.View(ctx, db, read)
 }
+
+type offlineKey struct{}
+
+// Offline returns the context for a rehearsal that must neither open a connection nor read a secret's value. [LeavesOut] adds to unchecked.
+func Offline(ctx context.Context, unchecked *[]string) context.Context {
+	return context.WithValue(ctx, offlineKey{}, unchecked)
+}
+
+// LeavesOut reports whether a check that needs a connection or a value must be left out. The caller of the plan then gets its description.
+func LeavesOut(ctx context.Context, check string) bool {
+	unchecked, isOffline := ctx.Value(offlineKey{}).(*[]string)
+	if isOffline {
+		*unchecked = append(*unchecked, check)
+	}
+	return isOffline
+}

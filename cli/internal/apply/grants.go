@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package apply
+
+import (
+	"time"
+
+	"warder/cli/internal/grant"
+	"warder/cli/internal/secretpermit"
+)
+
+// This file has the policies that "warder secret allow" and "warder policy grant" store beside a folder.
+
+// commandsOf returns the command that has made a stored policy, and the one that deletes it. Both are "" for every other object.
+func commandsOf(r ref, stored *object) (maker, remover string) {
+	if r.kind != policy {
+		return "", ""
+	}
+	if secretpermit.IsOne(r.name, stored.policyText()) {
+		return "warder secret allow", "warder secret disallow"
+	}
+	if g, isOne := grant.Parse(r.name, stored.policyText()); isOne && g.Text == stored.policyText() {
+		return "warder policy grant", "warder policy revoke"
+	}
+	return "", ""
+}
+
+// endOfGrant returns when a policy that one of these commands has made ends by itself, or zero.
+func endOfGrant(r ref, stored *object) time.Time {
+	if maker, _ := commandsOf(r, stored); maker == "" {
+		return time.Time{}
+	}
+	return grant.EndIn(stored.policyText())
+}
+
+// noteTimedGrant names a grant without a file while it lasts. It is no difference, because it ends by itself.
+func (p *plan) noteTimedGrant(r ref, stored *object) (isTimed bool) {
+	end := endOfGrant(r, stored)
+	if end.After(time.Now()) {
+		p.skip(r, "it has no file, and ends by itself at "+end.Format(time.RFC3339))
+	}
+	return !end.IsZero()
+}
