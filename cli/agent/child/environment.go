@@ -20,10 +20,11 @@ type Environment struct {
 	// MayLack means that a missing field sets no variable, and is no error.
 	MayLack bool
 
-	whole  []string // credentials
-	single map[string]delivery.Field
-	paths  map[string]string // of the files with tokens
-	kept   []string          // the variables whose inherited values win over whole
+	whole    []string // credentials
+	defaults []string // credentials whose fields yield to all others
+	single   map[string]delivery.Field
+	paths    map[string]string // of the files with tokens
+	kept     []string          // the variables whose inherited values win over whole
 }
 
 var (
@@ -38,8 +39,11 @@ func IsVariableName(name string) bool { return variableName().MatchString(name) 
 // maxVariable is Linux's limit for NAME=VALUE with its final NUL, in bytes (execve(2), MAX_ARG_STRLEN).
 const maxVariable = 128 << 10
 
-// ParseEnvironment parses the flags --env-from, --env and --keep-env.
-func ParseEnvironment(envFrom, env, keepEnv []string, namespace string) (e Environment, err error) {
+// ParseEnvironment parses the flags --env-defaults, --env-from, --env and --keep-env.
+func ParseEnvironment(envDefaults, envFrom, env, keepEnv []string, namespace string) (e Environment, err error) {
+	for _, name := range envDefaults {
+		e.defaults = append(e.defaults, delivery.FullName(name, namespace))
+	}
 	for _, name := range envFrom {
 		e.whole = append(e.whole, delivery.FullName(name, namespace))
 	}
@@ -74,8 +78,8 @@ func (e Environment) AddPath(name, path string) bool {
 	return true
 }
 
-// Whole returns the credentials of --env-from.
-func (e Environment) Whole() []string { return e.whole }
+// Whole returns the credentials of --env-defaults and --env-from.
+func (e Environment) Whole() []string { return slices.Concat(e.defaults, e.whole) }
 
 // Secrets returns the credentials, each with the fields that the program gets. No fields means all.
 func (e Environment) Secrets() map[string][]string {
@@ -84,7 +88,7 @@ func (e Environment) Secrets() map[string][]string {
 		fields[from.Credential] = slicesx.AppendNew(fields[from.Credential], from.Name)
 		slices.Sort(fields[from.Credential])
 	}
-	for _, name := range e.whole {
+	for _, name := range e.Whole() {
 		fields[name] = nil
 	}
 	return fields
@@ -99,26 +103,13 @@ func (e Environment) Variables(values delivery.Values) (variables []string, err 
 		return nil, err
 	}
 	sources := maps.Clone(e.single)
-	for _, credential := range e.whole {
-		fields, err := values.Fields(credential)
-		if err != nil {
-			return nil, err
-		}
-		for _, field := range slices.Sorted(maps.Keys(fields)) {
-			name, from := strings.NewReplacer(".", "_", "-", "_").Replace(field), delivery.Field{Credential: credential, Name: field}
-			hint := "choose the field for this variable with --env " + name + "=CREDENTIAL:FIELD"
-			switch other, isTaken := sources[name]; {
-			case e.single[name] != (delivery.Field{}), other == from, slices.Contains(e.kept, name):
-			case isTaken:
-				return nil, failure.New(hint, "%s:%s and %s:%s would both set the variable %s", other.Credential, other.Name, credential, field, name)
-			case choosesCode().MatchString(name):
-				return nil, failure.New("if you mean it, "+hint, "%s would set the variable %s, which chooses the program's code", credential, name)
-			default:
-				sources[name] = from
-			}
-		}
+	if err := e.addFields(sources, e.whole, values); err != nil {
+		return nil, err
 	}
 	if err := e.addTLSSettings(sources, values); err != nil {
+		return nil, err
+	}
+	if err := e.addFields(sources, e.defaults, values); err != nil {
 		return nil, err
 	}
 	for _, name := range slices.Sorted(maps.Keys(sources)) {
@@ -138,6 +129,33 @@ func (e Environment) Variables(values delivery.Values) (variables []string, err 
 		variables = append(variables, name+"="+e.paths[name])
 	}
 	return variables, nil
+}
+
+// addFields adds the fields of some credentials to the sources of the variables. They yield to the sources that are there already.
+func (e Environment) addFields(sources map[string]delivery.Field, credentials []string, values delivery.Values) error {
+	earlier := maps.Clone(sources)
+	for _, credential := range credentials {
+		fields, err := values.Fields(credential)
+		if err != nil {
+			return err
+		}
+		for _, field := range slices.Sorted(maps.Keys(fields)) {
+			name, from := strings.NewReplacer(".", "_", "-", "_").Replace(field), delivery.Field{Credential: credential, Name: field}
+			hint := "choose the field for this variable with --env " + name + "=CREDENTIAL:FIELD"
+			switch other, isTaken := sources[name]; {
+			case earlier[name] != (delivery.Field{}), other == from, slices.Contains(e.kept, name):
+			case isTaken:
+				return failure.New(hint, "%s:%s and %s:%s would both set the variable %s",
+					other.Credential, other.Name, credential, field, name)
+			case choosesCode().MatchString(name):
+				return failure.New("if you mean it, "+hint,
+					"%s would set the variable %s, which chooses the program's code", credential, name)
+			default:
+				sources[name] = from
+			}
+		}
+	}
+	return nil
 }
 
 // addTLSSettings gives a program the TLS mode and the CA of each database user whose name or password it gets with --env.

@@ -20,6 +20,7 @@ type execOptions struct {
 	tokens       tokenOptions
 	proof        proofOptions
 	envFrom, env []string
+	envDefaults  []string
 	keepEnv      []string
 	restart      bool
 	mask         bool
@@ -38,6 +39,8 @@ certificate when that is due.
 With --env-from, each field becomes a variable of the same name; dots and hyphens become underscores. The command rejects fields whose names
 collide, and a few dangerous names, such as PATH and LD_PRELOAD. --env names any variable, and wins over --env-from. --keep-env lets
 your own value of a variable win instead. WARDER_TOKEN is not passed on.
+
+--env-defaults is like --env-from for a secret that several services share. Its fields yield to those of --env-from and --env.
 
 Without --restart, the program keeps its values until it ends. With --restart, the command stops it with its children, and starts it again
 after a rotation or a failover. Replicas do a rolling restart within --spread. The command stops the program at once, and for good, if the
@@ -61,6 +64,7 @@ With --federate, the command keeps a token in a private file, and the variable N
 A new token replaces the file, and never restarts the program. The file is deleted if the cluster refuses you, and when the program ends.` +
 			copyHelp,
 		Example: `  warder exec --env-from shop/app -- ./server --port 8080
+  warder exec --env-defaults shop/shared --env-from shop/app -- ./server
   warder exec --env PGPASSWORD=shop/db:password -- psql
   warder exec --env-from shop/deploy --mask -- ./migrate
   warder exec --env-from database/shop/app -- psql
@@ -74,8 +78,9 @@ A new token replaces the file, and never restarts the program. The file is delet
 	}
 	f := cmd.Flags()
 	f.StringArrayVar(&o.envFrom, "env-from", nil, "`credential` whose fields become variables; may be repeated")
+	f.StringArrayVar(&o.envDefaults, "env-defaults", nil, "shared `credential` whose fields yield to all others; may be repeated")
 	f.StringArrayVar(&o.env, "env", nil, "one variable, as `NAME=CREDENTIAL:FIELD`; may be repeated")
-	f.StringSliceVar(&o.keepEnv, "keep-env", nil, "`variables` that --env-from leaves as they are, if they are set")
+	f.StringSliceVar(&o.keepEnv, "keep-env", nil, "`variables` that --env-from and --env-defaults leave as they are, if they are set")
 	f.BoolVar(&o.mask, "mask", false,
 		"hide the variables' values in the program's output (default: only in stderr, in GitHub Actions and GitLab)")
 	f.BoolVar(&o.restart, "restart", false, "start the program again when its values change")
@@ -90,10 +95,10 @@ A new token replaces the file, and never restarts the program. The file is delet
 
 func execWithSecrets(c *session.Client, o *execOptions, args []string) error {
 	c.SharesStderr = true
-	if len(o.envFrom)+len(o.env)+len(o.tokens.assignments) == 0 {
+	if len(o.envDefaults)+len(o.envFrom)+len(o.env)+len(o.tokens.assignments) == 0 {
 		return failure.New("add --env-from CREDENTIAL or --env NAME=CREDENTIAL:FIELD before the command", "no secret given")
 	}
-	wanted, err := child.ParseEnvironment(o.envFrom, o.env, o.keepEnv, c.Settings.Namespace)
+	wanted, err := child.ParseEnvironment(o.envDefaults, o.envFrom, o.env, o.keepEnv, c.Settings.Namespace)
 	if err != nil {
 		return err
 	}

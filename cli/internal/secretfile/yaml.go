@@ -28,6 +28,15 @@ func parseYAML(text []byte) ([]Entry, error) {
 }
 
 func decodeYAML(text []byte) ([]Entry, error) {
+	mapping, err := decodeMapping(text)
+	if mapping == nil {
+		return nil, err
+	}
+	return appendMapping(nil, nil, mapping)
+}
+
+// decodeMapping returns nil for a text that has only comments.
+func decodeMapping(text []byte) (*yaml.Node, error) {
 	decoder := yaml.NewDecoder(bytes.NewReader(text))
 	var document yaml.Node
 	switch err := decoder.Decode(&document); {
@@ -41,7 +50,7 @@ func decodeYAML(text []byte) ([]Entry, error) {
 	case document.Content[0].Kind != yaml.MappingNode:
 		return nil, errNoKeys
 	}
-	return appendMapping(nil, nil, document.Content[0])
+	return document.Content[0], nil
 }
 
 func appendMapping(entries []Entry, parent []string, mapping *yaml.Node) (_ []Entry, err error) {

@@ -19,6 +19,7 @@ import (
 
 func newSecretCopyCmd(sess *session.Session) *cobra.Command {
 	var overwrites bool
+	var fields []string
 	cmd := &cobra.Command{
 		Use: "copy NAME NEW-NAME", Short: "Copy a secret, also to another namespace",
 		Long: `Store the values of a secret's active version under another name, with its description, owner and expiry date. The copy
@@ -32,9 +33,13 @@ If NEW-NAME exists, the command fails. With --overwrite, it stores a new version
 credential.rotate. That version has only the fields and the expiry date of NAME, and the old one is kept as with "warder secret rotate".
 NEW-NAME keeps its own description and owner.
 
+With --field, the command copies only these fields, as from staging to production. It replaces or adds them in NEW-NAME, which keeps
+all else, and creates NEW-NAME if it is missing.
+
 If you may reveal NEW-NAME, and it already is such a copy, the command changes nothing and succeeds. So you can repeat it after an unclear
 answer.`,
-		Example: "  warder secret copy staging/db shop/db\n  warder secret copy staging/db shop/db --overwrite",
+		Example: "  warder secret copy staging/db shop/db\n  warder secret copy staging/db shop/db --overwrite\n" +
+			"  warder secret copy staging/app shop/app --field API_URL",
 		RunE: sess.Call(func(c *session.Client) error {
 			from, to := parseSecretName(c, c.Args[0]), parseSecretName(c, c.Args[1])
 			if from == to {
@@ -47,6 +52,9 @@ answer.`,
 			if err != nil {
 				return err
 			}
+			if len(fields) > 0 {
+				return copyFields(c, original.revealedSecret, to, fields)
+			}
 			copier := secretCopier{c, original, to}
 			result, err := copier.run(overwrites)
 			if err != nil {
@@ -57,6 +65,7 @@ answer.`,
 		}),
 	}
 	cmd.Flags().BoolVar(&overwrites, "overwrite", false, "if NEW-NAME exists, store the copy as its next version")
+	cmd.Flags().StringSliceVar(&fields, "field", nil, "`name` of a field to copy, while NEW-NAME keeps its others; may be repeated")
 	return cmd
 }
 
@@ -126,9 +135,13 @@ func (s describedSecret) isCopyOf(original describedSecret) bool {
 		isKept(s.stored.GetDescription(), original.stored.GetDescription()) && isKept(s.stored.GetOwner(), original.stored.GetOwner())
 }
 
-func (s describedSecret) fields() (fields []*warderv1.SecretField) {
-	for _, name := range slices.Sorted(maps.Keys(s.values)) { // an approval covers the exact request
-		fields = append(fields, &warderv1.SecretField{Name: name, Value: []byte(s.values[name])})
+func (s describedSecret) fields() []*warderv1.SecretField {
+	return selectFields(s.values, slices.Collect(maps.Keys(s.values)))
+}
+
+func selectFields(values map[string]string, names []string) (fields []*warderv1.SecretField) {
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) { // an approval covers the exact request
+		fields = append(fields, &warderv1.SecretField{Name: name, Value: []byte(values[name])})
 	}
 	return fields
 }
@@ -157,8 +170,9 @@ type copyResult struct {
 	From        string         `json:"from"`
 	FromVersion uint32         `json:"fromVersion"`
 	To          string         `json:"to"`
-	Outcome     string         `json:"outcome"`              // created, overwritten or unchanged
+	Outcome     string         `json:"outcome"`              // created, overwritten, updated or unchanged
 	Credential  json.Marshaler `json:"credential,omitempty"` // the copy, without values
+	Fields      []string       `json:"fields,omitempty"`     // with --field
 	LeftOut     []string       `json:"leftOut"`
 	Warnings    []string       `json:"warnings"`
 
@@ -213,6 +227,7 @@ func (r secretCopier) overwrite() (copyResult, error) {
 		Namespace: r.to.namespace, Name: r.to.name, Fields: r.original.fields(), Metadata: r.original.versionMetadata(),
 		IfRevision: new(stored.GetRevision()),
 	})
+	noteWhoRestores(r.Client, reply.GetRestorableUntil())
 	result := copyResult{Outcome: "overwritten", Warnings: reply.GetWarnings(), stored: reply.GetCredential()}
 	result.addRows = func(t *output.Table) { addReplacementRows(t, reply.GetCredential(), reply.GetRestorableUntil()) }
 	return result, err
@@ -237,18 +252,24 @@ func checkDestination(c *session.Client, from, to secretName) error {
 }
 
 func (r secretCopier) show(result copyResult) error {
+	result.LeftOut = r.original.leftOut()
+	if result.Outcome == "overwritten" {
+		result.LeftOut = append(result.LeftOut, "description and owner ("+r.to.String()+" keeps its own)")
+	}
+	return r.report(result, func(t *output.Table) { t.Row("not copied", strings.Join(result.LeftOut, "; ")) })
+}
+
+// report prints a result. addLastRow says what the copy has or lacks.
+func (r secretCopier) report(result copyResult, addLastRow func(*output.Table)) error {
 	result.From, result.FromVersion, result.To = r.original.name.String(), r.original.version, r.to.String()
-	result.LeftOut, result.Warnings = r.original.leftOut(), append([]string{}, result.Warnings...)
+	result.Warnings = append([]string{}, result.Warnings...)
 	if result.stored != nil {
 		result.Credential = output.MessageJSON(result.stored)
-	}
-	if result.Outcome == "overwritten" {
-		result.LeftOut = append(result.LeftOut, "description and owner ("+result.To+" keeps its own)")
 	}
 	r.LogWarnings(result.Warnings)
 	return r.Show(result, func(t *output.Table) {
 		result.addRows(t)
 		t.Row("copied from", fmt.Sprintf("%s, version %d; the copy does not follow later changes", result.From, result.FromVersion))
-		t.Row("not copied", strings.Join(result.LeftOut, "; "))
+		addLastRow(t)
 	})
 }

@@ -3,6 +3,7 @@ package secrets
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -14,20 +15,27 @@ import (
 const exitDifferent = 3
 
 func newSecretDiffCmd(sess *session.Session) *cobra.Command {
-	return &cobra.Command{
-		Use: "diff NAME OTHER", Short: "Show which fields of two secrets differ, without their values",
+	var readsValues bool
+	cmd := &cobra.Command{
+		Use: "diff NAME OTHER", Short: "Show how two secrets or two namespaces differ, without their values",
 		Long: `Compare the active versions of two secrets byte for byte, also across namespaces. For each field, the command prints
 whether it is the same, differs, or is in only one of them. It prints no value, hash or length. It does not compare descriptions,
 owners or expiry dates.
 
 The values pass through this command, so it needs credential.reveal for both secrets, and the audit log records two reads.
 
+To compare two namespaces, end each with a slash. The command then lists the secrets and fields that one of them lacks. That needs only
+credential.read. With --values, it also reads the secrets that both have, and lists the fields that differ.
+
 The exit code is 0 if all fields are the same, 3 if any differs or is missing, and 1 or 2 if the command could not compare them.`,
-		Example: "  warder secret diff staging/db shop/db",
+		Example: "  warder secret diff staging/db shop/db\n  warder secret diff staging/ production/",
 		RunE: sess.Call(func(c *session.Client) error {
+			if strings.HasSuffix(c.Args[0], "/") || strings.HasSuffix(c.Args[1], "/") {
+				return diffNamespaces(c, readsValues)
+			}
 			first, err := reveal(c, parseSecretName(c, c.Args[0]))
 			if err != nil {
-				return err
+				return suggestSlashes(c, err)
 			}
 			second, err := reveal(c, parseSecretName(c, c.Args[1]))
 			if err != nil {
@@ -36,6 +44,8 @@ The exit code is 0 if all fields are the same, 3 if any differs or is missing, a
 			return showComparison(c, compareSecrets(first, second))
 		}),
 	}
+	cmd.Flags().BoolVar(&readsValues, "values", false, "for two namespaces: also compare the values, which needs credential.reveal")
+	return cmd
 }
 
 // comparison is the result of "warder secret diff".
@@ -66,16 +76,29 @@ const (
 )
 
 func compareSecrets(first, second revealedSecret) comparison {
-	result := comparison{
+	return comparison{
 		First: comparedSecret{first.name.String(), first.version}, Second: comparedSecret{second.name.String(), second.version},
-		IsSame: maps.Equal(first.values, second.values), Fields: []comparedField{},
+		IsSame: maps.Equal(first.values, second.values), Fields: compareValues(first.values, second.values),
 	}
-	all := maps.Clone(first.values)
-	maps.Copy(all, second.values)
-	for _, name := range slices.Sorted(maps.Keys(all)) {
-		result.Fields = append(result.Fields, comparedField{name, compareField(name, first.values, second.values)})
+}
+
+func compareValues(first, second map[string]string) []comparedField {
+	fields := []comparedField{}
+	for _, name := range keysOfBoth(first, second) {
+		fields = append(fields, comparedField{name, compareField(name, first, second)})
 	}
-	return result
+	return fields
+}
+
+// keysOfBoth returns the keys that either map has, sorted.
+func keysOfBoth[Value any](first, second map[string]Value) []string {
+	all := slices.AppendSeq(slices.Collect(maps.Keys(first)), maps.Keys(second))
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+func describeResults(first, second string) map[fieldResult]string {
+	return map[fieldResult]string{sameField: "same", differs: "differs", onlyInFirst: "only in " + first, onlyInSecond: "only in " + second}
 }
 
 func compareField(name string, first, second map[string]string) fieldResult {
@@ -93,9 +116,7 @@ func compareField(name string, first, second map[string]string) fieldResult {
 }
 
 func showComparison(c *session.Client, result comparison) error {
-	texts := map[fieldResult]string{
-		sameField: "same", differs: "differs", onlyInFirst: "only in " + result.First.Secret, onlyInSecond: "only in " + result.Second.Secret,
-	}
+	texts := describeResults(result.First.Secret, result.Second.Secret)
 	err := c.Show(result, func(t *output.Table) {
 		t.Row("FIELD", "RESULT")
 		for _, field := range result.Fields {

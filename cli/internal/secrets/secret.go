@@ -34,6 +34,7 @@ func newSecretCmd(sess *session.Session) *cobra.Command {
 		named(newSecretHistoryCmd(sess)),
 		named(withHelp(newCredentialRotateCmd(sess, secret), secretRotateHelp)),
 		named(withHelp(newCredentialUpdateCmd(sess, secret), secretUpdateHelp)),
+		named(newSecretEditCmd(sess)),
 		named(newSecretAnnotateCmd(sess)),
 		completeTwoNames(sess, newSecretCopyCmd(sess)),
 		completeTwoNames(sess, newSecretDiffCmd(sess)),

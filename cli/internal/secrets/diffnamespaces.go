@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package secrets
+
+import (
+	"fmt"
+	"strings"
+
+	"warder/api/client"
+	"warder/cli/internal/failure"
+	"warder/cli/internal/output"
+	"warder/cli/internal/session"
+	"warder/internal/vaultorigin"
+)
+
+// namespaceComparison is the result of "warder secret diff" for two namespaces.
+type namespaceComparison struct {
+	First          string       `json:"first"`
+	Second         string       `json:"second"`
+	IsSame         bool         `json:"same"`
+	ComparesValues bool         `json:"valuesCompared"`
+	Differences    []difference `json:"differences"`
+}
+
+type difference struct {
+	Secret string      `json:"secret"`
+	Field  string      `json:"field,omitempty"` // empty if one namespace lacks the whole secret
+	Result fieldResult `json:"result"`
+}
+
+// suggestSlashes adds a hint if two names without a slash may have meant namespaces.
+func suggestSlashes(c *session.Client, err error) error {
+	if strings.Contains(c.Args[0]+c.Args[1], "/") {
+		return err
+	}
+	hint := fmt.Sprintf("to compare namespaces, write: warder secret diff %s/ %s/", c.Args[0], c.Args[1])
+	return failure.WithHint(failure.WithHint(err, client.ErrNotFound, hint), client.ErrPermissionDenied, hint)
+}
+
+func diffNamespaces(c *session.Client, readsValues bool) error {
+	result := namespaceComparison{ComparesValues: readsValues, Differences: []difference{}}
+	var isFirstOne, isSecondOne bool
+	result.First, isFirstOne = strings.CutSuffix(c.Args[0], "/")
+	result.Second, isSecondOne = strings.CutSuffix(c.Args[1], "/")
+	if !isFirstOne || !isSecondOne {
+		return failure.New("name two secrets, or end both names with a slash", "a namespace cannot be compared with a secret")
+	}
+	first, err := listFieldNames(c, result.First)
+	if err != nil {
+		return err
+	}
+	second, err := listFieldNames(c, result.Second)
+	if err != nil {
+		return err
+	}
+	if len(first)+len(second) == 0 {
+		return failure.Refusal("check the names with warder secret list -A", "neither %s nor %s has a secret", result.First, result.Second)
+	}
+	for _, name := range keysOfBoth(first, second) {
+		if err := result.add(c, name, first[name], second[name]); err != nil {
+			return err
+		}
+	}
+	return result.show(c)
+}
+
+// listFieldNames returns the fields of each secret in a namespace, with empty values.
+func listFieldNames(c *session.Client, namespace string) (map[string]map[string]string, error) {
+	list, err := listCredentials(client.Linearizable(c.Context()), c, namespace, false)
+	if err != nil {
+		return nil, fmt.Errorf("list the secrets of %s: %w", namespace, err)
+	}
+	secrets := map[string]map[string]string{}
+	for _, listed := range list.GetCredentials() {
+		if listed.GetProfile() != staticProfile || listed.GetActiveVersion() == 0 {
+			continue
+		}
+		fields := map[string]string{}
+		for _, name := range activeVersion(listed).GetFieldNames() {
+			fields[name] = ""
+		}
+		secrets[listed.GetName()] = vaultorigin.Values(fields)
+	}
+	return secrets, nil
+}
+
+// add compares the secrets with one name. first or second is nil if its namespace has none.
+func (n *namespaceComparison) add(c *session.Client, name string, first, second map[string]string) error {
+	switch {
+	case second == nil:
+		n.Differences = append(n.Differences, difference{Secret: name, Result: onlyInFirst})
+		return nil
+	case first == nil:
+		n.Differences = append(n.Differences, difference{Secret: name, Result: onlyInSecond})
+		return nil
+	case n.ComparesValues:
+		a, err := reveal(c, secretName{n.First, name})
+		if err != nil {
+			return err
+		}
+		b, err := reveal(c, secretName{n.Second, name})
+		if err != nil {
+			return err
+		}
+		first, second = a.values, b.values
+	}
+	for _, field := range compareValues(first, second) {
+		if field.Result != sameField {
+			n.Differences = append(n.Differences, difference{name, field.Name, field.Result})
+		}
+	}
+	return nil
+}
+
+func (n *namespaceComparison) show(c *session.Client) error {
+	n.IsSame = len(n.Differences) == 0
+	texts := describeResults(n.First, n.Second)
+	err := c.Show(n, func(t *output.Table) {
+		switch {
+		case !n.IsSame:
+			t.Row("SECRET", "FIELD", "RESULT")
+		case n.ComparesValues:
+			t.Row("both have the same secrets, fields and values")
+		default:
+			t.Row("both have the same secrets and fields; to compare their values, add --values")
+		}
+		for _, d := range n.Differences {
+			t.Row(d.Secret, d.Field, texts[d.Result])
+		}
+	})
+	if err == nil && !n.IsSame {
+		c.ExitCode = exitDifferent
+	}
+	return err
+}
