@@ -53,7 +53,7 @@ func TestAllowAndDisallow(t *testing.T) {
 		f.Fails("secret allow vendor/db workload:shop/web", "a forbid keeps workload:shop/web from reading")
 		f.Fails("secret allow shop/db workload:shop/wbe", "does not exist", "!exist.*exist")
 		f.Warder("secret allow shop/db group:shop/none", "no identity is in", `!\d:\d`, "!(?s)warning.*warning")
-		f.Fails("secret allow shop/db device:shop/web", "invalid reader")
+		f.Fails("secret allow shop/db device:shop/web", "invalid identity or group")
 	})
 }
 
