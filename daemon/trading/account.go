@@ -19,6 +19,7 @@ import (
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/ledger"
 	"warder/daemon/trading/risk/loss"
+	"warder/daemon/trading/risk/timing"
 	"warder/internal/slicesx"
 )
 
@@ -119,7 +120,29 @@ func (s riskService) assign(ctx context.Context, profile *broker.Profile, slot b
 	if lowest := s.controls.Rules.EnforcedLimits(of, slot.Owner).LowestPrice(slot.Symbol, "", profile); !lowest.IsZero() {
 		return books.AssignCredit(ctx, of, slot, book.Credit{Coins: qty, Price: lowest})
 	}
+	if own, _ := books.Book(of).CoinsOf(slot.Owner, slot.Symbol); own.Qty.Less(qty) {
+		if err := s.checkBalance(ctx, profile, slot, qty); err != nil {
+			return ledger.Assignment{}, err
+		}
+	}
 	return books.Assign(ctx, of, slot.Owner, slot.Symbol, qty)
+}
+
+// checkBalance refuses more coins than the account has, because a mistyped quantity lets a bot sell all of the owner's.
+// An exchange that does not answer must not keep a bot from its exit.
+func (s riskService) checkBalance(ctx context.Context, profile *broker.Profile, slot book.Slot, qty money.Amount) error {
+	ctx, cancel := context.WithTimeout(ctx, timing.Read)
+	defer cancel()
+	asset := profile.AssetIn(slot.Symbol, []string{slot.Symbol})
+	var amounts map[string]money.Amount
+	source, unread := s.controls.Accounts.Reader(secrets.AuthorizedCredential(ctx)).Open(ctx)
+	if unread == nil {
+		amounts, unread = source.Balances(ctx, []string{asset})
+	}
+	if unread == nil && amounts[asset].Less(qty) {
+		return fmt.Errorf("%w: cannot assign %s %s, because the account has only %s", rpc.ErrField, qty, asset, amounts[asset])
+	}
+	return nil
 }
 
 func fromSample(s loss.Sample) *warderv1.LossSample {

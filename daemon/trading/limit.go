@@ -153,7 +153,7 @@ func (s riskService) keepExits(
 	ctx context.Context, request *warderv1.SetLimitRequest, limit, previous *risk.Limit, profile *broker.Profile, account ledger.Status,
 ) (_ ledger.Status, err error) {
 	mayLose := previous.Observe || !slices.Equal(limit.Symbols, previous.Symbols) || !slices.Equal(limit.Markets, previous.Markets)
-	if limit.Observe || !mayLose {
+	if limit.Observe || (!mayLose && !limit.EndsMarketOrders(previous)) {
 		return account, nil
 	}
 	books := s.controls.Accounts.Ledger()

@@ -175,16 +175,23 @@ func (s riskService) HaltTrading(ctx context.Context, request *warderv1.HaltTrad
 		response.Warnings = append(response.Warnings, "this node has no quorum, so the halt applies only here until the quorum is back; repeat the command on every node that runs")
 	}
 	response.Warnings = append(response.Warnings, s.controls.Reports.WarnOfUnreached(ctx)...)
-	var withoutExits []string
+	var withoutExits, withoutStops []string
 	for _, c := range credentials {
 		response.Credentials = append(response.Credentials, c.String())
 		hasExits := c.Profile.RecognizesExits() || c.Profile.TakesStakes() // closing a binary option is always an exit
 		if halted.ReduceOnly && !hasExits && !s.controls.Rules.EnforcedLimits(c.Handle, scope.Identity).SellOnCredit() {
 			withoutExits = append(withoutExits, c.String())
 		}
+		if !halted.ReduceOnly && c.Profile.SupportsTrading() && !c.Profile.Account.ListsOpenOrders() {
+			withoutStops = append(withoutStops, c.String())
+		}
 	}
 	if len(credentials) == 0 && unresolved == nil {
 		response.Warnings = append(response.Warnings, "the halt matches no credential at present; it applies to those that are added later")
+	}
+	if len(withoutStops) > 0 {
+		response.Warnings = append(response.Warnings, "Warder reads no orders at "+strings.Join(withoutStops, ", ")+
+			", so a bot can cancel its stop there unnoticed, and cannot replace it; --reduce-only lets it")
 	}
 	if len(withoutExits) > 0 {
 		response.Warnings = append(response.Warnings, "Warder cannot recognize any order that only reduces a position at "+strings.Join(withoutExits, ", ")+

@@ -177,7 +177,8 @@ func showHalt(c *session.Client, h haltAttempt) error {
 		t.RowIfSet("symbols", strings.Join(h.reply.GetSymbols(), " "))
 		t.Row("still allowed", allowedDuringHalt(h.reply.GetHalt()))
 		if !h.reply.GetHalt().GetReduceOnly() {
-			t.Row("stops", `stay, unless "cancel all", a timer or a request that Warder cannot match ends them; that raises lost-stop`)
+			t.Row("stops", `stay where Warder reads orders, unless "cancel all", a timer or a request that it cannot match ends them; `+
+				"that raises lost-stop")
 			t.Row("note", "bots can neither move their stops nor close positions; --reduce-only allows both")
 		}
 	})

@@ -66,8 +66,12 @@ func (l *Limit) ChangeWarnings(previous *Limit, account ledger.Status) (warnings
 	return append(warnings, exits...)
 }
 
-// LostExits names the positions that bots can no longer close, because the limit has fewer symbols or markets than before.
+// LostExits names the positions that bots can no longer close, because the limit has fewer symbols, markets or kinds of orders.
 func (l *Limit) LostExits(previous *Limit, account ledger.Status) (warnings []string) {
+	if l.EndsMarketOrders(previous) && len(account.Positions) > 0 {
+		warnings = append(warnings, "--no-market-orders also refuses the market exits and stop-market orders of the open position in "+
+			account.Positions[0].Symbol)
+	}
 	for _, p := range account.Positions {
 		if l.keepsExitOf(p.Slot, &account) || !l.takesAway(previous, p.Symbol, p.Kind) {
 			continue
@@ -78,6 +82,11 @@ func (l *Limit) LostExits(previous *Limit, account ledger.Status) (warnings []st
 			fmt.Sprintf("this limit refuses the exit and the stops of the open position in %s (%s); %s", p.Symbol, p.Kind, advice))
 	}
 	return warnings
+}
+
+// EndsMarketOrders reports whether the limit refuses market orders, and a previous one has not.
+func (l *Limit) EndsMarketOrders(previous *Limit) bool {
+	return !l.Observe && l.NoMarketOrders && !previous.NoMarketOrders
 }
 
 // keepsExitOf reports whether bots can close a position outside the limit. They cannot sell the coins that no bot has bought.

@@ -27,21 +27,31 @@ func (s *rules) fullHaltsOf(of credential.Handle, profile *broker.Profile, sende
 	return slices.DeleteFunc(slices.Clone(s.halts), func(h Halt) bool { return h.ReduceOnly || !h.Scope.Includes(of, profile.Name, sender) })
 }
 
-// checkKeepsStops refuses a cancellation that names the resting stop of an open position, if a halt would refuse the next stop.
+// checkKeepsStops refuses a cancellation that names the resting stop of an open position, if Warder would refuse the next stop:
+// because of a halt, or because a restored book lacks the coins.
 func (d *Admitter) checkKeepsStops(ctx context.Context, r *Request) error {
 	halts := d.rules.last().fullHaltsOf(r.Credential, r.Profile, r.Principal)
-	if len(halts) == 0 || len(r.MentionedIDs) == 0 {
+	known := d.accounts.ledger.Book(r.Credential)
+	lacksCoins := len(known.Restore.Unassigned) > 0
+	if len(r.MentionedIDs) == 0 || (len(halts) == 0 && !lacksCoins) {
 		return nil
 	}
 	account := d.accounts.Reader(r.Credential)
 	for _, o := range r.Orders {
-		if o.Symbol != "" && d.accounts.MayHoldPosition(r.Credential) { // another node may have placed the stop
+		if o.Symbol != "" && (lacksCoins || d.accounts.MayHoldPosition(r.Credential)) { // another node may have placed the stop
 			account.RefreshStops(ctx, o.Symbol, timing.Idle)
 		}
 	}
 	for _, stop := range account.Stops() {
+		if !r.names(&stop) {
+			continue
+		}
+		unknown := known.UnknownPurchases(func(name string) bool { return book.IsSamePair(name, stop.Symbol) })
+		if len(unknown) > 0 && stop.Kind == trade.Spot && stop.Side == book.Sell {
+			return fmt.Errorf("%w: the stop %s could not be replaced, because %s", ErrLimit, stop.ID, unknown[0])
+		}
 		at := slices.IndexFunc(halts, func(h Halt) bool { return h.Scope.HasSymbol(stop.Symbol) })
-		if at < 0 || !r.names(&stop) {
+		if at < 0 {
 			continue
 		}
 		if account.LookUpStop(ctx, &stop).Ended || !d.accounts.hasPositionFor(ctx, r.Credential, &stop) {
@@ -109,7 +119,11 @@ func (d *Admitter) reportLostStops(ctx context.Context, of credential.Handle) {
 	}
 	haltOf := func(stop *reader.Stop) *Halt {
 		for _, h := range d.rules.last().halts {
-			isInScope := h.Scope.Includes(of, opened.Profile.Name, cmp.Or(stop.Sender, h.Scope.Identity))
+			sender := stop.Sender
+			if h.Scope.Identity.Namespace == of.Namespace { // a stop of an unknown sender may be that bot's
+				sender = cmp.Or(sender, h.Scope.Identity)
+			}
+			isInScope := h.Scope.Includes(of, opened.Profile.Name, sender)
 			if isInScope && !h.ReduceOnly && h.Scope.HasSymbol(stop.Symbol) {
 				return &h
 			}

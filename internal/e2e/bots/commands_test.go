@@ -471,6 +471,7 @@ func TestBotAtAnExchangeWithoutPricesNeedsALowestPrice(t *testing.T) {
 
 		u.run("halt trading/euro --reduce-only --reason news", "!also exits")
 		u.refuse("bot check euro", "!has passed", "is halted")
+		u.run("halt trading/euro --reason news", "can cancel its stop there unnoticed")
 		u.run("resume trading/euro")
 		u.run("limit set euro --lowest-price none")
 		u.refuse("bot check euro", "!has passed", "cannot sell BTC/EUR", "--lowest-price BTC/EUR=PRICE")

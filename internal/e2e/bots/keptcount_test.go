@@ -149,6 +149,35 @@ func (b *ordinaryBot) wantFailedCheck(text string) {
 	}
 }
 
+func TestRestoreKeepsAnUnknownStopAndWaitsForAnUnknownBid(t *testing.T) {
+	inLimitedMarkets(t, mainMarkets+"spot$", func(b *ordinaryBot) {
+		b.awaitReading()
+		restore := b.backUpBook()
+		stop, bid := b.buyWithStop(), b.bid(500, 0.97)
+		b.poll(time.Minute)
+		restore()
+		b.poll(time.Minute)
+
+		b.wantRefused(b.tryToCancelStop(stop), "could not be replaced")
+		must(b.t, b.assign(b.held(engine.Buy)))
+		b.poll(5 * time.Minute)
+		b.wantRefused(b.send(b.Entry, b.newOrder(engine.Buy, b.lots(500), b.price())), "cancel such a bid")
+		b.cancelOrder(bid)
+		must(b.t, b.assign(b.held(engine.Buy)))
+		b.awaitReading()
+		b.bid(500, 1.001)
+	})
+}
+
+func TestNoMoreCoinsAreAssignedThanTheAccountHas(t *testing.T) {
+	inLimitedMarkets(t, mainMarkets+"spot$", func(b *ordinaryBot) {
+		if err := b.assign(9.99); err == nil || !strings.Contains(err.Error(), "the account has only") {
+			b.t.Errorf("got %v", err)
+		}
+		b.bid(900, 1.001)
+	})
+}
+
 func TestRestoreHaltsADedicatedAccountThatHasTradedSince(t *testing.T) {
 	inLimitedMarkets(t, mainMarkets+"spot$", func(b *ordinaryBot) {
 		b.changeLimit(func(l *warderv1.TradingLimit) { l.DedicatedAccount, l.MaxDrawdown = true, "500" })
@@ -181,6 +210,7 @@ func TestAssignmentWaitsForTheFillsOfOpenOrders(t *testing.T) {
 		failReads := func() (end func()) {
 			return b.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Reads, Failure: stubexchange.Busy})
 		}
+		b.tradeByHand(b.instrument, engine.Buy, b.lots(200))
 		must(b.t, b.assign(b.lots(100)))
 		end := failReads()
 		must(b.t, b.assign(0)) // the bot has no order

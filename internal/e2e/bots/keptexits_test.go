@@ -189,6 +189,19 @@ func TestPositionKeepsItsExitWhenItsSymbolLeavesTheLimit(t *testing.T) {
 	})
 }
 
+func TestEndingMarketOrdersNeedsAConfirmationWhileAPositionIsOpen(t *testing.T) {
+	inLimitedMarkets(t, mainMarkets+"spot$", func(b *ordinaryBot) {
+		b.buyWithStop()
+		stored, err := b.node.owner.Risk.GetLimit(b.t.Context(), &warderv1.GetLimitRequest{Namespace: namespace, Name: "bot"})
+		must(b.t, err)
+		stored.GetLimit().NoMarketOrders = true
+		_, err = b.node.owner.Risk.SetLimit(b.t.Context(), &warderv1.SetLimitRequest{Limit: stored.GetLimit(), KeepExits: true})
+		if err == nil || !strings.Contains(err.Error(), "stop-market orders of the open position") {
+			b.t.Errorf("got %v", err)
+		}
+	})
+}
+
 func TestCloseTakesAPositionWhoseSymbolHasLeftTheLimit(t *testing.T) {
 	inLimitedMarkets(t, mainMarkets+"futures$", func(b *ordinaryBot) {
 		b.buyWithStop()

@@ -19,6 +19,9 @@ func (b *Book) Assign(at Place, qty, price money.Amount, isCredit bool) (before 
 		return before
 	}
 	before = c.Qty
+	if len(b.Restore.Unassigned) > 0 {
+		b.Reading.Scope = "" // entries wait for the next reading, which finds a bid that is still open
+	}
 	b.Restore.Unassigned = where(b.Restore.Unassigned, func(name string) bool { return !IsSamePair(name, at.Symbol) })
 	b.claim(c, qty)
 	value := ValueAt(price, qty)

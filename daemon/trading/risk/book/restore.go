@@ -43,19 +43,24 @@ func (b *Book) findPurchasesSinceBackup(s *Snapshot) {
 	if r.From.IsZero() {
 		return
 	}
+	hasOpenBid := false
 	for _, o := range slices.Concat(s.Orders.openSpot(), s.SinceBackup) {
 		name := o.Symbol + " " + o.ID
 		if !b.lacksPurchase(&o) || slices.Contains(r.Found, name) {
 			continue
 		}
 		if s.Rules.IsDedicated {
-			b.News.lacksResult = true
-		} else {
-			r.Unassigned = slicesx.AppendNew(slices.Clip(r.Unassigned), o.Symbol)
+			r.Found, b.News.lacksResult = append(slices.Clip(r.Found), name), true
+			continue
 		}
-		r.Found = append(slices.Clip(r.Found), name)
+		r.Unassigned = slicesx.AppendNew(slices.Clip(r.Unassigned), o.Symbol)
+		if o.Ended {
+			r.Found = append(slices.Clip(r.Found), name)
+		} else { // no assignment can include what it will fill
+			hasOpenBid = true
+		}
 	}
-	if s.Began.Sub(r.Until) < s.Orders.Validity+s.Lag {
+	if hasOpenBid || s.Began.Sub(r.Until) < s.Orders.Validity+s.Lag {
 		return
 	}
 	if len(s.SinceBackup)+len(b.Coins) > 0 && r.Until.Sub(r.From) > timing.History {
@@ -90,7 +95,7 @@ func (b *Book) askForBuyer(name string) (problem, advice string) {
 	if len(bots) > 0 {
 		bot = withFirst(bots, func(c *coins) bool { return IsSamePair(c.Symbol, name) })[0].Owner.String()
 	}
-	return fmt.Sprintf("somebody has bought %s since the restored backup, so spot entries wait; the loss limits lack that result", name),
-		fmt.Sprintf(`check the account, and run "%s" with what the bot has, and likewise for other bots`,
+	return fmt.Sprintf("somebody has ordered %s since the restored backup, so spot entries wait; the loss limits lack that result", name),
+		fmt.Sprintf(`cancel such a bid if it is still open, and run "%s" with what the bot has, and likewise for other bots`,
 			remedy.Assign(b.Credential.String(), bot, name, remedy.Quantity))
 }
