@@ -89,7 +89,8 @@ func stateOf(a *watch.Alert) warderv1.AlertState {
 
 func (s alertService) fromAlert(a *watch.Alert) *warderv1.Alert {
 	message := &warderv1.Alert{
-		Namespace: a.Namespace.String(), Id: a.ID, Kind: string(a.Kind), State: stateOf(a), Summary: withCurrentAdvice(a.Kind, a.Summary, s.halts()),
+		Namespace: a.Namespace.String(), Id: a.ID, Kind: string(a.Kind), State: stateOf(a),
+		Summary:    withCurrentAdvice(a.Summary, a.HaltAdvice, s.halts()),
 		Identity:   rpc.FromOptionalPrincipal(a.Identity),
 		Credential: a.Credential, Symbol: a.Symbol, RaisedAt: rpc.Timestamp(a.Raised), LastSeenAt: rpc.Timestamp(a.LastSeen), Count: a.Count,
 		Response: responses.Wire(a.Response), Outcome: a.Outcome, AcknowledgedBy: rpc.FromOptionalPrincipal(a.AcknowledgedBy), AcknowledgedAt: rpc.Timestamp(a.Acknowledged), Note: a.Note,

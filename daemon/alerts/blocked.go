@@ -117,7 +117,7 @@ func (b *blockades) findings(now time.Time, node string, halts []risk.Halt) (fin
 		findings = append(findings, detect.Finding{
 			Kind: key.kind, Identity: o.Sender.String(), Credential: o.Credential.String(), Time: series.last, IsCut: key.isCut,
 			Summary:  attention.Condition{Problem: what + ": " + problemOf(o, advice), Remedy: advice}.Summary(watch.MaxSummary),
-			Evidence: []detect.Evidence{{Node: node, Request: o.ID, Time: series.last}},
+			Evidence: []detect.Evidence{{Node: node, Request: o.ID, Time: series.last}}, HaltAdvice: haltAdviceOf(o, halts),
 		})
 	}
 	return findings
@@ -132,13 +132,13 @@ func (w *watcher) blockedBots(ctx context.Context) (summaries []string) {
 	w.mu.Unlock()
 	for _, f := range unraised {
 		if namespace, err := identity.ParseName(f.Namespace()); err == nil && f.Kind.NamesRemedy() && mayRead(namespace) {
-			bySubject[f.Subject()] = withCurrentAdvice(f.Kind, watch.OneLine(f.Summary), halts)
+			bySubject[f.Subject()] = withCurrentAdvice(watch.OneLine(f.Summary), f.HaltAdvice, halts)
 		}
 	}
 	open := slices.SortedFunc(slices.Values(w.alerts.Open()), func(a, b watch.Alert) int { return a.LastSeen.Compare(b.LastSeen) })
 	for _, a := range open {
 		if a.Kind.NamesRemedy() && a.Response != watch.Record && mayRead(a.Namespace) {
-			bySubject[a.Subject] = withCurrentAdvice(a.Kind, a.Summary, halts)
+			bySubject[a.Subject] = withCurrentAdvice(a.Summary, a.HaltAdvice, halts)
 		}
 	}
 	return slices.Sorted(maps.Values(bySubject))

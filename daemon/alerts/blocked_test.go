@@ -88,7 +88,7 @@ func TestAlertOfABlockedBotNamesACommand(t *testing.T) {
 
 func TestLatestRefusalIsReportedWithoutAFurtherOne(t *testing.T) {
 	start := time.Unix(1_800_000_000, 0)
-	refusals := map[int]error{0: risk.ErrHalted, 5: access.ErrDenied, 10: fmt.Errorf("%w: %s", risk.ErrLimit, risk.LacksCoins)}
+	refusals := map[int]error{0: risk.ErrHalted, 5: access.ErrDenied, 10: fmt.Errorf("%w: %w", risk.ErrLimit, risk.ErrLacksCoins)}
 	var b blockades
 	var seconds []int
 	var last detect.Finding
@@ -112,7 +112,7 @@ func TestLatestRefusalIsReportedWithoutAFurtherOne(t *testing.T) {
 }
 
 func TestOwnerGetsTheNextStepItself(t *testing.T) {
-	o := observed(gateway.ToExit, fmt.Errorf("%w: it has 0; %s", risk.ErrLimit, risk.LacksCoins))
+	o := observed(gateway.ToExit, fmt.Errorf("%w: it has 0; %w", risk.ErrLimit, risk.ErrLacksCoins))
 	if advice := remedyOf(o, nil); !strings.HasSuffix(problemOf(o, advice), "it has 0") || !strings.Contains(advice, "warder limit assign") {
 		t.Errorf("got %q with the step %q", problemOf(o, advice), advice)
 	}
@@ -141,16 +141,9 @@ func TestAdviceFollowsTheHalt(t *testing.T) {
 		{gateway.ToEnter, weak, `End the halt with "warder resume --exchange binance".`},
 		{gateway.ToEnter, nil, "That halt has ended."},
 	} {
-		if got := withCurrentAdvice(detect.BlockedEntries, reason+attention.Sentence(remedyOf(observed(c.purpose, risk.ErrHalted), full)), c.halts); got != reason+c.want {
+		o := observed(c.purpose, risk.ErrHalted)
+		if got := withCurrentAdvice(reason+attention.Sentence(remedyOf(o, full)), haltAdviceOf(o, full), c.halts); got != reason+c.want {
 			t.Errorf("got %s, want %s", got, c.want)
 		}
-	}
-}
-
-func TestAdviceOfTheLastReleaseFollowsItsHalt(t *testing.T) {
-	const stored = `It was refused. End the halt with "warder resume --identity workload:trading/grid".`
-	halts := []risk.Halt{{Scope: risk.Scope{Identity: observed(0, nil).Sender}}}
-	if got := withCurrentAdvice(detect.BlockedEntries, stored, halts); got != stored {
-		t.Errorf("while the halt is in force: %s", got)
 	}
 }

@@ -32,7 +32,7 @@ type sources struct {
 func (s sources) events(ctx context.Context) (events []notify.Event, err error) {
 	for _, a := range s.alerts.Open() {
 		if age := s.clock().Sub(a.Raised); a.Response != watch.Record && (!a.AwaitsResponse() || age > outcomeWait) {
-			a.Summary = withCurrentAdvice(a.Kind, a.Summary, s.controls.Halts.All()) // a message can be late
+			a.Summary = withCurrentAdvice(a.Summary, a.HaltAdvice, s.controls.Halts.All()) // a message can be late
 			event := alertEvent(&a)
 			event.IsOld = age >= alertNews
 			events = append(events, event)

@@ -1,6 +1,7 @@
 package alerts
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 
 	"warder/daemon/alerts/watch/detect"
 	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/lifecycle/attention"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/effect"
 	"warder/daemon/exchange/trade"
@@ -17,15 +19,9 @@ import (
 	"warder/daemon/trading/exchangekey"
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/risk"
-	"warder/internal/lazy"
+	"warder/daemon/trading/risk/book"
 	"warder/internal/remedy"
-)
-
-// These match the explanations of refusals whose remedy is more than a look at the limit.
-var (
-	namesAssignment = lazy.Regexp(`warder limit assign \S+ --identity \S+ [\w./:-]+=`)
-	exceedsLeverage = lazy.Regexp(`the leverage may be at most \S+, and the request sets ([0-9.]+)`)
-	lacksSymbol     = lazy.Regexp(`the symbol \S+ is not allowed`)
+	"warder/internal/slicesx"
 )
 
 // maxNamedHalts keeps a remedy within the length of an alert.
@@ -33,25 +29,28 @@ const maxNamedHalts = 3
 
 // problemOf returns the explanation of a refusal, without the advice that follows it anyway.
 func problemOf(o *gateway.Observed, advice string) string {
-	return strings.TrimSuffix(strings.Replace(o.Explanation, "; "+risk.LacksCoins, "", 1), "; "+advice)
+	return strings.TrimSuffix(strings.Replace(o.Explanation, "; "+risk.ErrLacksCoins.Error(), "", 1), "; "+advice)
 }
 
 // remedyOf says what helps against a refusal.
 func remedyOf(o *gateway.Observed, halts []risk.Halt) string {
 	of, owner := o.Credential.String(), nameOf(o.LimitOwner)
-	assignment, leverage := namesAssignment().FindString(o.Explanation), exceedsLeverage().FindStringSubmatch(o.Explanation)
+	coins, areCoinsUnknown := errors.AsType[book.UnknownCoinsError](cmp.Or(o.Refusal, o.Cut))
+	leverage, isLeverageTooHigh := errors.AsType[risk.LeverageError](o.Refusal)
 	switch {
-	case strings.Contains(o.Explanation, risk.ClosedByWarder):
-		return risk.ClosedByWarder
-	case strings.Contains(o.Explanation, risk.LacksCoins):
+	case errors.Is(o.Refusal, risk.ErrClosedByWarder):
+		return risk.ErrClosedByWarder.Error()
+	case errors.Is(o.Refusal, risk.ErrLacksCoins):
 		return fmt.Sprintf(`if the trade was closed or its coins were sold, delete it in the bot; only if the bot has bought them without Warder, run "%s"`,
 			remedy.Assign(of, o.Sender.String(), soldSymbol(o), remedy.Quantity))
 	case errors.Is(o.Refusal, risk.ErrHalted):
-		return remedyOfHalts(o, halts)
-	case assignment != "": // a stored remedy has no quantity, because the bot may sell coins before somebody reads it
-		return fmt.Sprintf(`check the account, and run "%s" with what the bot still has`, assignment+remedy.Quantity)
-	case leverage != nil:
-		return fmt.Sprintf(`lower the bot's leverage, or allow it with "%s"`, remedy.SetLimit(of, owner, "--max-leverage", leverage[1]))
+		return remedyOfHalts(refusingHalts(o, halts), o.Purpose == gateway.ToExit)
+	case areCoinsUnknown: // a stored remedy has no quantity, because the bot may sell coins before somebody reads it
+		return fmt.Sprintf(`check the account, and run "%s" with what the bot still has`,
+			remedy.Assign(of, coins.Owner.String(), coins.Symbol, remedy.Quantity))
+	case isLeverageTooHigh:
+		return fmt.Sprintf(`lower the bot's leverage, or allow it with "%s"`,
+			remedy.SetLimit(of, owner, "--max-leverage", leverage.Wanted.String()))
 	case errors.Is(o.Refusal, entries.ErrApproval):
 		return `see "warder approval list", and approve or reject the entry`
 	case errors.Is(o.Refusal, risk.ErrLimit):
@@ -63,14 +62,14 @@ func remedyOf(o *gateway.Observed, halts []risk.Halt) string {
 }
 
 // remedyOfHalts names each halt that refuses a request, because the request passes only after all of them.
-func remedyOfHalts(o *gateway.Observed, halts []risk.Halt) string {
+func remedyOfHalts(halts []risk.Halt, isForExit bool) string {
 	advice, command := "end the halt", resumeCommand
-	if o.Purpose == gateway.ToExit {
+	if isForExit {
 		advice, command = "let exits pass", allowExitsCommand
 	}
 	var commands []string
 	for _, h := range halts {
-		if isStoppedBy(o, &h) && !slices.Contains(commands, command(&h)) {
+		if !slices.Contains(commands, command(&h)) {
 			commands = append(commands, command(&h))
 		}
 	}
@@ -78,6 +77,22 @@ func remedyOfHalts(o *gateway.Observed, halts []risk.Halt) string {
 		return `see "warder halt list"`
 	}
 	return fmt.Sprintf(`%s with "%s"`, advice, strings.Join(commands, `" and "`))
+}
+
+func refusingHalts(o *gateway.Observed, halts []risk.Halt) []risk.Halt {
+	return slices.DeleteFunc(slices.Clone(halts), func(h risk.Halt) bool { return !isStoppedBy(o, &h) })
+}
+
+// haltAdviceOf returns what [withCurrentAdvice] needs. It is zero unless halts have refused the request.
+func haltAdviceOf(o *gateway.Observed, halts []risk.Halt) detect.HaltAdvice {
+	halts, isForExit := refusingHalts(o, halts), o.Purpose == gateway.ToExit
+	if !errors.Is(o.Refusal, risk.ErrHalted) || len(halts) == 0 {
+		return detect.HaltAdvice{}
+	}
+	return detect.HaltAdvice{
+		Text: attention.Sentence(remedyOfHalts(halts, isForExit)), IsForExit: isForExit,
+		Scopes: slicesx.Map(halts, func(h risk.Halt) string { return h.Scope.String() }),
+	}
 }
 
 // isStoppedBy reports whether a halt applies to a request that some halt has refused.
@@ -92,13 +107,14 @@ func isStoppedBy(o *gateway.Observed, h *risk.Halt) bool {
 // wayOut says how to close the position of a refused exit. It returns "" if the bot has no coins to sell.
 func wayOut(o *gateway.Observed) string {
 	scope := remedy.ScopeOf(o.Credential.String(), o.Sender.String())
+	outside, isOutsideLimit := errors.AsType[risk.SymbolError](o.Refusal)
 	switch {
-	case strings.Contains(o.Explanation, risk.ClosedByWarder):
+	case errors.Is(o.Refusal, risk.ErrClosedByWarder):
 		return ""
 	case o.CannotClose:
 		return ". To close positions without the bot, do so at the exchange"
-	case lacksSymbol().MatchString(o.Explanation) && o.Call != nil && len(o.Call.Orders()) == 1: // only a named symbol exits outside the limit
-		scope.Symbol = detect.Shorten(o.Call.Orders()[0].Symbol)
+	case isOutsideLimit: // only a named symbol exits outside the limit
+		scope.Symbol = detect.Shorten(outside.Symbol)
 	}
 	return fmt.Sprintf(`. To close positions without the bot, use "%s"`, remedy.Close(scope))
 }
@@ -153,34 +169,18 @@ func (w *watcher) addAdviceOnSilence(ctx context.Context, f *detect.Finding) {
 	}
 }
 
-// resumeAdvice matches what remedyOfHalts says, at the end of a summary.
-var resumeAdvice = lazy.Regexp(`(End the halt|Let exits pass) with "(warder resume[^"]*(?:" and "[^"]*)*)"\.( To close .*)?$`)
-
 // withCurrentAdvice leaves the commands out of a stored summary that somebody has already followed.
-func withCurrentAdvice(kind detect.Kind, summary string, halts []risk.Halt) string {
-	match := resumeAdvice().FindStringSubmatch(summary)
-	if match == nil || !kind.IsRefusal() {
+func withCurrentAdvice(summary string, stored detect.HaltAdvice, halts []risk.Halt) string {
+	if stored.Text == "" {
 		return summary
 	}
+	halts = slices.DeleteFunc(slices.Clone(halts), func(h risk.Halt) bool { return !slices.Contains(stored.Scopes, h.Scope.String()) })
+	refusing := slices.DeleteFunc(slices.Clone(halts), func(h risk.Halt) bool { return stored.IsForExit && h.ReduceOnly })
 	advice := "That halt has ended."
-	var needed []string
-	for command := range strings.SplitSeq(match[2], `" and "`) {
-		ending, isForExits := strings.CutSuffix(command, " --exits-only")
-		for _, h := range halts {
-			scope := scopeOf(h.Scope)
-			// Alerts that release 0.3.0 has stored have the last spelling.
-			spellings := []string{resumeCommand(&h), remedy.Resume(scope), "warder resume" + scope.Flags()}
-			switch {
-			case !slices.Contains(spellings, ending):
-			case isForExits && h.ReduceOnly:
-				advice = "That halt now lets exits pass."
-			default:
-				needed = append(needed, command)
-			}
-		}
+	if len(refusing) > 0 {
+		advice = attention.Sentence(remedyOfHalts(refusing, stored.IsForExit))
+	} else if len(halts) > 0 {
+		advice = "That halt now lets exits pass."
 	}
-	if len(needed) > 0 {
-		advice = fmt.Sprintf(`%s with "%s".`, match[1], strings.Join(slices.Compact(needed), `" and "`))
-	}
-	return strings.TrimSuffix(summary, match[0]) + advice + match[3]
+	return strings.Replace(summary, stored.Text, advice, 1)
 }

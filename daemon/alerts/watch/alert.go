@@ -60,6 +60,7 @@ type Alert struct {
 	Symbol     string             `json:"symbol,omitempty"`
 	Moved      string             `json:"moved,omitempty"` // see [detect.Finding]
 	Summary    string             `json:"summary"`
+	HaltAdvice detect.HaltAdvice  `json:"halt_advice,omitzero"`
 	Evidence   []detect.Evidence  `json:"evidence,omitempty"`
 	Raised     time.Time          `json:"raised"`
 	LastSeen   time.Time          `json:"last_seen"`
@@ -148,7 +149,8 @@ func newAlert(f *detect.Finding, now time.Time) (a Alert, err error) {
 	_, _ = rand.Read(id[:]) // it never fails
 	a = Alert{
 		ID: hex.EncodeToString(id[:]), Subject: f.Subject(), Kind: f.Kind, Credential: f.Credential, Symbol: OneLine(f.Symbol),
-		Moved: OneLine(f.Moved), Summary: OneLine(f.Summary), Evidence: f.Evidence, Raised: now.UTC(), LastSeen: f.Time.UTC(), Count: 1,
+		Moved: OneLine(f.Moved), Summary: OneLine(f.Summary), HaltAdvice: f.HaltAdvice,
+		Evidence: f.Evidence, Raised: now.UTC(), LastSeen: f.Time.UTC(), Count: 1,
 	}
 	if a.Namespace, err = identity.ParseName(f.Namespace()); err != nil {
 		return a, err
@@ -186,7 +188,7 @@ func (a *Alert) join(tx *kv.Tx, later *Alert) (isJoined bool, err error) {
 	}
 	a.Count, a.LastSeen, a.Evidence = a.Count+1, later.LastSeen, append(a.Evidence, later.Evidence...)
 	if a.Kind.NamesRemedy() { // the cause, and the command that helps, can have changed
-		a.Summary, a.Credential = later.Summary, later.Credential
+		a.Summary, a.HaltAdvice, a.Credential = later.Summary, later.HaltAdvice, later.Credential
 	}
 	if extra := len(a.Evidence) - maxEvidence; extra > 0 { // keep the first and the last
 		a.Evidence = slices.Delete(a.Evidence, maxEvidence/2, maxEvidence/2+extra)

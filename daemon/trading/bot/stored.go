@@ -194,8 +194,8 @@ func (b *Stored) whyNoSymbolIsOpen(halts []risk.Halt, account *book.Book) (reaso
 			reasons = append(reasons, fmt.Sprintf(`only one of its limits allows %s; see "warder limit show %s"`, name, b.Credential))
 		case isHalted:
 			reasons = append(reasons, name+" is halted")
-		case account.Stopped(name) != "" && !enforced.AllowMarket(trade.Futures):
-			reasons = slicesx.AppendNew(reasons, account.Stopped(name))
+		case account.Stopped(name) != nil && !enforced.AllowMarket(trade.Futures):
+			reasons = slicesx.AppendNew(reasons, account.Stopped(name).Error())
 		default:
 			return nil
 		}

@@ -55,7 +55,7 @@ func (r *run) sellCoins(ctx context.Context) (result Result) {
 		r.cfg.Logger.ErrorContext(ctx, "cannot read the bots' own coins", "credential", r.Credential, "error", err)
 		return Result{Problems: []string{"the node cannot read the bots' own coins; its log has the cause"}}
 	}
-	result.Problems = r.cfg.Controls.Accounts.Ledger().Book(r.Credential).UnknownPurchases(r.Scope.HasSymbol)
+	result.Problems = slicesx.Map(r.cfg.Controls.Accounts.Ledger().Book(r.Credential).UnknownPurchases(r.Scope.HasSymbol), error.Error)
 	if len(all) == 0 {
 		return result
 	}

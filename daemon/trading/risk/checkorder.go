@@ -18,7 +18,7 @@ import (
 func (l *Limit) checkOrder(o *order, p *broker.Profile, now time.Time) error {
 	entry, err := l.checkSymbol(o)
 	if entry != "" && p.IsShare(o.Symbol) && !symbol.ParseEntry(entry).Names(symbol.Parse(o.Symbol), true) { // the share BRK/B is not BRKB
-		err = l.exceededError("the symbol %s is not allowed", o.Symbol)
+		err = l.exceededError("%w", SymbolError{o.Symbol})
 	}
 	switch {
 	case err == nil || o.closesLeft:
@@ -86,7 +86,7 @@ func (l *Limit) checkSymbol(o *order) (entry string, err error) {
 	case o.Symbol == "":
 		return "", l.exceededError("only some symbols are allowed, and the request does not state one")
 	case !isAllowed || strings.Contains(o.Symbol, "*"):
-		return "", l.exceededError("the symbol %s is not allowed", o.Symbol)
+		return "", l.exceededError("%w", SymbolError{o.Symbol})
 	}
 	return entry, nil
 }
@@ -103,7 +103,7 @@ func (l *Limit) checkLeverage(o *order) error {
 	case !l.MaxLeverage.IsZero() && o.Leverage == trade.UnknownLeverage:
 		return l.exceededError("the leverage may be at most %s, and the request does not state it with certainty", l.MaxLeverage)
 	case !l.MaxLeverage.IsZero() && l.MaxLeverage.Less(o.Leverage):
-		return l.exceededError("the leverage may be at most %s, and the request sets %s", l.MaxLeverage, o.Leverage)
+		return l.exceededError("%w", LeverageError{Max: l.MaxLeverage, Wanted: o.Leverage})
 	case len(l.MarginModes) > 0 && o.MarginMode != "" && !slices.Contains(l.MarginModes, o.MarginMode):
 		return l.exceededError("the margin mode %s is not allowed, only %s", o.MarginMode, strings.Join(l.MarginModes, " and "))
 	}
@@ -184,7 +184,7 @@ func (l *Limit) checkVisible(o *order, p *broker.Profile) error {
 	isUnlisted := limitsPositions && o.List == ""
 	switch {
 	case o.Amends && o.notOwn != nil:
-		return l.exceededError("a bot may sell only its own coins: %s", o.describeOwnCoins())
+		return l.exceededError("a bot may sell only its own coins: %w", o.whyNotOwnCoins())
 	case o.Kind == trade.Spot && !o.canFollow(p) && o.onlySells() && !l.Dedicated:
 		return l.exceededError("%s is limited, and Warder cannot follow this kind of spot order; %s, unless an operator sets --dedicated-account", what, plain)
 	case o.Kind == trade.Spot && !o.Amends && len(o.Attached) > 0:
@@ -193,7 +193,7 @@ func (l *Limit) checkVisible(o *order, p *broker.Profile) error {
 	case o.Kind == trade.Spot && !o.canFollow(p):
 		return l.exceededError("%s is limited, and Warder cannot follow this kind of spot order; %s without attached orders, and replace an order instead of amending it", what, plain)
 	case o.Kind == trade.Spot && o.Side == "sell": // the result of selling other coins, or of selling short, would not be counted
-		return l.exceededError("a bot may sell only its own coins: %s", o.describeOwnCoins())
+		return l.exceededError("a bot may sell only its own coins: %w", o.whyNotOwnCoins())
 	case o.Kind == trade.Spot:
 		return nil
 	case o.Amends && (o.Market == nil || isUnlisted):

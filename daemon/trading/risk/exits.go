@@ -65,30 +65,6 @@ func (a *admission) dropHarmlessSettings(ctx context.Context, o *order) {
 	a.accounts.Reader(a.request.Credential).DropHarmless(ctx, &o.OrderFacts)
 }
 
-// One of these ends the refusal of a sale for more coins than the bot has.
-const ClosedByWarder, LacksCoins = "Warder has closed this trade, so delete it in the bot", "`warder bot list` has the next step"
-
-// describeOwnCoins says why a spot sale is not one of the bot's own coins.
-func (o *order) describeOwnCoins() string {
-	switch e := o.notOwn; {
-	case e == nil:
-		return "the order must state a quantity of coins, unless an operator sets --dedicated-account"
-	case e.Unread != nil:
-		return fmt.Sprintf("it has %s of %s for certain, of which open orders sell %s, and Warder cannot read its other orders: %s",
-			e.Own, o.Symbol, e.InOpenSales, e.Unread)
-	case !e.Own.Less(o.Qty) && e.Own.Sub(e.InUnknownSales).Less(o.Qty):
-		return fmt.Sprintf("it has %s of %s after fees, of which open orders sell %s, counting %s in sales of unknown outcome; "+
-			"unless the exchange lists these sales, their coins are free in about %s",
-			e.Own, o.Symbol, e.InOpenSales, e.InUnknownSales, e.UnknownFor.Truncate(time.Second)+time.Second)
-	case !e.Own.Less(o.Qty):
-		return fmt.Sprintf("it has %s of %s after fees, of which open orders sell %s; cancel these orders first, also a stop-loss",
-			e.Own, o.Symbol, e.InOpenSales)
-	default:
-		return fmt.Sprintf("it has %s of %s after fees, of which open orders sell %s, and this order sells %s; %s",
-			e.Own, o.Symbol, e.InOpenSales, o.Qty, map[bool]string{true: ClosedByWarder, false: LacksCoins}[e.IsClosed && e.Own.Add(e.Own).Less(o.Qty)])
-	}
-}
-
 // canRefuseForLong reports whether the limit can refuse an entry for longer than a minute, although it has admitted the opposite one.
 func (l *Limit) canRefuseForLong() bool {
 	return l.hasMoney() || !cmp.Or(l.MaxCancelRatio, l.MaxEquity, l.Rates[OrdersPerDay]).IsZero() || l.Hours.String() != ""

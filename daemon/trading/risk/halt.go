@@ -180,8 +180,9 @@ func (h *Halt) check(r *Request, orders []order) error {
 			}
 			allowed = "only orders that can be seen to reduce a position are allowed, for example with the exchange's flag reduceOnly"
 			if o.notOwn != nil {
-				allowed = "a bot may sell only its own coins: " + o.describeOwnCoins()
-			} else if o.Trigger != "" && !o.Amends {
+				return h.refusal("a bot may sell only its own coins: %w", o.whyNotOwnCoins())
+			}
+			if o.Trigger != "" && !o.Amends {
 				allowed = "only orders that can be seen to reduce a position are allowed"
 			} else if o.RemovesMargin {
 				allowed = "taking margin out of a position is not allowed, because it raises the leverage"
@@ -189,14 +190,15 @@ func (h *Halt) check(r *Request, orders []order) error {
 				allowed = "the stops of an entry cannot be changed, because that can add risk; cancel the entry, or place a stop of its own"
 			}
 		}
-		return h.refusal(allowed)
+		return h.refusal("%s", allowed)
 	}
 	return nil
 }
 
 // refusal returns the halt's error, which ends with some advice.
-func (h *Halt) refusal(advice string) error {
-	err := fmt.Errorf("%w (%s) since %s by %s: %s; %s", ErrHalted, h.Scope, h.At.UTC().Format(time.RFC3339), h.Author(), h.Reason, advice)
+func (h *Halt) refusal(format string, args ...any) error {
+	advice := fmt.Errorf(format, args...)
+	err := fmt.Errorf("%w (%s) since %s by %s: %s; %w", ErrHalted, h.Scope, h.At.UTC().Format(time.RFC3339), h.Author(), h.Reason, advice)
 	return refusalError{err, "halt of " + h.Scope.String() + ": " + h.Reason}
 }
 

@@ -48,7 +48,7 @@ func (d *Admitter) checkKeepsStops(ctx context.Context, r *Request) error {
 		}
 		unknown := known.UnknownPurchases(func(name string) bool { return book.IsSamePair(name, stop.Symbol) })
 		if len(unknown) > 0 && stop.Kind == trade.Spot && stop.Side == book.Sell {
-			return fmt.Errorf("%w: the stop %s could not be replaced, because %s", ErrLimit, stop.ID, unknown[0])
+			return fmt.Errorf("%w: the stop %s could not be replaced, because %w", ErrLimit, stop.ID, unknown[0])
 		}
 		at := slices.IndexFunc(halts, func(h Halt) bool { return h.Scope.HasSymbol(stop.Symbol) })
 		if at < 0 {
@@ -57,8 +57,8 @@ func (d *Admitter) checkKeepsStops(ctx context.Context, r *Request) error {
 		if account.LookUpStop(ctx, &stop).Ended || !d.accounts.hasPositionFor(ctx, r.Credential, &stop) {
 			continue
 		}
-		return halts[at].refusal(fmt.Sprintf("the stop %s protects a position in %s, and could not be replaced; cancel other orders without it",
-			stop.ID, stop.Symbol))
+		return halts[at].refusal("the stop %s protects a position in %s, and could not be replaced; cancel other orders without it",
+			stop.ID, stop.Symbol)
 	}
 	return nil
 }

@@ -70,8 +70,8 @@ func (a *admission) value(ctx context.Context, o *order, margin money.Amount) (m
 		switch {
 		case !l.needsOrderValues():
 		case err != nil && o.notOwn != nil && !o.lowestPrice.IsZero():
-			return money.Amount{}, l.exceededError("a bot may sell only what it has ordered, and a cancelled sale counts as sold: %s",
-				o.describeOwnCoins())
+			return money.Amount{}, l.exceededError("a bot may sell only what it has ordered, and a cancelled sale counts as sold: %w",
+				o.whyNotOwnCoins())
 		case errors.Is(err, market.ErrNoMarketPrice):
 			return money.Amount{}, l.exceededError("the value of orders is limited, and this order has no certain value: %w; "+
 				"an operator can allow sales with --lowest-price", err)

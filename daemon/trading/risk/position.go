@@ -142,8 +142,8 @@ func (a *admission) enterPositions(ctx context.Context, needs *snapshot.Needs) e
 	}
 	for i := range a.orders {
 		if o := &a.orders[i]; o.Effect == trade.Increases && o.Kind == trade.Spot {
-			if why := a.accounts.ledger.Book(a.request.Credential).Stopped(o.Symbol); why != "" {
-				return a.limits[at].exceededError("%s", why)
+			if why := a.accounts.ledger.Book(a.request.Credential).Stopped(o.Symbol); why != nil {
+				return a.limits[at].exceededError("%w", why)
 			}
 		}
 	}

@@ -182,7 +182,7 @@ func (a *admission) needsExit(o *order) bool {
 func (a *admission) checkOversold(l *Limit) error {
 	for _, q := range a.accounts.ledger.Book(a.request.Credential).Questions(&book.Rules{}) {
 		if q.Topic == book.Oversold && q.Owner == a.request.Principal {
-			return l.exceededError("%s", q.Warning())
+			return l.exceededError("%w", book.UnknownCoinsError{Owner: q.Owner, Symbol: q.Symbol, Text: q.Warning()})
 		}
 	}
 	return nil

@@ -88,7 +88,8 @@ func (s *rules) checkStale(r *Request, orders []order) error {
 	}
 	for _, o := range orders {
 		if o.notOwn != nil {
-			return fmt.Errorf("%w; without quorum, a bot may sell only its last known coins, or one position limit: %s", s.stale, o.describeOwnCoins())
+			return fmt.Errorf("%w; without quorum, a bot may sell only its last known coins, or one position limit: %w",
+				s.stale, o.whyNotOwnCoins())
 		}
 	}
 	return fmt.Errorf("%w; without quorum, only reads, cancellations and exits pass", s.stale)

@@ -91,6 +91,14 @@ type Finding struct {
 	Summary    string // one sentence
 	Time       time.Time
 	Evidence   []Evidence
+	HaltAdvice HaltAdvice
+}
+
+// HaltAdvice describes the sentence of a summary that says how to end some halts. It is outdated once they have ended.
+type HaltAdvice struct {
+	Text      string   `json:"text"`
+	Scopes    []string `json:"scopes"`
+	IsForExit bool     `json:"for_exit,omitempty"`
 }
 
 // Subject is equal for the findings that belong into one alert. It leaves out what an identity can choose freely, so that no identity can

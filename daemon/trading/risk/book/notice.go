@@ -49,19 +49,29 @@ const (
 // Question is a state of the account that only its owner can end. Its Problem stays the same while the state does.
 type Question struct {
 	attention.Condition
-	Topic Topic
-	Owner identity.Principal // zero for all bots
+	Topic  Topic
+	Owner  identity.Principal // zero for all bots
+	Symbol string             // set if the topic is Oversold
 }
+
+// UnknownCoinsError means that an operator must assign a bot's coins of a symbol.
+type UnknownCoinsError struct {
+	Owner        identity.Principal
+	Symbol, Text string
+}
+
+func (e UnknownCoinsError) Error() string { return e.Text }
 
 // Questions returns what the owner must decide.
 func (b *Book) Questions(r *Rules) (all []Question) {
 	ask := func(topic Topic, owner identity.Principal, advice, format string, args ...any) {
-		all = append(all, Question{attention.Condition{Problem: fmt.Sprintf(format, args...), Remedy: advice}, topic, owner})
+		all = append(all, Question{Condition: attention.New(advice, format, args...), Topic: topic, Owner: owner})
 	}
 	for _, c := range b.Coins {
 		switch {
 		case !c.Oversold.IsZero():
 			ask(Oversold, c.Owner, b.askForCoins(c, remedy.Quantity), "%s has sold %s more of %s than its confirmed coins, so its entries are refused", c.Owner, c.Oversold, c.Symbol)
+			all[len(all)-1].Symbol = c.Symbol
 		case !c.Doubted.IsZero():
 			ask(InDoubt, c.Owner, b.askForCoins(c, remedy.Quantity), "an order that Warder does not know may have sold the coins of %s in %s, so a further sale may take yours", c.Owner, c.Symbol)
 		case r.Dust.Less(c.Unconfirmed):
@@ -100,16 +110,15 @@ func (b *Book) describeStop(c *coins) string {
 	return fmt.Sprintf("%s, so entries in %s are refused: %s", c.Stopped, c.Symbol, b.askForCoins(c, c.Qty.String()))
 }
 
-// Stopped says why entries in a spot symbol are refused, or returns "".
-func (b *Book) Stopped(name string) string {
+// Stopped says why entries in a spot symbol are refused, or returns nil.
+func (b *Book) Stopped(name string) error {
 	if c := slicesx.First(b.Coins, func(c *coins) bool { return c.Stopped != "" && IsSamePair(c.Symbol, name) }); c != nil {
-		return b.describeStop(c)
+		return UnknownCoinsError{Owner: c.Owner, Symbol: c.Symbol, Text: b.describeStop(c)}
 	}
 	if len(b.Restore.Unassigned) > 0 {
-		problem, advice := b.askForBuyer(b.Restore.Unassigned[0])
-		return problem + ": " + advice
+		return b.unknownPurchase(b.Restore.Unassigned[0])
 	}
-	return ""
+	return nil
 }
 
 // MissingCoins is a notice about cash, or coins of the bots, that the balance lacks.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/requests/problem"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk/timing"
@@ -81,21 +82,26 @@ func (b *Book) lacksPurchase(o *trade.ListedOrder) bool {
 }
 
 // UnknownPurchases says for each selected symbol that Warder does not know which coins the bots have, and names the next step.
-func (b *Book) UnknownPurchases(selects func(symbol string) bool) []string {
-	return slicesx.Map(where(b.Restore.Unassigned, selects), func(name string) string {
-		problem, advice := b.askForBuyer(name)
-		return problem + ": " + advice
-	})
+func (b *Book) UnknownPurchases(selects func(symbol string) bool) []error {
+	return slicesx.Map(where(b.Restore.Unassigned, selects), b.unknownPurchase)
+}
+
+func (b *Book) unknownPurchase(name string) error {
+	problem, advice := b.askForBuyer(name)
+	return UnknownCoinsError{Owner: b.likelyBuyer(name), Symbol: name, Text: problem + ": " + advice}
+}
+
+func (b *Book) likelyBuyer(name string) identity.Principal {
+	bots := where(b.Coins, func(c *coins) bool { return !c.isCommon() })
+	if len(bots) == 0 { // as "warder bot add" names it
+		return identity.Principal{Kind: identity.Workload, Namespace: b.Credential.Namespace, Name: b.Credential.Name}
+	}
+	return withFirst(bots, func(c *coins) bool { return IsSamePair(c.Symbol, name) })[0].Owner
 }
 
 // askForBuyer returns the problem and the remedy for a symbol of Restore.Unassigned.
 func (b *Book) askForBuyer(name string) (problem, advice string) {
-	bot := "workload:" + b.Credential.String() // as "warder bot add" names it
-	bots := where(b.Coins, func(c *coins) bool { return !c.isCommon() })
-	if len(bots) > 0 {
-		bot = withFirst(bots, func(c *coins) bool { return IsSamePair(c.Symbol, name) })[0].Owner.String()
-	}
 	return fmt.Sprintf("somebody has ordered %s since the restored backup, so spot entries wait; the loss limits lack that result", name),
 		fmt.Sprintf(`cancel such a bid if it is still open, and run "%s" with what the bot has, and likewise for other bots`,
-			remedy.Assign(b.Credential.String(), bot, name, remedy.Quantity))
+			remedy.Assign(b.Credential.String(), b.likelyBuyer(name).String(), name, remedy.Quantity))
 }
