@@ -176,9 +176,13 @@ func TestPoliciesPermitNothingInOtherNamespaces(t *testing.T) {
 				if d := set.Decide(r); d.Allow || len(d.Errors) > 0 {
 					t.Errorf("%s on %s is permitted by a policy of another namespace: %+v", spec.Name, r.Resource, d)
 				}
-				mustBeNamed := r.Action == policy.PolicyReview || r.Action == policy.ApprovalBreakGlass || r.Action == policy.ExchangeConfigure || r.Action == policy.KeyDecrypt || r.Action == policy.ACMEOrder ||
-					r.Action == policy.PlanCheck ||
-					r.Action == policy.IdentityIssueCertificate && kind == identity.Workload || r.Action.NeedsWorkloadPermit(kind)
+				named := []policy.Action{
+					policy.PolicyReview, policy.ApprovalBreakGlass, policy.ExchangeConfigure, policy.KeyDecrypt, policy.ACMEOrder, policy.PlanCheck,
+				}
+				if kind == identity.Workload {
+					named = append(named, policy.IdentityIssueCertificate)
+				}
+				mustBeNamed := slices.Contains(named, r.Action) || r.Action.NeedsWorkloadPermit(kind)
 				if path != "system" && system.Decide(r).Allow {
 					t.Errorf("%s on %s: an ordinary permit of system joins two namespaces", spec.Name, r.Resource)
 				}
