@@ -60,7 +60,7 @@ func toRecord(r *warderv1.AuditRecord) record {
 		Method: r.GetMethod(), Address: r.GetRemoteAddress(), Facts: []string{"authentication=" + r.GetAuthentication()},
 	}
 	if r.GetDecision() == warderv1.Decision_DECISION_DENY {
-		shown.Reason, shown.Why, shown.Advice = output.Enum(r.GetReason()), whyDenied(r), reason.Lookup(r.GetReason()).Advice
+		shown.Reason, shown.Why, shown.Advice = output.Enum(r.GetReason()), whyDenied(r), adviceFor(r)
 	}
 	if r.GetTokenId() != "" {
 		shown.Facts = append(shown.Facts, "token_or_lease="+r.GetTokenId())
@@ -71,13 +71,7 @@ func toRecord(r *warderv1.AuditRecord) record {
 	if r.GetCount() > 0 {
 		shown.Facts = append(shown.Facts, fmt.Sprint("refusals=", r.GetCount()))
 	}
-	for _, fact := range r.GetContext() {
-		value := audit.StoredValue(fact)
-		if slices.Contains([]string{"symbol", "qty", "quote_qty", "price", "notional"}, fact.GetName()) { // stored in another form
-			value = audit.Attribute(r, fact.GetName())
-		}
-		shown.Facts = append(shown.Facts, fact.GetName()+"="+value)
-	}
+	shown.Facts = append(shown.Facts, contextFacts(r)...)
 	return shown
 }
 
@@ -86,7 +80,13 @@ func whyDenied(r *warderv1.AuditRecord) string {
 	if r.GetReason() == warderv1.Reason_REASON_PERMISSION_DENIED && len(r.GetPolicies()) > 0 {
 		return "Forbidden by " + strings.Join(r.GetPolicies(), ", ") + "."
 	}
-	return cmp.Or(audit.Attribute(r, verify.NoteLimits), reason.Lookup(r.GetReason()).Meaning)
+	return cmp.Or(unescapeNonASCII(audit.Attribute(r, verify.NoteLimits)), reason.Lookup(r.GetReason()).Meaning)
+}
+
+// adviceFor returns the next step after a refusal, with the record's IDs in its commands.
+func adviceFor(r *warderv1.AuditRecord) string {
+	hash := cmp.Or(audit.Attribute(r, verify.NoteApproval), "HASH")
+	return strings.NewReplacer("--incident ID", "--incident "+r.GetRequestId(), "HASH", hash).Replace(reason.Lookup(r.GetReason()).Advice)
 }
 
 // auditSearch is a search that the cluster has accepted.
@@ -106,9 +106,15 @@ func (c *cluster) newSearch(ctx context.Context, f auditFilter) (*auditSearch, e
 	if !f.OwnReads && f.Request == "" {
 		s.hidden = certfile.Principal(own)
 	}
-	filter := audit.Filter{Since: f.Since, Until: f.Until, Identity: f.Identity, Action: f.Action, Resource: f.Resource, Decision: f.Decision}
+	filter := audit.Filter{Since: f.Since, Until: f.Until, Identity: f.Identity, Action: f.Action, Decision: f.Decision}
+	if filter.Resource, err = resourceForSearch(f.Resource); err != nil {
+		return nil, err
+	}
 	if s.query, err = filter.Query(strings.ToUpper(f.Request), s.client.Settings.Namespace); err != nil {
 		return nil, err
+	}
+	if audit.HasEmptyRange(s.query) {
+		return nil, failure.New("choose an earlier time for Since, or empty that field", "the time in Until is not after the time in Since")
 	}
 	// This request finds nothing. It gets a refusal with its reason, which a search of all nodes reports only as text.
 	probe := proto.CloneOf(s.query)
@@ -144,7 +150,7 @@ func (c *cluster) searchAudit(ctx context.Context, f auditFilter) (any, error) {
 		return nil, err
 	}
 	since, end, window := s.query.GetSince().AsTime(), time.Now(), proto.CloneOf(s.query)
-	if window.GetUntil() != nil {
+	if window.GetUntil() != nil && window.GetUntil().AsTime().Before(end) {
 		end = window.GetUntil().AsTime()
 	}
 	var newest []*warderv1.AuditRecord

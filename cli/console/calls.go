@@ -21,7 +21,7 @@ import (
 	"warder/cli/internal/session"
 )
 
-// rpcs lists the RPCs that the page may call. None of them may return a secret.
+// rpcs lists the RPCs that the page may call. None of them may return a secret: see values.go for that.
 func rpcs(c *client.Client) map[string]call {
 	fleet, authorities := client.Service(c, warderv1connect.NewFleetServiceClient), client.Service(c, warderv1connect.NewDeviceCAServiceClient)
 	alerts, rotation := client.Service(c, warderv1connect.NewAlertServiceClient), client.Service(c, warderv1connect.NewRotationServiceClient)
@@ -32,12 +32,14 @@ func rpcs(c *client.Client) map[string]call {
 		"Approve":           forward(c.Approvals.Approve),
 		"ClosePositions":    toTheEnd(forward(closer.ClosePositions)),
 		"GetAccount":        forward(c.Risk.GetAccount),
-		"GetApproval":       forward(c.Approvals.GetApproval),
+		"GetAlert":          forward(alerts.GetAlert),
 		"GetBackupStatus":   forward(c.Backups.GetBackupStatus),
+		"GetKey":            forward(c.Keys.GetKey),
 		"GetLimit":          forward(c.Risk.GetLimit),
 		"GetResults":        forward(journal.GetResults),
 		"GetRotationStatus": forward(rotation.GetRotationStatus),
 		"GetSecretHistory":  forward(secrets.GetSecretHistory),
+		"GetSource":         forward(c.Sources.GetSource),
 		"HaltTrading":       forward(c.Risk.HaltTrading),
 		"ListAlerts":        forward(alerts.ListAlerts),
 		"ListApprovals":     forward(c.Approvals.ListApprovals),
@@ -57,6 +59,7 @@ func rpcs(c *client.Client) map[string]call {
 		"ListSigners":       forward(c.Signers.ListSigners),
 		"ProveFactor":       forward(c.Factors.ProveFactor),
 		"Reject":            forward(c.Approvals.Reject),
+		"RestoreSecret":     forward(secrets.RestoreSecret),
 		"ResumeTrading":     forward(c.Risk.ResumeTrading),
 		"RevokeLease":       forward(c.Leases.RevokeLease),
 		"RotateKey":         forward(c.Keys.RotateKey),
@@ -72,16 +75,30 @@ func calls(nodes *cluster) map[string]call {
 		"factors": handle(func(ctx context.Context, r factorsRequest) (any, error) {
 			return offerFactors(ctx, nodes.client(), r.Changes)
 		}),
-		"secrets":     handle(nodes.listSecrets),
-		"trading":     handle(nodes.tradingUse),
-		"nodes":       handle(nodes.statuses),
-		"orders":      handle(newOrderFeed(nodes).read),
-		"searchAudit": handle(nodes.searchAudit),
-		"exportAudit": handle(nodes.exportAudit),
-		"chart":       handle(drawChart),
-		"review": handle(func(ctx context.Context, q review.Query) (any, error) {
+		"secrets":      handle(nodes.listSecrets),
+		"revealField":  handle(nodes.revealField),
+		"createSecret": handle(nodes.createSecret),
+		"updateSecret": handle(nodes.updateSecret),
+		"parseEnv":     handle(parseEnv),
+		"trading":      handle(nodes.tradingUse),
+		"nodes":        handle(nodes.statuses),
+		"orders":       handle(newOrderFeed(nodes).read),
+		"searchAudit":  handle(nodes.searchAudit),
+		"exportAudit":  handle(nodes.exportAudit),
+		"chart":        handle(drawChart),
+		"review": handle(func(ctx context.Context, q review.Query) (_ any, err error) {
+			if q.Resource, err = resourceForSearch(q.Resource); err != nil {
+				return nil, err
+			}
 			q.Namespace = cmp.Or(q.Namespace, nodes.client().Settings.Namespace)
 			return review.Ask(ctx, nodes.client(), q)
+		}),
+		"approval": handle(func(ctx context.Context, r struct{ Hash string }) (any, error) {
+			reply, err := nodes.client().Approvals.GetApproval(ctx, &warderv1.GetApprovalRequest{Hash: r.Hash})
+			if err == nil {
+				reply.Approval.Content = unquoteNonASCII(reply.GetApproval().GetContent())
+			}
+			return output.MessageJSON(reply), err
 		}),
 		"replay": handle(func(ctx context.Context, r struct{ Hash string }) (any, error) {
 			reply, err := nodes.client().Approvals.GetApproval(ctx, &warderv1.GetApprovalRequest{Hash: r.Hash})

@@ -33,10 +33,10 @@ func NewCmd(sess *session.Session) *cobra.Command {
 	var noBrowser bool
 	cmd := &cobra.Command{
 		Use:   "console",
-		Short: "Watch and stop bots, approve requests and search the audit log in your browser",
+		Short: "Edit secrets, watch and stop bots, approve requests and search the audit log in your browser",
 		Long: `Serve the console on localhost, and open it in your browser. The command runs until you press Ctrl-C.
 
-The console calls the cluster with your identity, so it can do only what your policies permit. It never shows a secret's value.
+The console calls the cluster with your identity, so it can do only what your policies permit. It shows a secret's value only after a click.
 
 The printed address works once, and admits one browser. Do not pass it to a program as an argument: other users of this machine can read arguments.`,
 		Example: `  warder console
@@ -89,11 +89,18 @@ func serve(first *session.Client, wantedPort uint16, noBrowser bool) error {
 // checkCluster returns an error unless a node answers and accepts the certificate. What the policies refuse, the page says.
 func checkCluster(ctx context.Context, c *session.Client) error {
 	_, err := c.System.GetStatus(ctx, &warderv1.GetStatusRequest{})
-	switch client.Reason(err) {
-	case warderv1.Reason_REASON_PERMISSION_DENIED, warderv1.Reason_REASON_SECOND_FACTOR_REQUIRED, warderv1.Reason_REASON_APPROVAL_REQUIRED:
+	if isPolicyRefusal(err) {
 		return nil
 	}
 	return err
+}
+
+func isPolicyRefusal(err error) bool {
+	switch client.Reason(err) {
+	case warderv1.Reason_REASON_PERMISSION_DENIED, warderv1.Reason_REASON_SECOND_FACTOR_REQUIRED, warderv1.Reason_REASON_APPROVAL_REQUIRED:
+		return true
+	}
+	return false
 }
 
 // openBrowser opens the console's address through a private file, because other users can read the browser's arguments. It returns when

@@ -123,6 +123,8 @@ func (f *orderFeed) read(ctx context.Context, selected botKey) (any, error) {
 	report := summarize(logs, selected, firstMinute)
 	for i, log := range logs {
 		switch node := m.nodes[i].ID; {
+		case isOutage(errs[i]): // the page's banner has the cause
+			report.Warnings = append(report.Warnings, "The latest orders of node "+node+" are missing.")
 		case errs[i] != nil:
 			report.Warnings = append(report.Warnings, "The latest orders of node "+node+" are missing: "+failure.Summary(errs[i]))
 		case log.isBehind:

@@ -11,10 +11,12 @@ import (
 	"net"
 	"net/http"
 	"path"
+	"slices"
 	"strings"
 	"sync/atomic"
 
 	"warder/api/client"
+	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/failure"
 )
 
@@ -24,7 +26,7 @@ var files embed.FS
 // contentTypes does not depend on the system's table, which is wrong on some machines.
 var contentTypes = map[string]string{".html": "text/html", ".css": "text/css", ".js": "text/javascript", ".svg": "image/svg+xml"}
 
-const maxRequest = 256 << 10 // bytes
+const maxRequest = 2 << 20 // bytes; the values of a secret have up to 1 MiB, and come in base64
 
 var securityHeaders = map[string]string{
 	"Content-Security-Policy": "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
@@ -117,7 +119,7 @@ func serveFile(w http.ResponseWriter, r *http.Request) {
 func serveCall(w http.ResponseWriter, r *http.Request, do call) {
 	request, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxRequest))
 	if err != nil {
-		refuse(w, http.StatusRequestEntityTooLarge, "the request is incomplete, or larger than 256 KiB")
+		refuse(w, http.StatusRequestEntityTooLarge, "the request is incomplete, or larger than 2 MiB")
 		return
 	}
 	ctx := r.Context()
@@ -132,22 +134,34 @@ func serveCall(w http.ResponseWriter, r *http.Request, do call) {
 	reply(w, http.StatusOK, result)
 }
 
-// failedCall adds to a report what the page needs to ask for a second factor.
+// failedCall adds to a report what the page needs to ask for a second factor, and to show an outage only once.
 type failedCall struct {
 	failure.Report
-	Effects []string `json:"effects,omitempty"`
-	Change  string   `json:"change,omitempty"`
+	Effects  []string `json:"effects,omitempty"`
+	Change   string   `json:"change,omitempty"`
+	IsOutage bool     `json:"isOutage,omitempty"`
 }
 
 func describeFailure(err error) (failed failedCall) {
 	failed.Report, _ = failure.NewReport("warder console", err)
 	if refusal, ok := errors.AsType[*client.Error](err); ok {
-		failed.Change = refusal.Change
+		failed.Change, failed.IsOutage = refusal.Change, isOutage(err)
 		for _, effect := range refusal.Effects {
 			failed.Effects = append(failed.Effects, effect.GetText())
 		}
 	}
 	return failed
+}
+
+// outageReasons mean that no node could serve a call. Without a reason, none has answered.
+var outageReasons = []warderv1.Reason{
+	warderv1.Reason_REASON_UNSPECIFIED, warderv1.Reason_REASON_DEADLINE_EXCEEDED, warderv1.Reason_REASON_OUTCOME_UNKNOWN,
+	warderv1.Reason_REASON_STALE, warderv1.Reason_REASON_NO_LEADER, warderv1.Reason_REASON_SEALED, warderv1.Reason_REASON_SHUTTING_DOWN,
+}
+
+func isOutage(err error) bool {
+	failed, ok := errors.AsType[*client.Error](err)
+	return ok && slices.Contains(outageReasons, failed.Reason)
 }
 
 func refuse(w http.ResponseWriter, status int, message string) {

@@ -133,6 +133,11 @@ func TestNoRPCReturnsASecret(t *testing.T) {
 			t.Errorf("this test overlooks the secret of %s", method)
 		}
 	}
+	for _, method := range []string{"CredentialService/PutCredential", "CredentialService/RotateCredential", "ApprovalService/GetApproval"} {
+		if field := secretIn(response("warder.v1." + method)); field != "" {
+			t.Errorf("a call in lower case returns %s", field)
+		}
+	}
 	if field := secretIn(response("warder.v1.SecretService/ListSecrets").Fields().ByName("secrets").Message()); field != "" {
 		t.Errorf("listSecrets returns %s", field)
 	}

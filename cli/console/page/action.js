@@ -1,6 +1,6 @@
 // What all actions share: the second factor, and the message of success.
 /** @import { Results } from "./types.js" */
-import { Failure, reasonOf, send } from "./api.js";
+import { awaitLatestChanges, Failure, reasonOf, send } from "./api.js";
 import { ask } from "./dialog.js";
 import { button, detail, h, problem } from "./dom.js";
 import { proveFactor } from "./factor.js";
@@ -12,11 +12,13 @@ import { refreshAll } from "./panel.js";
  * @template {keyof Results} Name
  * @param {Name} name
  * @param {object} request
+ * @param {() => Promise<void>} [checkShown] Throws if what the dialog shows is no longer true. It runs right before each attempt.
  */
-export async function act(name, request) {
+export async function act(name, request, checkShown) {
   /** @type {(string | undefined)[]} */
   const proved = []; // a request can need a recent factor first, and then one for its change
   for (;;) {
+    await checkShown?.();
     try {
       return await send(name, request);
     } catch (error) {
@@ -28,12 +30,32 @@ export async function act(name, request) {
 }
 
 /**
+ * Reads the present state, even if another node has changed it a moment ago.
+ * @template {keyof Results} Name
+ * @param {Name} name
+ * @param {object} request
+ */
+export function readLatest(name, request) {
+  awaitLatestChanges();
+  return act(name, request);
+}
+
+/** Returns the error for a dialog whose subject has changed, and updates the page behind it. @param {string} message */
+export function outdated(message) {
+  refreshAll();
+  return new Failure({ message: `Nothing was done: ${message}`, next: "cancel, and decide again" });
+}
+
+/** Shows an error that no dialog has. @param {unknown} error */
+export const showFailure = (error) => void ask("That did not work", problem(error));
+
+/**
  * Reads what a dialog needs. After an error, it shows the error and returns undefined.
  * @template {keyof Results} Name
  * @param {Name} name
  * @param {object} request
  */
-export const prepare = (name, request) => act(name, request).catch((error) => void ask("That did not work", problem(error)));
+export const prepare = (name, request) => act(name, request).catch(showFailure);
 
 export const toasts = h("div", { class: "toasts", role: "status" });
 
@@ -50,5 +72,6 @@ export function announce(text, warnings = []) {
 /** Announces a change, and shows its effect. @param {Parameters<typeof announce>} parameters */
 export function done(...parameters) {
   announce(...parameters);
+  awaitLatestChanges();
   refreshAll();
 }

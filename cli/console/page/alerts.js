@@ -1,5 +1,5 @@
 /** @import { Alert } from "./types.js" */
-import { act, done } from "./action.js";
+import { act, done, outdated, readLatest } from "./action.js";
 import { read, wherePermitted } from "./api.js";
 import { ask } from "./dialog.js";
 import { address, badge, button, code, detail, empty, facts, field, h, input, matches, note, table, when } from "./dom.js";
@@ -55,10 +55,16 @@ function review(alert) {
   const { namespace, id } = alert;
   const mayAcknowledge = stateOf(alert) !== "acknowledged" && may("alert.acknowledge");
   const text = input({ maxlength: 500 });
+  const checkShown = async () => { // not the count, which grows as long as the cause lasts
+    const { alert: present } = await readLatest("GetAlert", { namespace, id });
+    if (present.response !== alert.response || present.outcome !== alert.outcome) {
+      throw outdated(`the response to the alert has changed meanwhile: ${present.outcome}`);
+    }
+  };
   const acknowledge = {
     text: "Acknowledge",
     async run() {
-      await act("AcknowledgeAlert", { namespace, id, note: text.value.trim() });
+      await act("AcknowledgeAlert", { namespace, id, note: text.value.trim() }, checkShown);
       done(`Acknowledged the alert about ${subjectOf(alert)}.`);
     },
   };

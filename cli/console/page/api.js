@@ -25,6 +25,26 @@ export function ignoreDenial(error) {
   return undefined;
 }
 
+/** For `catch`: returns undefined if something does not exist, and throws all other errors. @param {unknown} error */
+export function ignoreMissing(error) {
+  if (reasonOf(error) !== "NOT_FOUND") throw error;
+  return undefined;
+}
+
+/** Reports whether a call has failed because no node could serve it. @param {unknown} error */
+export const isOutage = (error) => error instanceof Failure && Boolean(error.report.isOutage);
+
+/**
+ * For `catch`: throws the error with the labels of a form in place of the command line's words.
+ * @param {[string, string][]} labels Such as ["--since", "Since"].
+ * @returns {(error: unknown) => never}
+ */
+export const withLabels = (labels) => (error) => {
+  if (!(error instanceof Failure)) throw error;
+  const message = labels.reduce((text, [words, label]) => text.replaceAll(words, label), error.report.message);
+  throw new Failure({ ...error.report, message });
+};
+
 // Unlike a cookie, this storage belongs to one port. The key is useless once the command has ended.
 const storedKey = "key";
 
@@ -72,10 +92,21 @@ export const forgetReads = () => recentReads.clear();
  */
 export const send = (name, request) => post(name, request, localStorage.getItem(storedKey));
 
-// A browser opens six connections to a host. Reads leave two of them free, so that a halt never waits for them.
+// A browser opens six connections to a host. Reads leave two of them free: for a halt, and for the state of the nodes.
 let freeConnections = 4;
 /** @type {((value?: unknown) => void)[]} */
 const waiting = [];
+
+/** @template Result @param {() => Promise<Result>} call */
+async function inTurn(call) {
+  if (--freeConnections < 0) await new Promise((resolve) => waiting.push(resolve));
+  try {
+    return await call();
+  } finally {
+    freeConnections++;
+    waiting.shift()?.();
+  }
+}
 
 /**
  * Sends a request that changes nothing. Callers share a result while it is being read, and for `keep` milliseconds.
@@ -89,15 +120,7 @@ export function read(name, request = {}, keep = 1000) {
   const id = name + JSON.stringify(request);
   const recent = recentReads.get(id);
   if (recent) return /** @type {Promise<Results[Name]>} */ (recent.result);
-  const result = (async () => {
-    if (--freeConnections < 0) await new Promise((resolve) => waiting.push(resolve));
-    try {
-      return await send(name, request);
-    } finally {
-      freeConnections++;
-      waiting.shift()?.();
-    }
-  })();
+  const result = name === "nodes" ? send(name, request) : inTurn(() => send(name, request));
   const entry = { expires: Infinity, result };
   recentReads.set(id, entry);
   // A denial is kept too, so that an open page does not fill the audit log with refusals.

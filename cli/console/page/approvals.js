@@ -42,9 +42,23 @@ function stateBadge(approval) {
   return badge(state, state === "pending" ? "warn" : state === "approved" ? "good" : "plain");
 }
 
+const nonASCII = /(\P{ASCII}+)/u;
+
+/** @param {string} line */
+const markNonASCII = (line) => line.split(nonASCII).map((part, i) => (i % 2 ? h("mark", {}, part) : part));
+
+/** @type {Record<string, string>} */
+const effectKinds = { loosens: "Widens access or raises risk", interrupts: "Interrupts" };
+
+/** Repeats the request's last lines, which say what it does. No value can pass for one, because those are quoted or indented. @param {string[]} content */
+const effectsIn = (content) => content.map((line) => {
+  const [, kind, text] = /^(loosens|interrupts): (.*)/.exec(line) ?? [];
+  return kind && h("p", { class: "message warn" }, h("strong", {}, effectKinds[kind], ": "), markNonASCII(text));
+});
+
 /** @param {string} hash */
 async function review(hash) {
-  const { approval, policyChanges = [] } = (await prepare("GetApproval", { hash })) ?? {};
+  const { approval, policyChanges = [] } = (await prepare("approval", { hash })) ?? {};
   if (!approval) return;
   const isOwn = principalText(approval.requester) === (await operator()).identity;
   const approve = {
@@ -57,7 +71,9 @@ async function review(hash) {
   };
   const mayReject = ["pending", "approved"].includes(stateOf(approval));
   const { entry } = approval;
-  await ask(entry ? "A bot asks to send an order" : `${approval.action} ${resourceOf(approval)}`, [
+  const content = (approval.content.trimEnd() || "The request has no fields.").split("\n");
+  await ask(entry ? "A bot asks to send an order" : `${principalText(approval.requester)} asks for ${approval.action} on ${resourceOf(approval)}`, [
+    effectsIn(content),
     facts([
       ["Order", entry && h("strong", {}, titleOf(approval))],
       ["Market", entry?.market],
@@ -77,7 +93,8 @@ async function review(hash) {
     entry ? note(`An approval sends nothing. It lets the bot send one such order for up to ${amount(entry.highestValue, entry.currency)}, ` +
       "within ten minutes. All its limits still apply.") : [
       h("h3", {}, "Exactly what is asked, without secrets"),
-      lines((approval.content.trimEnd() || "The request has no fields.").split("\n")),
+      lines(content.map(markNonASCII)),
+      nonASCII.test(approval.content) && note("Marked characters are not ASCII. Such a letter can look like another one."),
       policyChanges.length > 0 && replayOf(hash),
     ],
     isOwn && isPending(approval) && note("This is your own request, so others must approve it."),

@@ -1,10 +1,13 @@
 /** @import { AuditRecord, Content } from "./types.js" */
-import { announce, prepare } from "./action.js";
-import { forgetReads, read } from "./api.js";
+import { act, announce, showFailure } from "./action.js";
+import { forgetReads, read, withLabels } from "./api.js";
 import { ask } from "./dialog.js";
-import { badge, button, code, detail, empty, facts, field, h, input, lines, pager, select, table, warning } from "./dom.js";
-import { dateAndClock, plural, sentence } from "./format.js";
+import { address, badge, button, code, detail, empty, facts, field, h, input, lines, note, pager, select, table, warning } from "./dom.js";
+import { dateAndClock, inBrowserZone, plural, sentence } from "./format.js";
 import { Panel } from "./panel.js";
+import { remember } from "./place.js";
+
+const withFormLabels = withLabels([["--since", "Since"], ["--until", "Until"]]);
 
 /** @param {URLSearchParams} parameters The filter's first values. */
 export function auditPage(parameters) {
@@ -15,22 +18,25 @@ export function auditPage(parameters) {
     until: box("until", "now"),
     identity: box("identity", "workload:trading/grid"),
     action: box("action", "credential.use"),
-    resource: box("resource", "credential:trading/grid"),
+    resource: box("resource", "secret:shop/db"),
     request: box("request", ""),
-    decision: select([["", "Any"], ["deny", "Denied"], ["allow", "Allowed"]]),
+    decision: select([["", "Any"], ["deny", "Denied"], ["allow", "Allowed"]], parameters.get("decision") ?? ""),
   };
-  const ownReads = input({ type: "checkbox" });
-  const readForm = () => ({ ...Object.fromEntries(Object.entries(controls).map(([name, { value }]) => [name, value.trim()])), ownReads: ownReads.checked });
+  const ownReads = input({ type: "checkbox", checked: parameters.has("own-reads") });
+  const typed = () => Object.fromEntries(Object.entries(controls).map(([name, { value }]) => [name, value.trim()]));
+  const readForm = () => ({ ...typed(), since: inBrowserZone(typed().since), until: inBrowserZone(typed().until, 1), ownReads: ownReads.checked });
   let filter = readForm();
   /** @type {string[]} The time before which each page after the first ends. */
-  let ends = [];
+  let ends = parameters.get("before")?.split(" ") ?? [];
   /** @param {string[]} next */
   const go = (next) => {
     ends = next;
+    remember({ before: ends.join(" ") || undefined });
     void results.refresh();
   };
   const results = new Panel("Records", async () => {
-    const { records, older, missing } = await read("searchAudit", ends.length ? { ...filter, until: ends.at(-1) } : filter);
+    const { records, older, missing } = await read("searchAudit", ends.length ? { ...filter, until: ends.at(-1) } : filter)
+      .catch(withFormLabels);
     return [
       missing && warning(missing),
       !records.length ? empty("No records match.") : table(["Time", "Identity", "Action", "Decision", ""], records.map((record) => [
@@ -54,6 +60,7 @@ export function auditPage(parameters) {
   form.onsubmit = (event) => {
     event.preventDefault();
     filter = readForm();
+    remember({ ...typed(), "own-reads": ownReads.checked ? "yes" : undefined });
     forgetReads();
     go([]);
   };
@@ -69,6 +76,9 @@ const decision = (record) => (record.decision === "deny" ? badge(record.reason.r
 /** @param {AuditRecord} record */
 const showRecord = (record) => ask(record.decision === "deny" ? "Why this was denied" : "Audit record", [
   record.why && h("p", { class: "message bad" }, sentence(record.why), detail(sentence(record.advice))),
+  record.reason === "trading-halted" && record.why.endsWith("...") &&
+    note("This record has only the start of the reason. ", h("a", { href: address("audit", { action: "trading.halt", since: "", until: record.time }) },
+      "See the halt's own record")),
   facts([
     ["Time", `${dateAndClock(record.time)} on node ${record.node}`], ["Identity", record.identity], ["From", record.address], ["Action", record.action],
     ["Resource", record.resource], ["Decision", decision(record)], ["Policies", record.policies.join(", ")], ["Call", record.method], ["Request", code(record.request)],
@@ -79,11 +89,11 @@ const showRecord = (record) => ask(record.decision === "deny" ? "Why this was de
 /** @param {HTMLElement} form @param {object} filter */
 async function exportRecords(form, filter) {
   form.setAttribute("aria-busy", "true");
-  const result = await prepare("exportAudit", filter);
+  const result = await act("exportAudit", filter).catch(withFormLabels).catch(showFailure);
   form.removeAttribute("aria-busy");
   if (!result) return;
   const href = URL.createObjectURL(new Blob([result.csv], { type: "text/csv" }));
-  h("a", { href, download: `warder-audit-${new Date().toISOString().slice(0, 10)}.csv` }).click();
+  h("a", { href, download: `warder-audit-${new Date().toLocaleDateString("sv")}.csv` }).click(); // Swedish has the year first
   setTimeout(() => URL.revokeObjectURL(href), 60_000);
   announce(`Exported ${plural(result.count, "record")}.`, result.missing ? [result.missing] : []);
 }

@@ -15,11 +15,12 @@ import { daysPanel, equityPanel, fillsPanel, resultsPanel } from "./journal.js";
 import { changeLimit, limitView } from "./limits.js";
 import { listPanel } from "./list.js";
 import { panel } from "./panel.js";
+import { recall, remember } from "./place.js";
 import { resumeBot } from "./resume.js";
 import { may, showsHalt } from "./rights.js";
 
 /** @param {Bot} bot */
-const idOf = (bot) => JSON.stringify(botKey(bot));
+const idOf = (bot) => `${bot.identity} ${fullName(bot.credential)}`.trim();
 
 export function botsPage() {
   const details = h("div", { class: "stack" });
@@ -32,7 +33,7 @@ export function botsPage() {
   const list = listPanel("Bots", "Search bots", async ({ search, page, refresh }) => {
     const [{ bots, orders }, halted] = await Promise.all([findBots(), read("ListHalts").catch(ignoreDenial)]);
     if (!bots.length) return empty("There are no bots that you may see. Add one with ", code("warder bot add"), ".");
-    if (!selected) choose(bots[0]);
+    if (!selected) choose(bots.find((bot) => idOf(bot) === recall("bot")) ?? bots[0]);
     const found = bots.filter((bot) => matches(search, bot.identity, fullName(bot.credential), bot.credential.profile));
     if (!found.length) return empty("No bot matches.");
     return page(found, (shown) => table(["Bot and account", "State", "#Orders in an hour", "#Refused", "#Failed", "Last order", ""], shown.map((bot) => {
@@ -40,6 +41,7 @@ export function botsPage() {
       const { namespace, name, profile, environment } = bot.credential;
       const scope = bot.identity ? { identity: parsePrincipal(bot.identity) } : { namespace, credential: name };
       const select = () => {
+        remember({ bot: idOf(bot) });
         choose(bot);
         return refresh();
       };
@@ -144,7 +146,7 @@ async function limits(bot, account) {
       h("header", {}, h("h3", {}, `For ${whose}`, !limit && ": no limit"), may("limit.write") && button(verb, change, { "aria-label": `${verb} the limit for ${whose}` })),
       limit && limitView(limit, account),
       limit?.identity && limit.maxPosition && note("On spot, the position is the bot's own. In other markets, it is the account's."));
-  }).concat(all.length ? [h("div", { class: "note" }, "The gauges include what nodes have reserved for the next orders.")] : []);
+  }).concat(all.length ? [h("div", { class: "note" }, "Nodes reserve large parts of a limit for their next orders. Fills has what was traded.")] : []);
 }
 
 const maxGap = 10; // minutes; the cluster stores a reading every 5, and the line has a gap where there is none

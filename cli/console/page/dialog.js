@@ -8,6 +8,9 @@ import { button, h, note, problem, show } from "./dom.js";
  * @property {boolean} [isDangerous]
  */
 
+/** @param {HTMLInputElement} control */
+const isForText = ({ type }) => type !== "checkbox" && type !== "file";
+
 /**
  * Opens a modal dialog, and reports whether a choice has run. Enter in a field takes the first choice.
  * Without a field, the focus is on the button that only closes the dialog.
@@ -53,7 +56,8 @@ export function ask(title, content, ...choices) {
     };
     document.body.append(dialog);
     dialog.showModal();
-    ([...form.querySelectorAll("input")].find(({ type }) => type !== "checkbox") ?? close).focus({ preventScroll: true });
+    ([...form.querySelectorAll("input")].find(isForText) ?? close).focus({ preventScroll: true });
+    dialog.scrollTop = 0; // the browser has scrolled to the first button
   });
 }
 

@@ -78,7 +78,7 @@ export const detail = (...content) => h("small", {}, ...content);
 /** @param {string} text */
 export const code = (text) => h("code", {}, text);
 
-/** Indents the rest of a long line, so that it cannot pass for a line of its own. @param {string[]} texts */
+/** Indents the rest of a long line, so that it cannot pass for a line of its own. @param {Content[]} texts */
 export const lines = (texts) => h("pre", {}, texts.map((text) => h("div", {}, text)));
 
 /** Shows a time as "5 min ago". @param {string | undefined} time */
@@ -106,25 +106,31 @@ export const field = (label, control) => h("label", { class: "field" }, h("span"
 /** @param {Attributes} attributes */
 export const input = (attributes = {}) => h("input", { autocomplete: "off", spellcheck: "false", autocapitalize: "off", ...attributes });
 
+/** The browser neither remembers its text nor sends it to a spelling service. @param {Attributes} attributes */
+export const textArea = (attributes) => h("textarea", { autocomplete: "off", spellcheck: "false", autocapitalize: "off", ...attributes });
+
 /** @param {[string, string][]} options Values with their texts. */
 export const select = (options, selected = "") =>
   h("select", {}, options.map(([value, text]) => h("option", { value, selected: value === selected }, text)));
 
-/** @param {string} label @param {(text: string) => void} onchange */
-export function searchBox(label, onchange) {
-  const box = input({ type: "search", placeholder: label, "aria-label": label });
+/** @param {string} label @param {string} value @param {(text: string) => void} onchange */
+export function searchBox(label, value, onchange) {
+  const box = input({ type: "search", value, placeholder: label, "aria-label": label });
   let timer = 0;
   box.oninput = () => {
     clearTimeout(timer);
-    timer = window.setTimeout(() => onchange(box.value.trim()), 200);
+    timer = window.setTimeout(() => box.isConnected && onchange(box.value.trim()), 200);
   };
   return box;
 }
 
+/** Returns "equipe" for "Équipe". @param {string} text */
+const folded = (text) => text.normalize("NFKD").replace(/\p{Mn}/gu, "").toLowerCase();
+
 /** Reports whether each word of a search is in one of the texts. @param {string} search @param {string[]} texts */
 export function matches(search, ...texts) {
-  const all = texts.join("\n").toLowerCase();
-  return search.toLowerCase().split(/\s+/).every((word) => all.includes(word));
+  const all = folded(texts.join("\n"));
+  return folded(search).split(/\s+/).every((word) => all.includes(word));
 }
 
 /**

@@ -60,6 +60,19 @@ export const dayText = (time, timeZone) => new Date(time).toLocaleDateString("en
 /** @param {string} time */
 export const dateAndClock = (time) => `${new Date(time).toLocaleDateString("en-GB", { day: "numeric", month: "short", year: "numeric" })}, ${clock(time)}`;
 
+/**
+ * Gives a typed date or time the browser's zone, unless it has one. Other texts stay as they are, such as the age "7d".
+ * @param {string} text
+ * @param {number} laterDays Only for a date without a time. With 1, the result is the end of that day.
+ */
+export function inBrowserZone(text, laterDays = 0) {
+  const [, date, time] = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d)?))?$/i.exec(text) ?? [];
+  const local = new Date(`${date}T${time ?? "00:00"}`);
+  if (!date || local.getDate() !== Number(date.slice(-2))) return text; // also for 30 February
+  if (!time) local.setHours(24 * laterDays);
+  return local.toISOString();
+}
+
 /** Replaces the times in UTC in a node's sentence. Those of today lose their date. @param {string} text */
 export const withLocalTimes = (text) => text.replace(/\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ/g, (time) => {
   if (Number.isNaN(Date.parse(time))) return time;

@@ -1,9 +1,9 @@
 /** @import { Halt, Operator, Scope } from "./types.js" */
-import { act, done } from "./action.js";
-import { isDenial, read } from "./api.js";
+import { act, done, outdated, readLatest } from "./action.js";
+import { Failure, isDenial, isOutage, read } from "./api.js";
 import { ask } from "./dialog.js";
-import { badge, button, detail, empty, facts, field, h, input, select, table, when } from "./dom.js";
-import { plural, principalText } from "./format.js";
+import { badge, button, detail, empty, facts, field, h, input, select, show, table, warning, when } from "./dom.js";
+import { clock, plural, principalText } from "./format.js";
 import { may } from "./rights.js";
 
 /** @param {Scope | undefined} scope */
@@ -30,31 +30,49 @@ export function lossCaution({ scope, byLossLimit, byDrawdown }) {
 /** @param {Halt} halt */
 export const kind = (halt) => (halt.reduceOnly ? badge("reduce-only", "warn") : badge("halted", "bad"));
 
+const haltAtNodes = 'on each node that runs, root can halt all trading: warder halt --socket /var/lib/warder/warder.sock --reason "outage"';
+
+/** How long a halt may take before the dialog says so, in milliseconds. */
+const patience = 3000;
+
+/** Says first that the halt has failed. @param {unknown} error */
+function notHalted(error) {
+  if (!(error instanceof Failure)) return error;
+  if (!isOutage(error)) return new Failure({ ...error.report, message: `Trading was not halted: ${error.message}` });
+  return new Failure({ message: "Trading was not halted, as far as the console can tell: no node has confirmed the halt.", next: haltAtNodes });
+}
+
 /** Reads nothing before it halts, so that it works while other requests fail. @param {Scope} scope */
 export function halt(scope) {
   const reason = input({ placeholder: "halted in the console", maxlength: 500 });
   const mode = select([["", "Only cancel orders"], ["reduce", "Cancel orders, and reduce positions"]]);
   const namespace = input();
   const narrower = h("div", { hidden: true }, field("You may not halt all trading. Halt only this namespace", namespace));
-  /** @param {unknown} error */
-  const offerNarrower = (error) => {
-    if (isDenial(error) && !Object.keys(scope).length) narrower.hidden = false;
-    throw error;
-  };
+  const delay = h("div");
   return ask(`Halt ${scopeText(scope)}`, [
     field("Reason, which the bots see", reason),
     field("What bots may still do", mode),
     narrower,
     h("p", { class: "note" }, "Orders that are already at an exchange stay there. A bot that may only cancel cannot close a position or replace its stop."),
+    delay,
   ], {
     text: "Halt now",
     isDangerous: true,
     async run() {
-      const reply = await act("HaltTrading", {
-        scope: { namespace: namespace.value.trim() || undefined, ...scope },
-        reduceOnly: mode.value === "reduce", reason: reason.value.trim() || reason.placeholder,
-      }).catch(offerNarrower);
-      done(`Halted ${scopeText(reply.halt.scope)}.`, reply.warnings);
+      const timer = setTimeout(() => show(delay, warning(`No node has confirmed the halt yet. If that lasts, then ${haltAtNodes}`)), patience);
+      try {
+        const { halt: stored, warnings } = await act("HaltTrading", {
+          scope: { namespace: namespace.value.trim() || undefined, ...scope },
+          reduceOnly: mode.value === "reduce", reason: reason.value.trim() || reason.placeholder,
+        });
+        done(stored.reduceOnly ? `Entries are halted for ${scopeText(stored.scope)}. Exits still pass.` : `Halted ${scopeText(stored.scope)}.`, warnings);
+      } catch (error) {
+        if (isDenial(error) && !Object.keys(scope).length) narrower.hidden = false;
+        throw notHalted(error);
+      } finally {
+        clearTimeout(timer);
+        show(delay);
+      }
     },
   });
 }
@@ -66,14 +84,44 @@ export function widestScope({ identity }) {
 }
 
 /** @param {Halt} one */
+const summary = (one) => `${one.reduceOnly ? "a reduce-only" : "a full"} halt by ${author(one)} since ${clock(one.haltedAt)}, with the reason "${one.reason}"`;
+
+/** @param {Halt} a @param {Halt} b */
+const isSame = (a, b) => JSON.stringify(a) === JSON.stringify(b);
+
+/** Ends a halt, unless another one has replaced it since the dialog has shown it. @param {Halt} shown */
+export async function endHalt(shown) {
+  const checkShown = async () => {
+    const { halts } = await readLatest("ListHalts", {});
+    const present = halts.find(({ scope }) => scopeText(scope) === scopeText(shown.scope));
+    if (!present) throw outdated("this halt has ended or was replaced meanwhile.");
+    if (!isSame(present, shown)) throw outdated(`the halt has changed meanwhile. It is now ${summary(present)}.`);
+  };
+  const reply = await act("ResumeTrading", { scope: shown.scope }, checkShown);
+  if (reply.halt && !isSame(reply.halt, shown)) throw await haltAgain(reply.halt);
+  return reply;
+}
+
+/** A node ends whichever halt has the scope, even one that arrives right after the check. Returns the error that says so. @param {Halt} ended */
+async function haltAgain(ended) {
+  const what = `Warder has ended a halt that arrived at the last moment: ${summary(ended)}.`;
+  try {
+    await act("HaltTrading", { scope: ended.scope, reduceOnly: ended.reduceOnly, reason: ended.reason });
+    return new Failure({ message: `${what} The console has halted again at once.`, next: "cancel, and decide again" });
+  } catch (error) {
+    return new Failure({ message: `${what} Bots can trade, because halting again has failed.`, next: String(error) });
+  }
+}
+
+/** @param {Halt} one */
 export function resume(one) {
   return ask(`Resume ${scopeText(one.scope)}?`, [
-    facts([["Reason", one.reason], ["Halted by", author(one)], ["Since", when(one.haltedAt)]]),
+    facts([["Kind", kind(one)], ["Reason", one.reason], ["Halted by", author(one)], ["Since", when(one.haltedAt)]]),
     h("p", {}, !one.byDrawdown && "Bots can place orders again at once. ", lossCaution(one)),
   ], {
     text: "Resume",
     async run() {
-      const { remaining, warnings = [] } = await act("ResumeTrading", { scope: one.scope });
+      const { remaining, warnings = [] } = await endHalt(one);
       done(`Resumed ${scopeText(one.scope)}.`, [...remaining.map((other) => `Still halted: ${scopeText(other.scope)}`), ...warnings]);
     },
   });

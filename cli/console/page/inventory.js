@@ -2,13 +2,14 @@
 /** @import { Device, Key, Signer, Versioned } from "./types.js" */
 /** @import { Content } from "./dom.js" */
 /** @import { Duty } from "./due.js" */
-import { act, done } from "./action.js";
+import { act, done, outdated, readLatest } from "./action.js";
 import { ignoreDenial, namespaces, read, seldom, wherePermitted } from "./api.js";
 import { ask } from "./dialog.js";
-import { badge, button, detail, empty, field, h, input, matches, note, pager, searchBox, select, show, table, warning, when } from "./dom.js";
+import { badge, button, code, detail, empty, field, h, input, matches, note, pager, searchBox, select, show, table, warning, when } from "./dom.js";
 import { activeVersion, dueCell, dutiesOfKey, rotationStatus } from "./due.js";
 import { amount, clock, dateAndClock, enumText, fullName, plural, principalText } from "./format.js";
 import { Panel, refreshAll } from "./panel.js";
+import { recall, remember } from "./place.js";
 import { may } from "./rights.js";
 
 const perPage = 25;
@@ -34,6 +35,7 @@ const everywhere = "*";
  * @property {(item: Item) => string[]} [texts] What a search looks at. Without it, the nodes search.
  * @property {(item: Item, withNamespace: boolean) => Content[]} cells
  * @property {HTMLSelectElement} [filter]
+ * @property {Content} [actions] Buttons beside the search.
  * @property {boolean} [spansNamespaces] Without a namespace, it lists all. The page begins with that.
  * @property {"ListKeys" | "ListDevices"} [others] The call that names the other namespaces which have such items.
  */
@@ -67,13 +69,15 @@ const acrossNamespaces = (list, all) => async ({ pageToken, pageSize }, search) 
  * @template Item
  * @param {Inventory<Item>} inventory
  */
-export function inventoryPage({ title, headings, list, texts, cells, filter, spansNamespaces, others }) {
+export function inventoryPage({ title, headings, list, texts, cells, filter, actions, spansNamespaces, others }) {
   const start = { pageToken: "", offset: 0 };
   const noun = title.toLowerCase();
-  let [search, places, loads] = ["", [start], 0]; // places has the start of each page up to the shown one
+  let [search, places, loads] = [recall("search"), [start], 0]; // places has the start of each page up to the shown one
+  if (filter) filter.value = recall("only");
   /** @param {typeof places} next */
   const go = (next) => {
     places = next;
+    remember({ namespace: chosen || undefined, only: filter?.value || undefined, search: search || undefined });
     void result.refresh();
   };
   const suggestions = h("datalist", { id: "namespaces" });
@@ -84,7 +88,7 @@ export function inventoryPage({ title, headings, list, texts, cells, filter, spa
     for (const name of names) suggested.add(name);
     show(suggestions, [...suggested].map((value) => h("option", { value })));
   };
-  let chosen = spansNamespaces ? "" : chosenNamespace;
+  let chosen = recall("namespace") || (spansNamespaces ? "" : chosenNamespace);
   const namespaceBox = input({ list: "namespaces", value: chosen, placeholder: spansNamespaces && "all" });
   /** @param {string} namespace */
   const probe = (namespace) => list({ namespace, pageToken: "", pageSize: 1 }, "");
@@ -96,7 +100,7 @@ export function inventoryPage({ title, headings, list, texts, cells, filter, spa
   };
   namespaceBox.onchange = () => choose(namespaceBox.value.trim());
   if (filter) filter.onchange = () => go([start]);
-  const box = searchBox(`Search ${noun}`, (text) => {
+  const box = searchBox(`Search ${noun}`, search, (text) => {
     search = text;
     go([start]);
   });
@@ -174,7 +178,7 @@ export function inventoryPage({ title, headings, list, texts, cells, filter, spa
       toAll && note(`This is the namespace ${namespace}. `, toAll),
       age,
     ];
-  }, { once: true, tools: h("div", { class: "tools" }, field("Namespace", namespaceBox), suggestions, filter, box, button("Refresh", refresh)) });
+  }, { once: true, tools: h("div", { class: "tools" }, field("Namespace", namespaceBox), suggestions, filter, box, button("Refresh", refresh), actions) });
   return [result.element];
 }
 
@@ -221,18 +225,37 @@ export const keysPage = () => inventoryPage({
 });
 
 /** @param {Key} key */
-const rotate = ({ namespace, name, purpose }) => ask(`Rotate the key ${namespace}/${name}?`, [
-  h("p", {}, "A new version signs from now on. The present one's public key still verifies old signatures."),
-  note(purpose === "KEY_PURPOSE_FIRMWARE"
-    ? "Devices that have shipped refuse what the new version signs. Sign their firmware with --key-version; warder firmware list shows what each version has signed."
-    : "The present version signs no more. Whoever verifies signatures needs the new public key."),
-], {
-  text: "Rotate key",
-  async run() {
-    const { key } = await act("RotateKey", { namespace, name });
-    done(`Rotated ${fullName(key)}. Version ${key.activeVersion} is active.`);
-  },
-});
+function effectsOfRotation({ purpose }) {
+  if (purpose === "KEY_PURPOSE_ENCRYPTION") {
+    return [
+      h("p", {}, "A new version encrypts from now on. Data that is already encrypted stays as it is, and the old versions still decrypt it."),
+      note("Earlier backups lack the new version, so a restore from one loses the data that it encrypts. ",
+        "With a schedule, a backup follows within about a minute. Without one, run ", code("warder backup create"), "."),
+    ];
+  }
+  return [
+    h("p", {}, "A new version signs from now on. The present one's public key still verifies old signatures."),
+    note(purpose === "KEY_PURPOSE_FIRMWARE"
+      ? "Devices that have shipped refuse what the new version signs. Sign their firmware with --key-version; warder firmware list shows what each version has signed."
+      : "The present version signs no more. Whoever verifies signatures needs the new public key."),
+  ];
+}
+
+/** @param {Key} shown */
+function rotate(shown) {
+  const { namespace, name } = shown;
+  const checkShown = async () => {
+    const { key } = await readLatest("GetKey", { namespace, name });
+    if (key.activeVersion !== shown.activeVersion) throw outdated(`the key was rotated meanwhile, and version ${key.activeVersion} is active.`);
+  };
+  return ask(`Rotate the key ${fullName(shown)}?`, [h("p", {}, `Version ${shown.activeVersion} is active.`), effectsOfRotation(shown)], {
+    text: "Rotate key",
+    async run() {
+      const { key } = await act("RotateKey", { namespace, name }, checkShown);
+      done(`Rotated ${fullName(key)}. Version ${key.activeVersion} is active.`);
+    },
+  });
+}
 
 export const signersPage = () => inventoryPage({
   title: "Signers",

@@ -1,8 +1,9 @@
 /** @import { Account, Bound, Limit, Named, Principal } from "./types.js" */
-import { act, done, prepare } from "./action.js";
+import { act, done, prepare, readLatest } from "./action.js";
+import { Failure, ignoreMissing, reasonOf, withLabels } from "./api.js";
 import { ask } from "./dialog.js";
 import { badge, facts, field, h, input, note } from "./dom.js";
-import { amount, fullName, principalText } from "./format.js";
+import { amount, enumText, fullName, principalText } from "./format.js";
 
 const money = "money";
 
@@ -61,10 +62,10 @@ function usage(limit, { bound, rate }, account) {
 }
 
 /** @param {string} label @param {number} used @param {string} most @param {string} unit */
-function gauge(label, used, most, unit) {
+function gauge(label, used, most, unit, hasReservations = false) {
   const share = used / Number(most);
   const text = Number.isNaN(used) ? `not read yet; at most ${amount(most, unit)}` : `${amount(used)} of ${amount(most, unit)}`;
-  return h("div", { class: "gauge" }, h("span", {}, label), h("span", { class: "value" }, text),
+  return h("div", { class: "gauge" }, h("span", {}, label), h("span", { class: "value" }, text, hasReservations && " used or reserved"),
     h("meter", { min: 0, max: 1, low: 0.75, high: 0.95, optimum: 0, value: share || 0, "aria-label": label, "aria-valuetext": text }));
 }
 
@@ -80,7 +81,7 @@ export function limitView(limit, account) {
   for (const control of controls) {
     const [most, used, unit] = [valueOf(limit, control), usage(limit, control, account), unitOf(limit, control)];
     if (most && used === undefined) bounds.push([control.label, `at most ${amount(most, unit)}`]);
-    else if (most && used !== undefined) gauges.push(gauge(control.label, used, most, unit));
+    else if (most && used !== undefined) gauges.push(gauge(control.label, used, most, unit, Boolean(control.rate)));
   }
   for (const { symbol, maxQuantity, minPrice, maxPrice, maxPosition, lowestPrice } of limit.symbolLimits ?? []) {
     // An exchange can have its own name for a symbol. So no match proves that nothing is held only if the account has no position.
@@ -107,31 +108,72 @@ function checkNumber(label, text) {
   return text;
 }
 
+/** Returns the name that a control has in the nodes' messages, such as "max-leverage". @param {typeof controls[number]} control */
+const flagOf = ({ bound, rate = "" }) => (bound ? bound.replace(/[A-Z]/g, (c) => `-${c.toLowerCase()}`) : enumText(rate, "TRADING_RATE_KIND"));
+
+const withFormLabels = withLabels(controls.flatMap((control) => [
+  [`--${flagOf(control)}`, `"${control.label}"`], [`the limit ${flagOf(control)}`, `"${control.label}"`],
+]));
+
+const labels = ["Symbols", ...controls.map(({ label }) => label)];
+
+/** Returns the text of each field of the form, in the order of `labels`. @param {Limit} limit */
+const textsOf = (limit) => [limit.symbols.join(", "), ...controls.map((control) => valueOf(limit, control))];
+
+/** @param {Limit} limit @param {string[]} texts As from `textsOf`. */
+function withTexts(limit, [symbols, ...bounds]) {
+  // Without the counts of use, a request that waits for approval stays the same.
+  const rates = limit.rates.filter(({ kind }) => !controls.some(({ rate }) => rate === kind)).map(({ kind, limit }) => ({ kind, limit }));
+  const changed = { ...limit, symbols: symbols.split(/[\s,]+/).filter(Boolean), rates, ordersSent: "0", cancelsSent: "0" };
+  controls.forEach(({ label, bound, rate }, i) => {
+    const value = checkNumber(label, bounds[i].trim());
+    if (bound) changed[bound] = value;
+    else if (rate && value) rates.push({ kind: rate, limit: value });
+  });
+  return changed;
+}
+
+/**
+ * Puts somebody else's changes into the form, even over the operator's own entries, and returns the error that lists them.
+ * @param {HTMLInputElement[]} inputs @param {Limit} shown @param {Limit} present
+ */
+function showChanges(inputs, shown, present) {
+  const [before, now] = [textsOf(shown), textsOf(present)];
+  const changed = [...labels.keys()].filter((i) => before[i] !== now[i]);
+  for (const i of changed) inputs[i].value = now[i];
+  const list = changed.map((i) => `${labels[i]} from ${before[i] || "no limit"} to ${now[i] || "no limit"}`).join("; ");
+  return new Failure({
+    message: `Nothing was saved: somebody has changed the limit meanwhile. ${list || "The change is in a setting that this form lacks"}.`,
+    next: "the form now has these values, and your other entries; check them, and save again",
+  });
+}
+
 /** @param {Named & {identity?: Principal}} owner @param {boolean} exists */
 export async function changeLimit(owner, exists) {
-  /** @type {Limit | undefined} */
-  const limit = exists ? (await prepare("GetLimit", owner))?.limit : { ...owner, revision: "0", symbols: [], rates: [] };
-  if (!limit) return;
-  const symbols = input({ value: limit.symbols.join(", "), placeholder: "all" });
-  const inputs = controls.map((control) => input({ value: valueOf(limit, control), placeholder: "no limit", inputmode: "decimal" }));
+  /** @type {Limit} */
+  const none = { ...owner, revision: "0", symbols: [], rates: [] };
+  const first = exists ? (await prepare("GetLimit", owner))?.limit : none;
+  if (!first) return;
+  let limit = first;
+  const inputs = textsOf(limit).map((value, i) => input(i === 0 ? { value, placeholder: "all" } : { value, placeholder: "no limit", inputmode: "decimal" }));
+  const units = ["", ...controls.map((control) => unitOf(limit, control))];
   const name = principalText(owner.identity) || `all bots of ${fullName(owner)}`;
   await ask(`Limit for ${name}`, [
-    h("div", { class: "fields" }, field("Symbols", symbols),
-      controls.map((control, i) => field(control.label + (unitOf(limit, control) && ` (${unitOf(limit, control)})`), inputs[i]))),
+    h("div", { class: "fields" }, labels.map((label, i) => field(label + (units[i] && ` (${units[i]})`), inputs[i]))),
     note("An empty field removes its bound. What was used still counts. The limit's other settings stay as they are."),
   ], {
     text: "Save limit",
     async run() {
-      // Without the counts of use, a request that waits for approval stays the same.
-      const rates = limit.rates.filter(({ kind }) => !controls.some(({ rate }) => rate === kind)).map(({ kind, limit }) => ({ kind, limit }));
-      const changed = { ...limit, symbols: symbols.value.split(/[\s,]+/).filter(Boolean), rates, ordersSent: "0", cancelsSent: "0" };
-      controls.forEach(({ label, bound, rate }, i) => {
-        const value = checkNumber(label, inputs[i].value.trim());
-        if (bound) changed[bound] = value;
-        else if (rate && value) rates.push({ kind: rate, limit: value });
-      });
-      const { warnings } = await act("SetLimit", { limit: changed, expectedRevision: limit.revision });
-      done(`Saved the limit for ${name}.`, warnings);
+      const request = { limit: withTexts(limit, inputs.map(({ value }) => value)), expectedRevision: limit.revision };
+      try {
+        const { warnings } = await act("SetLimit", request).catch(withFormLabels);
+        done(`Saved the limit for ${name}.`, warnings);
+      } catch (error) {
+        if (reasonOf(error) !== "CONFLICT") throw error;
+        const shown = limit;
+        limit = (await readLatest("GetLimit", owner).catch(ignoreMissing))?.limit ?? none;
+        throw showChanges(inputs, shown, limit);
+      }
     },
   });
 }

@@ -1,6 +1,7 @@
 /** @import { Content } from "./dom.js" */
 import { pager, searchBox } from "./dom.js";
 import { Panel } from "./panel.js";
+import { recall, remember } from "./place.js";
 
 /**
  * @typedef {object} View
@@ -17,15 +18,17 @@ import { Panel } from "./panel.js";
  * @param {Content} filters
  */
 export function listPanel(title, searchLabel, load, perPage = 10, filters = undefined) {
-  let first = 0;
+  const key = searchLabel.toLowerCase().replaceAll(" ", "-"); // a page can have several lists
+  let first = Math.max(0, parseInt(recall(`${key}-from`)) || 0);
   /** @param {number} start */
   const go = (start) => {
     first = start;
+    remember({ [key]: view.search || undefined, [`${key}-from`]: first ? String(first) : undefined });
     void view.refresh();
   };
   /** @type {View} */
   const view = {
-    search: "",
+    search: recall(key),
     refresh: () => list.refresh(),
     page(items, draw) {
       if (first >= items.length) first = 0;
@@ -36,7 +39,7 @@ export function listPanel(title, searchLabel, load, perPage = 10, filters = unde
       ];
     },
   };
-  const box = searchBox(searchLabel, (text) => {
+  const box = searchBox(searchLabel, view.search, (text) => {
     view.search = text;
     go(0);
   });

@@ -9,6 +9,7 @@ import { botsPage } from "./bots.js";
 import { button, h, note, problem } from "./dom.js";
 import { halt, haltBanner, widestScope } from "./halts.js";
 import { devicesPage, keysPage, signersPage } from "./inventory.js";
+import { nodeBanner } from "./nodes.js";
 import { overviewPage } from "./overview.js";
 import { freshness, Panel, startPolling } from "./panel.js";
 import { reviewPage } from "./review.js";
@@ -21,7 +22,7 @@ const pages = [
   { name: "bots", title: "Bots", build: botsPage, isShown: showsBots, product: "trading" },
   { name: "alerts", title: "Alerts", build: alertsPage, isShown: () => may("alert.read") },
   { name: "approvals", title: "Approvals", build: approvalsPage },
-  { name: "secrets", title: "Secrets", build: secretsPage, isShown: showsSecrets },
+  { name: "secrets", title: "Secrets", build: secretsPage, isShown: () => showsSecrets() || may("credential.write", "credential.rotate") },
   { name: "keys", title: "Keys", build: keysPage, isShown: () => may("key.read") },
   { name: "signers", title: "Signers", build: signersPage, isShown: () => may("signer.read") },
   { name: "devices", title: "Devices", build: devicesPage, isShown: showsDevices, product: "devices" },
@@ -34,6 +35,8 @@ async function start(own) {
   const links = pages.map(({ name, title }) => h("a", { href: `#${name}`, hidden: true }, title));
   const main = h("main", { class: "stack", tabindex: -1 }, note("Loading…"));
   const banner = new Panel("", async () => showsTrading() && haltBanner(), { class: "banner" });
+  let hasStarted = false; // whether the first request for the rights has ended
+  const outage = new Panel("", async () => hasStarted && nodeBanner(), { class: "banner" });
   const haltButton = button("Halt trading", () => halt(widestScope(own)), { class: "danger", hidden: true });
   document.body.append(
     h("div", { class: "top" },
@@ -42,7 +45,7 @@ async function start(own) {
         h("nav", { "aria-label": "Pages" }, links),
         freshness,
         haltButton),
-      banner.element),
+      outage.element, banner.element),
     main,
     h("footer", { class: "note" }, `${own.identity} at ${own.cluster}. Times are in your browser's time zone.`),
     toasts);
@@ -62,7 +65,6 @@ async function start(own) {
     scrollTo(0, 0);
   });
   const showLinks = () => links.forEach((link, i) => (link.hidden = pages[i].isShown?.() === false));
-  let hasStarted = false;
   await followRights((changed) => {
     haltButton.hidden = !showsHalt();
     void banner.refresh();
@@ -74,6 +76,7 @@ async function start(own) {
     if (hasOtherRights || (isOverview && changed.includes("hasTrading"))) showPage();
   });
   hasStarted = true;
+  void outage.refresh();
   showLinks();
   showPage();
   startPolling();

@@ -1,4 +1,4 @@
-/** @import { Content, NodeStatus } from "./types.js" */
+/** @import { Content } from "./types.js" */
 import { alertSummary, openAlerts } from "./alerts.js";
 import { read, seldom } from "./api.js";
 import { pendingApprovals } from "./approvals.js";
@@ -7,6 +7,7 @@ import { badge, code, detail, facts, h, note, table, warning, when } from "./dom
 import { expiring } from "./expiring.js";
 import { amount, duration, enumText, plural } from "./format.js";
 import { haltList } from "./halts.js";
+import { isReady } from "./nodes.js";
 import { panel } from "./panel.js";
 import { may, showsNodes, showsSecrets, showsTrading } from "./rights.js";
 import { rotationList } from "./rotations.js";
@@ -34,9 +35,6 @@ const tile = (title, load, href) => panel(title, load, { class: "card tile", hre
 
 /** @param {string} value @param {string} tone @param {string} text */
 const figure = (value, tone, text) => [h("p", { class: `figure ${tone}` }, value), note(text)];
-
-/** @param {NodeStatus} node */
-const isReady = ({ status }) => status && !status.sealed && !status.problems.length;
 
 async function nodesTile() {
   const { nodes } = await read("nodes");

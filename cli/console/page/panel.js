@@ -1,9 +1,9 @@
 // Panels are the parts of a page that show data. Each one loads by itself, and says when its data is stale.
 /** @import { Content } from "./dom.js" */
-import { forgetReads, isDenial, reasonOf } from "./api.js";
+import { forgetReads, isDenial, isOutage, reasonOf } from "./api.js";
 import { button, h, note, problem, show } from "./dom.js";
 import { proveFactor } from "./factor.js";
-import { clock } from "./format.js";
+import { clock, sentence } from "./format.js";
 
 // In milliseconds.
 const pollInterval = 5000;
@@ -62,6 +62,7 @@ export class Panel {
 
   /** @param {unknown} error */
   #showFailure(error) {
+    const cause = h("span", { class: isOutage(error) && "cause-of-outage" }, error instanceof Error && sentence(error.message));
     let notice;
     if (reasonOf(error) === "SECOND_FACTOR_REQUIRED") {
       notice = note("A policy demands a recent second factor. ", button("Confirm that it is you", () => proveFactor().then(refreshAll)));
@@ -69,13 +70,13 @@ export class Panel {
       notice = note("Your policies do not permit you to see this.");
     } else {
       this.hasFailed = true;
-      notice = problem(error);
+      notice = isOutage(error) ? note("No answer. ", cause) : problem(error);
     }
     if (!this.hasFailed || !this.isPolled || !this.loadedAt) { // the old data of other panels can belong to another search
       this.loadedAt = 0;
       show(this.#body);
     }
-    show(this.#notice, this.loadedAt ? note(`From ${clock(this.loadedAt)}. `, error instanceof Error && `Not updated: ${error.message}`) : notice);
+    show(this.#notice, this.loadedAt ? note(`From ${clock(this.loadedAt)}. Not updated. `, cause) : notice);
   }
 
   get isStale() {
@@ -101,6 +102,7 @@ function showFreshness() {
   const once = all.find((one) => !one.isPolled && one.loadedAt);
   let [tone, text] = ["good", "Live"];
   if (stale.length) [tone, text] = ["warn", `Stale since ${clock(Math.min(...stale))}`];
+  else if (document.querySelector(".outage")) [tone, text] = ["warn", "Degraded"];
   else if (all.some((one) => one.isPolled && one.hasFailed)) [tone, text] = ["warn", "Incomplete"];
   else if (once) [tone, text] = ["plain", `As of ${clock(once.loadedAt)}`];
   else if (!all.some((one) => one.loadedAt)) [tone, text] = ["plain", all.every((one) => one.hasAnswer) ? "No data" : "Loading"];

@@ -1,12 +1,12 @@
 // Ends the halts that cover one bot.
 /** @import { Halt } from "./types.js" */
 /** @import { Bot } from "./botlist.js" */
-import { act, done, prepare } from "./action.js";
+import { done, prepare } from "./action.js";
 import { awaitLatestChanges } from "./api.js";
 import { botName, haltsOf } from "./botlist.js";
 import { ask } from "./dialog.js";
 import { detail, h, input, when } from "./dom.js";
-import { author, kind, lossCaution, scopeText } from "./halts.js";
+import { author, endHalt, kind, lossCaution, scopeText } from "./halts.js";
 
 /** Reports whether a halt stops no other known bot. @param {Halt} one @param {Bot} bot @param {Bot[]} all */
 const isOwn = (one, bot, all) =>
@@ -39,7 +39,7 @@ export async function resumeBot(bot, all) {
       let left = choices.filter(({ box }) => !box.disabled).map(({ one }) => one);
       try {
         for (const { one, box } of chosen) {
-          const { remaining, warnings = [] } = await act("ResumeTrading", { scope: one.scope });
+          const { remaining, warnings = [] } = await endHalt(one);
           cautions.push(...warnings);
           box.disabled = true; // a later halt can need an approval, and a repetition must skip this one
           ended.push(scopeText(one.scope));

@@ -1,8 +1,9 @@
 /** @import { Coverage, ReviewedObject, SecretUser } from "./types.js" */
-import { forgetReads, read, wherePermitted } from "./api.js";
+import { forgetReads, read, wherePermitted, withLabels } from "./api.js";
 import { address, badge, detail, empty, field, h, input, note, problem, show, table, warning, when } from "./dom.js";
-import { dateAndClock, plural, sentence, withLocalTimes } from "./format.js";
+import { dateAndClock, inBrowserZone, plural, sentence, withLocalTimes } from "./format.js";
 import { Panel } from "./panel.js";
+import { remember } from "./place.js";
 
 const maxRows = 500;
 
@@ -10,10 +11,12 @@ const maxRows = 500;
 export function reviewPage(parameters) {
   /** @param {string} name @param {string} placeholder */
   const box = (name, placeholder) => input({ placeholder, value: parameters.get(name) ?? "" });
-  const controls = { namespace: box("namespace", "that of the console"), resource: box("resource", "credential:shop/db"), since: box("since", "90d") };
+  const controls = { namespace: box("namespace", "that of the console"), resource: box("resource", "secret:shop/db"), since: box("since", "90d") };
+  const typed = () => Object.fromEntries(Object.entries(controls).map(([name, { value }]) => [name, value.trim()]));
   const results = new Panel("Review", async () => {
-    const query = Object.fromEntries(Object.entries(controls).map(([name, { value }]) => [name, value.trim()]));
-    const ask = (/** @type {string} */ namespace) => read("review", { ...query, namespace });
+    const query = typed();
+    const ask = (/** @type {string} */ namespace) => read("review", { ...query, namespace, since: inBrowserZone(query.since) })
+      .catch(withLabels([["--since", "Since"]]));
     const { resource, unused = [], kept = [], users, coverage } = await (query.namespace || query.resource ? ask(query.namespace) : wherePermitted(ask));
     /** @param {ReviewedObject} object */
     const nameOf = ({ kind, name }) => (["permit", "operator", "workload", "device"].includes(kind)
@@ -34,6 +37,7 @@ export function reviewPage(parameters) {
     h("footer", {}, h("button", { class: "primary" }, "Review")));
   form.onsubmit = (event) => {
     event.preventDefault();
+    remember(typed());
     forgetReads();
     void results.refresh();
   };

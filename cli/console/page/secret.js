@@ -1,14 +1,16 @@
-// The page of one secret. No call of the console returns its value.
+// The page of one secret.
 /** @import { Consumer, Consumers, Content, ListedSecret, Named, SecretHistory, SecretVersion, Version } from "./types.js" */
 /** @import { View } from "./list.js" */
-import { ignoreDenial, read, readPages, reasonOf, seldom } from "./api.js";
+import { ignoreDenial, ignoreMissing, read, readPages, seldom } from "./api.js";
 import { commandList } from "./commands.js";
-import { address, badge, code, detail, empty, facts, h, matches, note, table, warning, when } from "./dom.js";
+import { address, badge, button, code, detail, empty, facts, h, matches, note, table, warning, when } from "./dom.js";
 import { dueCell, dutiesOfSource, expiryBadge } from "./due.js";
+import { activeOf, editSecret, fieldsOf, restoreVersion, rotatedFields } from "./editor.js";
 import { amount, dateAndClock, enumText, fullName, plural, principalText, sentence, withLocalTimes } from "./format.js";
 import { listPanel } from "./list.js";
 import { panel } from "./panel.js";
 import { may } from "./rights.js";
+import { showValue } from "./value.js";
 
 const maxFields = 8;
 
@@ -30,36 +32,53 @@ export function fieldList(version) {
 /** @param {Named} secret */
 export function secretPage(secret) {
   const history = () => read("GetSecretHistory", secret);
-  return [
-    h("h2", { class: "subject" }, h("a", { href: "#secrets" }, "Secrets"), " › ", fullName(secret)),
-    panel("About", async () => about(secret, await history())),
-    panel("Commands", async () => commands(await history())),
+  const details = h("div", { class: "stack" });
+  const showDetails = () => details.append(
+    listPanel("Fields", "Search fields", async (view) => fieldTable(secret, await history(), view), 10,
+      may("credential.rotate") && button("Edit", () => editSecret(secret), { class: "primary" })),
+    panel("Commands", async () => commands(secret, await history())),
     listPanel("Consumers", "Search consumers", (view) => consumerList(secret, view)),
     listPanel("History", "Search versions", async (view) => versionList(secret, await history(), view)),
-    may("policy.test") ? listPanel("Who may read it", "Search readers", (view) => readerList(secret, view)) : askForReaders(secret),
-  ];
+    may("policy.test") ? listPanel("Who may read it", "Search readers", (view) => readerList(secret, view)) : askForReaders(secret));
+  const summary = panel("About", async () => {
+    const found = await history().catch(ignoreMissing);
+    if (!found) details.replaceChildren();
+    else if (!details.hasChildNodes()) showDetails();
+    return found ? about(secret, found) : empty(`Not found: there is no secret ${fullName(secret)}.`);
+  });
+  return [h("h2", { class: "subject" }, h("a", { href: "#secrets" }, "Secrets"), " › ", fullName(secret)), summary, details];
 }
 
-/** @param {SecretVersion[]} versions */
-const activeOf = (versions) => versions.find(({ version }) => version.state === "VERSION_STATE_ACTIVE")?.version;
-
 /** @param {Named} secret @param {SecretHistory} history */
-function about(secret, { credential, versions }) {
-  if (!credential) return h("p", { class: "message warn" }, "This secret is deleted. To bring it back: ", code(`warder secret restore ${fullName(secret)}`));
-  const { description, owner, expiresAt } = credential;
-  const active = activeOf(versions);
+function about(secret, history) {
+  if (!history.credential) {
+    return h("p", { class: "message warn" }, "This secret is deleted. To bring it back, restore a version below, or run ",
+      code(`warder secret restore ${fullName(secret)}`));
+  }
+  const { description, owner, expiresAt } = history.credential;
+  const active = activeOf(history)?.version;
   return facts([
     ["Description", description],
     ["Owner", owner || "not set"],
     ["Expires", expiresAt ? [expiryBadge(expiresAt), " ", when(expiresAt), `, on ${dateAndClock(expiresAt)}`] : "no date is set"],
     ["Active version", active ? [`${active.number}, stored `, when(active.createdAt)] : badge("none", "warn")],
-    ["Fields", active?.fieldNames?.join(", ")],
   ]);
 }
 
-/** @param {SecretHistory} history */
-function commands({ credential, versions }) {
-  return credential ? commandList(credential, activeOf(versions)?.fieldNames ?? []) : empty("Restore the secret first.");
+/** @param {Named} secret @param {SecretHistory} history @param {View} view */
+function fieldTable(secret, history, { search, page }) {
+  const found = fieldsOf(history).filter((name) => matches(search, name));
+  if (!found.length) return empty(search ? "No field matches." : "No version is active.");
+  return page(found, (shown) => table(["Name", ""], shown.map((name) => [
+    code(name), may("credential.reveal") && button("Show", () => showValue(secret, name), { "aria-label": `Show the value of ${name}` }),
+  ])));
+}
+
+/** @param {Named} secret @param {SecretHistory} history */
+async function commands(secret, history) {
+  if (!history.credential) return empty("Restore the secret first.");
+  const reply = await read("GetSource", secret, seldom).catch(ignoreMissing);
+  return commandList(secret, fieldsOf(history), rotatedFields(reply?.source));
 }
 
 /** Only the node gives the all-clear: a list without old versions can be incomplete. @param {Consumers} reply */
@@ -75,7 +94,7 @@ const stateOf = (consumer) => enumText(consumer.state, "CONSUMER_STATE");
 
 /** @param {Named} secret @param {View} view */
 async function consumerList(secret, { search, page }) {
-  const reply = await read("ListConsumers", secret).catch((error) => (reasonOf(error) === "NOT_FOUND" ? undefined : Promise.reject(error)));
+  const reply = await read("ListConsumers", secret).catch(ignoreMissing);
   if (!reply) return empty("Warder lists only the consumers of stored secrets. A program may still have this one's value.");
   const { consumers, doubts, total } = reply;
   const found = consumers.filter((one) => matches(search, one.program, one.host, one.id, principalText(one.identity), stateOf(one)));
@@ -104,14 +123,13 @@ const consumerCells = (one) => [
 const versionState = ({ version, deleted, keptId }) => (deleted ? "deleted" : keptId ? "kept" : enumText(version.state, "VERSION_STATE"));
 
 /** @param {Named} secret @param {SecretHistory} history @param {View} view */
-function versionList(secret, { versions }, { search, page }) {
-  const found = versions.filter((one) => matches(search, String(one.version.number), versionState(one), one.storedBy, ...(one.version.fieldNames ?? [])));
+function versionList(secret, history, { search, page }) {
+  const found = history.versions.filter((one) => matches(search, String(one.version.number), versionState(one), one.storedBy, ...(one.version.fieldNames ?? [])));
   if (!found.length) return empty("No version matches.");
-  return [
-    page(found, (shown) => table(["Version", "Stored", "Fields", "Expires", "Can be restored until"], shown.map(versionCells))),
-    may("credential.restore") && versions.some((one) => one.restorableUntil) &&
-      note("To bring a version back, give its number or ID: ", code(`warder secret restore ${fullName(secret)} --version VERSION`)),
-  ];
+  /** @param {SecretVersion} one */
+  const restore = (one) => one.restorableUntil && may("credential.restore") &&
+    button("Restore", () => restoreVersion(secret, history, one), { "aria-label": `Restore version ${one.version.number}` });
+  return page(found, (shown) => table(["Version", "Stored", "Fields", "Expires", "Can be restored until", ""], shown.map((one) => [...versionCells(one), restore(one)])));
 }
 
 /** @param {SecretVersion} one @returns {Content[]} */

@@ -4,6 +4,7 @@
 import { read, seldom } from "./api.js";
 import { badge, button, detail, h, note, select, warning, when } from "./dom.js";
 import { activeVersion, dueCell, dutiesOfCredential, rotationStatus } from "./due.js";
+import { createSecret, setValues } from "./editor.js";
 import { proveFactor } from "./factor.js";
 import { fullName } from "./format.js";
 import { dueStates, inventoryPage, versionCell } from "./inventory.js";
@@ -20,13 +21,17 @@ export const furtherSteps = () => h("p", { class: "message warn" }, "Secrets tha
 export function secretsPage(parameters) {
   const [, namespace, name] = /^([a-z0-9-]+)\/([a-z0-9-]+)$/.exec(parameters.get("secret") ?? "") ?? []; // the page puts it into commands
   if (name) return secretPage({ namespace, name });
-  const filter = select([["", "All secrets"], ["expiring", "Expiring"], ["deleted", "Deleted"]], parameters.get("only") ?? "");
+  const filter = select([["", "All secrets"], ["expiring", "Expiring"], ["deleted", "Deleted"]]);
   filter.setAttribute("aria-label", "Show");
   let whole = { total: 0, needsFurtherSteps: false }; // only the first page has these
   return inventoryPage({
     title: "Secrets",
     headings: ["Name", "Owner", "Kind and fields", "Versions", "Due"],
     filter,
+    actions: [
+      may("credential.rotate") && button("Set values", setValues),
+      may("credential.write") && button("New secret", createSecret, { class: "primary" }),
+    ],
     spansNamespaces: true,
     async list(request) {
       const only = { expiring: filter.value === "expiring", deleted: filter.value === "deleted" };

@@ -6,7 +6,7 @@ export type Content = Node | string | number | false | null | undefined | Conten
 
 export interface Principal { kind: string; namespace: string; name: string }
 export interface Named { namespace: string; name: string }
-export interface Report { message: string; reason?: string; incident?: string; approval?: string; policies?: string[]; next?: string; effects?: string[]; change?: string }
+export interface Report { message: string; reason?: string; incident?: string; approval?: string; policies?: string[]; next?: string; effects?: string[]; change?: string; isOutage?: boolean }
 export interface Operator { identity: string; notAfter: string; namespace: string; cluster: string }
 
 export interface Scope { namespace?: string; credential?: string; broker?: string; symbol?: string; identity?: Principal }
@@ -66,15 +66,18 @@ export interface Alert {
 }
 export interface Version { number: number; state: string; createdAt: string; retiredAt?: string; destroyAt?: string; expiresAt?: string; fieldNames?: string[] }
 export interface Versioned extends Named { versions: Version[]; activeVersion: number }
-export interface Credential extends Versioned { profile: string; environment: string; description: string; owner: string; expiresAt?: string }
+export interface Credential extends Versioned { profile: string; environment: string; description: string; owner: string; revision: string; expiresAt?: string }
 export interface ListedSecret { credential: Credential; mayRead: boolean; restorableUntil?: string }
 export interface SecretVersion { version: Version; storedBy: string; keptId: string; restorableUntil?: string; deleted: boolean; restored: boolean }
 export interface SecretHistory { credential?: Credential; versions: SecretVersion[] }
+/** The value is in base64. */
+export interface SecretField { name: string; value: string }
+export interface StoredSecret { credential: Credential; warnings: string[] }
 export interface Consumer {
   identity?: Principal; id: string; host: string; program: string; state: string; version: number; since?: string; blocks: boolean; detail: string;
 }
 export interface Source extends Named {
-  step: string; summary: string; waitsFor: string[]; remedy: string; failure?: string;
+  settings: { fields: string[]; databaseRole: string }; step: string; summary: string; waitsFor: string[]; remedy: string; failure?: string;
   formerLoginStatement: string; formerLoginHolders: string[];
 }
 export interface Consumers {
@@ -115,6 +118,11 @@ export interface Results {
   factors: Factors;
   nodes: { nodes: NodeStatus[] };
   secrets: Paged & { secrets: ListedSecret[]; total: number; needsFurtherSteps: boolean };
+  revealField: { field: SecretField; version: number };
+  createSecret: StoredSecret;
+  updateSecret: StoredSecret;
+  parseEnv: { fields: SecretField[]; warnings: string[] };
+  approval: { approval: Approval; policyChanges: Named[] };
   trading: { isUnused: boolean };
   orders: Orders;
   searchAudit: { records: AuditRecord[]; older: string; missing: string };
@@ -126,12 +134,14 @@ export interface Results {
   Approve: { approval: Approval };
   ClosePositions: Closing;
   GetAccount: Account;
-  GetApproval: { approval: Approval; policyChanges: Named[] };
+  GetAlert: { alert: Alert };
   GetBackupStatus: { schedule?: { every: string; keep: string }; destination: string; verifiedTime?: string; warnings: string[] };
+  GetKey: { key: Key };
   GetLimit: { limit: Limit };
   GetResults: Journal;
   GetRotationStatus: RotationStatus;
   GetSecretHistory: SecretHistory;
+  GetSource: { source: Source };
   HaltTrading: { halt: Halt; warnings: string[] };
   ListAlerts: Paged & { alerts: Alert[] };
   ListApprovals: Paged & { approvals: Approval[] };
@@ -151,7 +161,8 @@ export interface Results {
   ListSigners: { signers: Signer[] };
   ProveFactor: object;
   Reject: { approval: Approval };
-  ResumeTrading: { halt: Halt; remaining: Halt[]; warnings?: string[] };
+  RestoreSecret: StoredSecret;
+  ResumeTrading: { halt?: Halt; remaining: Halt[]; warnings?: string[] };
   RevokeLease: { owner: string; onlyWithin: string };
   RotateKey: { key: Key };
   SetDeviceState: { device: Device };

@@ -1,6 +1,6 @@
 // Plays an operator who uses "warder console" in headless Chromium, for internal/e2e/console.
 // Each line of stdin is a JSON list: the name of a step, and its arguments. Each line of stdout has a step's result or error.
-// The script fails if a page runs foreign markup, breaks its policy, calls another host, or receives a secret.
+// The script fails if a page runs foreign markup, breaks its policy, calls another host, or receives a secret that nobody has asked for.
 /** @import { Locator } from "playwright-core" */
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
@@ -90,6 +90,26 @@ async function chooseBot(name) {
 /** @param {string} name */
 const region = (name) => main.getByRole("region", { name, exact: true });
 
+/** Returns a field's row in the editor of secrets. @param {string} name */
+const fieldRow = (name) => dialog.getByRole("group", { name, exact: true });
+
+/** Fails if the page is wider than a window of a phone, a tablet or half a screen. @param {string} name */
+async function checkWidths(name) {
+  for (const width of [380, 740, 800, 970]) {
+    await page.setViewportSize({ width, height: 700 });
+    assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), width, `${name} is wider than a window of ${width} pixels`);
+    if (width === 800) await picture(`${name}-${width}`, true);
+  }
+}
+
+/** @param {Record<string, string>} texts By the labels of their fields. */
+async function searchAudit(texts) {
+  await visit("audit");
+  for (const [label, text] of Object.entries(texts)) await main.getByLabel(label).fill(text);
+  await press("Search", main);
+  await loaded();
+}
+
 /** Returns an answer of GetResults for 90 days, of which the 4th to 6th before today have no readings. */
 function longJournal() {
   const [hour, now] = [3_600_000, Date.now()];
@@ -177,10 +197,10 @@ const steps = {
       await page.emulateMedia({ colorScheme: "dark" });
       await picture(`${name}-${state}-dark`, true);
       await page.emulateMedia({ colorScheme: "light" });
+      await checkWidths(`${name}-${state}`);
       await page.setViewportSize({ width: 380, height: 700 });
       await visit(name);
       await picture(`${name}-${state}-narrow`, true);
-      assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 380, `${name} is wider than a narrow window`);
       await page.evaluate(() => scrollTo(0, document.body.scrollHeight));
       const button = page.getByRole("button", { name: "Halt trading", exact: true });
       if (["empty", "developer", "denied"].includes(state)) {
@@ -247,15 +267,141 @@ const steps = {
   async portray(name) {
     await loaded();
     await picture(name, true);
+    await checkWidths(name);
     await page.setViewportSize({ width: 380, height: 700 });
     await picture(`${name}-narrow`, true);
-    assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 380, `${name} is wider than a narrow window`);
     await page.setViewportSize(wide);
   },
+
+  async portrayDialog(name) {
+    await picture(`dialog-${name}`);
+    await page.setViewportSize({ width: 380, height: 700 });
+    await picture(`dialog-${name}-narrow`);
+    assert(await dialog.evaluate((element) => element.scrollWidth <= element.clientWidth), `the dialog ${name} is wider than a narrow window`);
+    await page.setViewportSize(wide);
+  },
+
+  async seeInDialog(...texts) {
+    for (const text of texts) await see(text, dialog);
+  },
+
+  seeOnTop: (text) => see(text, page.locator(".top")),
+
+  seeDone,
+
+  fill: (label, text) => dialog.getByLabel(label).first().fill(text),
+
+  tick: (label) => dialog.getByLabel(label).check(),
+
+  choose: async (label, value) => void (await dialog.getByLabel(label).selectOption(value)),
+
+  async openSecret(name) {
+    await visit("secrets");
+    await page.evaluate((secret) => (location.hash = `secrets?secret=${secret}`), name);
+    await region("About").waitFor();
+    await loaded();
+  },
+
+  async addField(name, value) {
+    await press("Add a field");
+    await page.keyboard.type(name);
+    await page.keyboard.press("Enter");
+    await page.keyboard.insertText(value);
+  },
+
+  typeValue: (name, value) => fieldRow(name).getByLabel("Value").fill(value),
+
+  async appendToValue(name, text) {
+    await press("Show", fieldRow(name));
+    await fieldRow(name).getByRole("button", { name: "Hide" }).waitFor();
+    await fieldRow(name).getByLabel("Value").press("Control+End");
+    await page.keyboard.insertText(text);
+  },
+
+  pressInField: (name, text) => press(text, fieldRow(name)),
+
+  async chooseFile(name, path) {
+    const [chooser] = await Promise.all([page.waitForEvent("filechooser"), press("From a file", fieldRow(name))]);
+    await chooser.setFiles(path);
+    await see("kept exactly", fieldRow(name));
+  },
+
+  async pasteEnv(text) {
+    await press("Paste .env");
+    await dialog.getByLabel("Text").fill(text);
+    await press("Fill in");
+    await page.locator("dialog[aria-label='Paste a .env text']").waitFor({ state: "detached" });
+  },
+
+  // Returns what the dialog copies.
+  async showValue(name, text) {
+    await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
+    await press(`Show the value of ${name}`, main);
+    await see(text, dialog);
+    await steps.portrayDialog("value");
+    await press("Copy");
+    await dialog.waitFor({ state: "detached" });
+    return page.evaluate(() => navigator.clipboard.readText());
+  },
+
+  // Returns all that the browser has kept of the console.
+  readRemains: () => page.evaluate(async () => JSON.stringify([
+    { ...localStorage }, { ...sessionStorage }, document.cookie, await indexedDB.databases(), await caches.keys(), history.state,
+    navigation.entries().map(({ url }) => url), document.documentElement.textContent, [...document.querySelectorAll("input, textarea")].map(({ value }) => value),
+  ])),
+
+  // At any time, the date in one of these zones differs from that in UTC.
+  async searchToday(resource, text) {
+    for (const timeZone of ["Pacific/Kiritimati", "Pacific/Pago_Pago"]) {
+      await devtools.send("Emulation.setTimezoneOverride", { timezoneId: timeZone });
+      const [today, since] = [0, 600_000].map((age) => new Date(Date.now() - age).toLocaleDateString("sv", { timeZone }));
+      await searchAudit({ Since: since, Until: today, Resource: resource });
+      await see(text, main.locator("tbody"));
+    }
+    await devtools.send("Emulation.setTimezoneOverride", { timezoneId: "" });
+  },
+
+  async searchAuditBy(label, value, text) {
+    await searchAudit({ [label]: value });
+    await see(text);
+  },
+
+  async openDetails(row) {
+    await main.getByRole("row").filter({ hasText: row }).first().getByRole("button").click();
+    return dialog.innerText();
+  },
+
+  // Returns the text of a field after a reload, a visit to another page, and the way back.
+  async leaveAndReturn(label) {
+    await page.reload();
+    await page.getByRole("link", { name: "Approvals" }).first().click();
+    await see("Requests for approval");
+    await page.goBack();
+    return main.getByLabel(label).inputValue();
+  },
+
+  chooseBot,
+
+  seeChosenBot: (name) => main.getByRole("heading", { name, exact: true }).waitFor(),
+
+  // Returns the start of the dialog, which must be in view.
+  async openRequest(resource) {
+    await review(resource);
+    assert.equal(await dialog.evaluate((element) => element.scrollTop), 0);
+    return (await dialog.innerText()).slice(0, 200);
+  },
+
+  pressOnTop: (name) => press(name, page.locator(".top")),
 
   failCall: async (name) => void (await page.route(`**/api/${name}*`, (route) => route.abort())),
 
   stallCall: async (name) => void (await page.route(`**/api/${name}*`, () => {})),
+
+  // The page gets the next answer again and again.
+  async freezeCall(name) {
+    const body = await (await page.waitForResponse(`**/api/${name}*`)).text();
+    await page.route(`**/api/${name}*`, (route) => route.fulfill({ body }));
+  },
 
   mendCalls: () => page.unrouteAll(),
 

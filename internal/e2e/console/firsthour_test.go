@@ -22,7 +22,14 @@ func TestConsoleInTheFirstHour(t *testing.T) {
 	if command := s.browser("copyCommand", "Print a value"); command != "warder secret get queue/waits password" {
 		t.Errorf("the clipboard has %q", command)
 	}
+	if command := s.browser("copyCommand", "Change password"); command != "warder rotation start queue/waits" {
+		t.Errorf("for a field that a source sets, the clipboard has %q", command)
+	}
+	s.browser("miss", "warder secret update")
 	s.browser("portray", "first-secret")
+	s.browser("pressHere", "Edit")
+	s.browser("seeInDialog", "Only a rotation changes password")
+	s.browser("press", "Cancel")
 
 	for page, name := range map[string]string{"keys": "boot", "devices": "meter"} {
 		s.browser("see", page, "The namespace trading has no "+page, "Look in plant, press")
