@@ -41,7 +41,7 @@ func remedyOf(o *gateway.Observed, halts []risk.Halt) string {
 	case errors.Is(o.Refusal, risk.ErrClosedByWarder):
 		return risk.ErrClosedByWarder.Error()
 	case errors.Is(o.Refusal, risk.ErrLacksCoins):
-		return fmt.Sprintf(`if the trade was closed or its coins were sold, delete it in the bot; only if the bot has bought them without Warder, run "%s"`,
+		return fmt.Sprintf(`if the trade was closed or its coins were sold, delete it in the bot; only if the bot still has them, run "%s"`,
 			remedy.Assign(of, o.Sender.String(), soldSymbol(o), remedy.Quantity))
 	case errors.Is(o.Refusal, risk.ErrHalted):
 		return remedyOfHalts(refusingHalts(o, halts), o.Purpose == gateway.ToExit)

@@ -120,7 +120,7 @@ func (s riskService) assign(ctx context.Context, profile *broker.Profile, slot b
 	if lowest := s.controls.Rules.EnforcedLimits(of, slot.Owner).LowestPrice(slot.Symbol, "", profile); !lowest.IsZero() {
 		return books.AssignCredit(ctx, of, slot, book.Credit{Coins: qty, Price: lowest})
 	}
-	if own, _ := books.Book(of).CoinsOf(slot.Owner, slot.Symbol); own.Qty.Less(qty) {
+	if own, _ := books.Book(of).CoinsOf(slot.Owner, slot.Symbol); own.Qty.Less(qty) { // taking coins away must always work
 		if err := s.checkBalance(ctx, profile, slot, qty); err != nil {
 			return ledger.Assignment{}, err
 		}

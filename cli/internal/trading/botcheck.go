@@ -88,6 +88,10 @@ func (o *botCheckOptions) run(c *session.Client) error {
 	if note := summary.status.GetUnopenedStream(); note != "" {
 		items = append(items, &warderv1.CheckItem{Name: "stream", Result: warderv1.CheckResult_CHECK_RESULT_WARNING, Detail: note})
 	}
+	if status := summary.status; status.GetState() == "blocked" { // its latest orders show what no reading can
+		detail := status.GetReason() + " " + status.GetNextStep()
+		items = append(items, &warderv1.CheckItem{Name: "orders", Result: warderv1.CheckResult_CHECK_RESULT_FAILED, Detail: detail})
+	}
 	if o.testOrder {
 		var order *warderv1.TestOrder
 		items, order = o.placeTestOrder(c, checks, b, items)

@@ -185,6 +185,23 @@ func TestSalesOnCreditPassInEachRecordedForm(t *testing.T) {
 	}
 }
 
+// TestStolenBot in internal/e2e/bots has the other exchanges with position limits.
+func TestWorstCaseNamesTheExchangesThatTakeNoBound(t *testing.T) {
+	for exchange, name := range map[string]string{
+		"ig": "CS.D.EURUSD.CFD.IP", "kraken-futures": "BTC/USD:USD", "oanda": "EUR_USD", "schwab": "AAPL", "tradestation": "AAPL",
+	} {
+		b := addBot(t, builtinProfile(t, exchange), name)
+		r := &b.request
+		exposure := bot.Exposure{
+			Credential: r.Credential, Profile: r.Profile, Limits: b.controls.Rules.EnforcedLimits(r.Credential, r.Principal),
+			Bounds: b.controls.Reports.AtRisk(r.Credential, r.Principal, r.Profile),
+		}
+		if worst := exposure.WorstCase(); !strings.Contains(worst.Summary, "cannot bound the price") {
+			t.Errorf("at %s, the worst case is %q", exchange, worst.Summary)
+		}
+	}
+}
+
 func TestDefaultBotCanSellOverFIX(t *testing.T) {
 	p := builtinProfile(t, "coinbase-prime")
 	gateway, host, err := p.FindFIX(p.FIXAddresses()[0])

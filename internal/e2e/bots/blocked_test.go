@@ -101,6 +101,27 @@ func TestRefusedExitIsReportedWithItsRemedy(t *testing.T) {
 	})
 }
 
+func TestCheckFailsWhileTheBotsExitsAreRefused(t *testing.T) {
+	withNode(t, func(t *testing.T, f *fixture) {
+		binance := f.exchanges[slices.IndexFunc(f.exchanges, func(e *exchange) bool { return e.name == "binance" })]
+		s := f.newSession(t, binance, rand.New(rand.NewPCG(1, 1)), environment{})
+		u, instruments := f.newUser(t, s.key), s.allowedInstruments()
+		spot := instruments[slices.IndexFunc(instruments, func(i engine.Instrument) bool { return i.Market == "spot" })]
+		u.run("bot add grid --out DIR/a --credential " + s.credential + " --symbols BTC/USDT --budget 1000")
+		u.run("bot check grid", "has passed")
+
+		certificate, err := tls.LoadX509KeyPair(u.dir+"/a/certificate.pem", u.dir+"/a/key.pem")
+		must(t, err)
+		f.bot = f.dial(&certificate)
+		s.createLease()
+		if a := s.send(s.plainRequest(spot, engine.Sell, 500, -0.001)); a.isAdmitted() {
+			t.Fatal("the bot has sold coins that it has not bought")
+		}
+		awaitAlert(t, f.operator, "refused-exit")
+		u.refuse("bot check grid", "!has passed", "only its own coins")
+	})
+}
+
 func TestAnUnfilledEntryLeavesNoPosition(t *testing.T) {
 	withNode(t, func(t *testing.T, f *fixture) {
 		s, u := f.addBotAt(t, "binance", "--markets futures")

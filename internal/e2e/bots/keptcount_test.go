@@ -161,7 +161,7 @@ func TestRestoreKeepsAnUnknownStopAndWaitsForAnUnknownBid(t *testing.T) {
 		b.wantRefused(b.tryToCancelStop(stop), "could not be replaced")
 		must(b.t, b.assign(b.held(engine.Buy)))
 		b.poll(5 * time.Minute)
-		b.wantRefused(b.send(b.Entry, b.newOrder(engine.Buy, b.lots(500), b.price())), "cancel such a bid")
+		b.wantRefused(b.send(b.Entry, b.newOrder(engine.Buy, b.lots(500), b.price())), "cancel a bid")
 		b.cancelOrder(bid)
 		must(b.t, b.assign(b.held(engine.Buy)))
 		b.awaitReading()

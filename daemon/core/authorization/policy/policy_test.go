@@ -177,7 +177,8 @@ func TestPoliciesPermitNothingInOtherNamespaces(t *testing.T) {
 					t.Errorf("%s on %s is permitted by a policy of another namespace: %+v", spec.Name, r.Resource, d)
 				}
 				named := []policy.Action{
-					policy.PolicyReview, policy.ApprovalBreakGlass, policy.ExchangeConfigure, policy.KeyDecrypt, policy.ACMEOrder, policy.PlanCheck,
+					policy.PolicyReview, policy.ApprovalBreakGlass, policy.ExchangeConfigure, policy.KeyDecrypt,
+					policy.ACMEOrder, policy.PlanCheck,
 				}
 				if kind == identity.Workload {
 					named = append(named, policy.IdentityIssueCertificate)

@@ -102,6 +102,6 @@ func (b *Book) likelyBuyer(name string) identity.Principal {
 // askForBuyer returns the problem and the remedy for a symbol of Restore.Unassigned.
 func (b *Book) askForBuyer(name string) (problem, advice string) {
 	return fmt.Sprintf("somebody has ordered %s since the restored backup, so spot entries wait; the loss limits lack that result", name),
-		fmt.Sprintf(`cancel such a bid if it is still open, and run "%s" with what the bot has, and likewise for other bots`,
+		fmt.Sprintf(`run "%s" with what the bot has, and with --orders for its open orders; cancel a bid that is no bot's`,
 			remedy.Assign(b.Credential.String(), b.likelyBuyer(name).String(), name, remedy.Quantity))
 }
