@@ -3,6 +3,7 @@
 package secrets_test
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -209,5 +210,10 @@ func TestAFolderFollowsGrants(t *testing.T) {
 		f.Warder("apply $DIR/config --prune --yes", "use warder policy revoke", "no changes")
 		f.Warder("policy revoke group:shop/team viewer")
 		f.Fails("apply $DIR/config --yes", "policy revoke has ended this access")
+
+		text := f.Warder("policy grant operator:shop/ann reader --for 2h --dry-run")
+		name := regexp.MustCompile(`timed-reader-\S+`).FindString(f.Warder("policy list --namespace shop"))
+		f.Pipe(regexp.MustCompile(`\d{4}(-\d\d-\d\dT)`).ReplaceAllString(text, "2099$1"), "policy put shop/"+name+" -")
+		f.Warder("export $DIR/later shop", name) // only an end within 30 days hides a grant
 	})
 }

@@ -51,6 +51,7 @@ func TestAllowAndDisallow(t *testing.T) {
 
 		f.Pipe(`forbid (principal is Workload, action, resource);`, "policy put vendor/closed -")
 		f.Fails("secret allow vendor/db workload:shop/web", "a forbid keeps workload:shop/web from reading")
+		f.Warder("policy list --namespace vendor", "!allow-db-web-")
 		f.Fails("secret allow shop/db workload:shop/wbe", "does not exist", "!exist.*exist")
 		f.Warder("secret allow shop/db group:shop/none", "no identity is in", `!\d:\d`, "!(?s)warning.*warning")
 		f.Fails("secret allow shop/db device:shop/web", "invalid identity or group")

@@ -30,7 +30,11 @@ func endOfGrant(r ref, stored *object) time.Time {
 	if maker, _ := commandsOf(r, stored); maker == "" {
 		return time.Time{}
 	}
-	return grant.EndIn(stored.policyText())
+	end := grant.EndIn(stored.policyText())
+	if time.Until(end) > grant.MaxDuration+time.Hour { // somebody has edited it; the hour is for clocks that differ
+		return time.Time{}
+	}
+	return end
 }
 
 // noteTimedGrant names a grant without a file while it lasts. It is no difference, because it ends by itself.

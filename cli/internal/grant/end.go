@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	maxDuration = 30 * 24 * time.Hour
+	MaxDuration = 30 * 24 * time.Hour
 	untilFlag   = " --until "
 )
 
@@ -52,7 +52,7 @@ func (f *EndFlags) End(cmd *cobra.Command) (time.Time, error) {
 	case !cmd.Flags().Changed("for"):
 		return time.Time{}, nil
 	}
-	if left < time.Second || left > maxDuration {
+	if left < time.Second || left > MaxDuration {
 		return time.Time{}, failure.New("for permanent access, leave the flag out", "the access must end in the next 30 days")
 	}
 	return now.Round(0).Add(left).Truncate(time.Second).UTC(), nil

@@ -2,6 +2,7 @@ package secrets
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -52,8 +53,9 @@ func allow(c *session.Client, namespace, name string, ends *grant.EndFlags) erro
 		return err
 	}
 	c.DescribesOwnEffects = true
+	stored, unread := c.Policies.GetPolicy(c.Context(), &warderv1.GetPolicyRequest{Namespace: p.Namespace, Name: p.Name})
 	var losses []string
-	if end.IsZero() {
+	if end.IsZero() && unread == nil && stored.GetPolicy().GetText() != p.Text {
 		losses = replayReplacement(c, p)
 	}
 	reply, err := c.Policies.PutPolicy(c.Context(), &warderv1.PutPolicyRequest{Namespace: p.Namespace, Name: p.Name, Text: p.Text})
@@ -67,8 +69,7 @@ func allow(c *session.Client, namespace, name string, ends *grant.EndFlags) erro
 	if err != nil {
 		reply.Warnings = append(reply.Warnings, "could not check whether a forbid overrides the policy: "+failure.Summary(err))
 	} else if !slices.ContainsFunc(readers.GetReaders(), func(r *warderv1.SecretUser) bool { return !r.GetLacksToken() }) {
-		return failure.Refusal("find the forbid with warder policy test, or delete the new policy with warder secret disallow",
-			"the policy %s is stored, but a forbid keeps %s from reading %s", policy, p.Reader, p.Secret)
+		return refuseOverridden(c, p, errors.Is(unread, client.ErrNotFound))
 	}
 	for _, r := range readers.GetReaders() {
 		if r.GetMay() != warderv1.SecretAccess_SECRET_ACCESS_YES && r.GetIdentity() == p.Reader {
@@ -83,12 +84,19 @@ func allow(c *session.Client, namespace, name string, ends *grant.EndFlags) erro
 	})
 }
 
+// refuseOverridden deletes a new permit that a forbid overrides. Otherwise it would give access as soon as that forbid is gone.
+func refuseOverridden(c *session.Client, p secretpermit.Permit, isNew bool) error {
+	if isNew {
+		if _, err := c.Policies.DeletePolicy(c.Context(), &warderv1.DeletePolicyRequest{Namespace: p.Namespace, Name: p.Name}); err == nil {
+			return failure.Refusal("find the forbid with warder policy test", "not done: a forbid keeps %s from reading %s", p.Reader, p.Secret)
+		}
+	}
+	return failure.Refusal("find the forbid with warder policy test, or delete the permit with warder secret disallow",
+		"the policy %s is stored, but a forbid keeps %s from reading %s", output.FullName(p.Namespace, p.Name), p.Reader, p.Secret)
+}
+
 // replayReplacement says what changes if the permit replaces another text. One that release 0.6.0 stored permits tokens for any secret.
 func replayReplacement(c *session.Client, p secretpermit.Permit) (warnings []string) {
-	stored, err := c.Policies.GetPolicy(c.Context(), &warderv1.GetPolicyRequest{Namespace: p.Namespace, Name: p.Name})
-	if err != nil || stored.GetPolicy().GetText() == p.Text { // most permits are new
-		return nil
-	}
 	warnings = []string{"this replaces an earlier text; " + p.Reader + " now needs a permit for token.issue for each other secret or key"}
 	if strings.HasPrefix(p.Reader, "operator:") {
 		warnings = nil
