@@ -117,7 +117,8 @@ func TestCheckFailsWhileTheBotsExitsAreRefused(t *testing.T) {
 		if a := s.send(s.plainRequest(spot, engine.Sell, 500, -0.001)); a.isAdmitted() {
 			t.Fatal("the bot has sold coins that it has not bought")
 		}
-		awaitAlert(t, f.operator, "refused-exit")
+		time.Sleep(2 * roundTime)
+		u.run("bot list", "blocked")
 		u.refuse("bot check grid", "!has passed", "only its own coins")
 	})
 }
