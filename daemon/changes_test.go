@@ -102,6 +102,9 @@ func TestNoRPCLoosensWithoutTheFactor(t *testing.T) {
 		}
 		testnode.FailOn(t, n.Admin().Put(t.Context(), "default", testnode.CanaryName, `forbid (principal == Workload::"default/bot", action == Action::"credential.reveal", resource);`))
 		addSigners(t, n, bodies)
+		n.WantOutput(t, 0, strings.Fields("identity create workload:default/role"))
+		n.WantOutput(t, 0, strings.Fields("issuer add default/role --preset approle --identity workload:default/role"))
+		bodies["SecretIDService/AddSecretID"] = `{"namespace":"default","name":"role"}`
 		const annotate = "SecretService/AnnotateSecret"
 		n.CallJSON(t, annotate, `{"namespace":"default","name":"desk","metadata":{"expiresAt":"2099-01-01T00:00:00Z"}}`)
 		bodies[annotate] = `{"namespace":"default","name":"desk","metadata":{"neverExpires":true}}`
@@ -143,7 +146,8 @@ func TestNoRPCLoosensWithoutTheFactor(t *testing.T) {
 			strings.Fields("StepDown RotateRoot RotateData RotateTokenKeys RotateAuthority RotateKey RotateDelegationKey "+
 				"RotateDatabasePassword CreateBackup StartDrill "+
 				"FinishDrill PutCredential CreateKey CreateEncryptionKey TakeTurn PrepareSignerKey"), // they give nobody a right
-			strings.Fields("RevokeEnrolmentTokens"), // it stops something
+			strings.Fields("RevokeEnrolmentTokens RevokeSecretID"), // they stop something
+			strings.Fields("CheckSession SignInThroughEndpoint"),   // they only check a session or a proof
 			// These only say who uses which version.
 			strings.Fields("WaitForSecrets ReportUse ReportMember ReportTrial ForgetConsumers ForgetMissingReads"),
 			strings.Fields("OfferProbe ReportProbe"), // they only say whether the caller's program works

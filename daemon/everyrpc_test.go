@@ -74,7 +74,8 @@ func TestEveryRequestIsRecordedOnce(t *testing.T) {
 					}
 					continue
 				}
-				if records+strangers != 1 || (records == 1) != c.known {
+				isKnown := c.known && procedure != "EndpointService/SignInThroughEndpoint" // the wrong proof comes from a stranger
+				if records+strangers != 1 || (records == 1) != isKnown {
 					t.Errorf("%s, %s: %d records, and counted %d times; want one record for a known caller, or one count for an unknown caller", procedure, c.name, records, strangers)
 				}
 				if procedure == "FactorService/SignInWithFactor" && got.Reason == "FACTOR_REFUSED" {
@@ -89,7 +90,7 @@ func TestEveryRequestIsRecordedOnce(t *testing.T) {
 				needsNoRights := slices.Contains([]string{
 					"IdentityService/RenewCertificate", "LeaseService/ListBrokers", "AlertService/ReportAgent", "TurnService/TakeTurn",
 					"ConsumerService/ReportUse", "ConsumerService/ReportMember", "ConsumerService/ReportTrial",
-					"ProbeService/OfferProbe", "ProbeService/ReportProbe",
+					"ProbeService/OfferProbe", "ProbeService/ReportProbe", "EndpointService/GetEndpointKey", "EndpointService/CheckSession",
 				}, procedure)
 				if permitted := c.known && needsNoRights && got.Status == http.StatusOK; !permitted && !slices.Contains(c.reasons, got.Reason) {
 					t.Errorf("%s, %s: %d %s; want a refusal with one of %v", procedure, c.name, got.Status, got.Body, c.reasons)

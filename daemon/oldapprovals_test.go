@@ -32,6 +32,7 @@ func admissions(t *testing.T, n *testnode.Node, csr []byte) map[string][]admissi
 	for _, command := range []string{
 		"identity create workload:default/web", "identity create operator:system/eve", "identity create device:default/meter",
 		"identity create workload:default/bystander", "device ca create default/ca",
+		"issuer add default/role --preset approle --identity workload:default/web",
 		"device profile put default/servers --issuer ca --acme --subject CN={name} --lifetime 90d",
 	} {
 		n.WantOutput(t, 0, strings.Fields(command))
@@ -61,6 +62,7 @@ func admissions(t *testing.T, n *testnode.Node, csr []byte) map[string][]admissi
 		"CreateInvitation":     {ofIdentity(eve, `,"ttl":"600s"`)},
 		"LinkAccount":          {ofIdentity(eve, `,"namespace":"system","name":"sso","account":"eve"`)},
 		"AddIssuer":            {{testnode.AddIssuerRequest(stub, "default", "web"), revokeWeb}},
+		"AddSecretID":          {{`{"namespace":"default","name":"role"}`, revokeWeb}},
 		"ApplyPlan":            {{`{"steps":[{"setIdentityGroups":` + web + `,"groups":["b"]}}]}`, revokeWeb}},
 		"CreateEnrolmentToken": {ofDevice("meter", `,"ttl":"60s","reEnrol":true`), ofDevice("spare", `,"ttl":"60s"`)},
 		"SetDeviceState":       {ofDevice("meter", `,"state":"DEVICE_STATE_PENDING","id":"3"`)},

@@ -68,7 +68,8 @@ func (m *member) wire(self seal.NodeIdentity) error {
 	// What the access pipeline needs to decide about a request.
 	policies, authority := policy.New(db, m.logger), pki.NewAuthority(db, self.TrustDomain, clock)
 	policies.Clock = clock
-	identities := registry.New(db, clock, policies.PreventAdminLockout, devices.FollowIdentities(m.holder.Derive, clock))
+	identities := registry.New(db, clock, policies.PreventAdminLockout, devices.FollowIdentities(m.holder.Derive, clock),
+		issuer.FollowIdentities)
 	identities.SteadyClock = m.steady.Now
 	sessions := session.New(session.Config{DB: db, Authority: authority, Registry: identities, Clock: clock})
 	issuers := issuer.New(issuer.Config{
@@ -102,7 +103,7 @@ func (m *member) wire(self seal.NodeIdentity) error {
 		Access: access.New(access.Config{
 			Registry: identities, Policies: policies, Tokens: tokens, Audit: m.audit, DB: db, Watcher: observer, CheckCompatible: upgrades.CheckCompatible,
 			Limiter: ratelimit.New(ratelimit.DefaultRates(), m.program.LimiterClock), Lanes: ratelimit.NewLanes(ratelimit.DefaultLanes()),
-			Products: product.Follow(db), IsMigrated: upgrades.IsMigrated,
+			Products: product.Follow(db), IsMigrated: upgrades.IsMigrated, VaultPath: credential.VaultPathOf,
 			Seal: m.keeper, Cluster: m.raft, Barrier: db.Barrier, StalenessBound: m.cfg.Staleness, Reason: rpc.ReasonText, Clock: clock,
 			Logger: m.logger,
 		}),

@@ -190,6 +190,9 @@ func (t *transport) send(request *http.Request, network http.RoundTripper) (*htt
 	if consumer, ok := request.Context().Value(consumerKey{}).(string); ok {
 		request.Header.Set("Warder-Consumer", consumer)
 	}
+	if session, ok := request.Context().Value(sessionKey{}).(string); ok {
+		request.Header.Set("Warder-Session", session)
+	}
 	if request.Context().Value(inlineTokenKey{}) != nil {
 		request.Header.Set(inlineTokenHeader, "true")
 	}

@@ -385,6 +385,67 @@ components:
           $ref: '#/components/schemas/warder.v1.Issuer'
       title: AddIssuerResponse
       additionalProperties: false
+    warder.v1.AddSecretIDRequest:
+      type: object
+      allOf:
+        - properties:
+            namespace:
+              type: string
+              title: namespace
+              maxLength: 63
+              pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
+              description: The namespace and the name of the issuer.
+            name:
+              type: string
+              title: name
+              maxLength: 63
+              pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
+            secret:
+              type: string
+              title: secret
+              description: |
+                A secret that a program already has, of at least 36 characters. It needs ttl or never_expires. If it is empty, the node generates one.
+                string.max_bytes = 1024
+        - oneOf:
+            - properties:
+                neverExpires:
+                  type: boolean
+                  title: never_expires
+              title: never_expires
+              required:
+                - neverExpires
+            - properties:
+                ttl:
+                  title: ttl
+                  description: |
+                    duration.gte = 1m0s
+                    duration.gte_lt = 1m0s
+                    duration.gte_lt_exclusive = 1m0s
+                    duration.gte_lte = 1m0s
+                    duration.gte_lte_exclusive = 1m0s
+                    duration.lte = 87600h0m0s
+                  $ref: '#/components/schemas/google.protobuf.Duration'
+              title: ttl
+              required:
+                - ttl
+      title: AddSecretIDRequest
+      additionalProperties: false
+    warder.v1.AddSecretIDResponse:
+      type: object
+      properties:
+        secretId:
+          title: secret_id
+          $ref: '#/components/schemas/warder.v1.SecretID'
+        roleId:
+          type: string
+          title: role_id
+          description: What programs send as role_id.
+        secret:
+          type: string
+          title: secret
+          description: What programs send as secret_id; empty unless the node has generated it.
+      title: AddSecretIDResponse
+      additionalProperties: false
     warder.v1.AdoptedCoins:
       type: object
       properties:
@@ -1997,6 +2058,14 @@ components:
         - CHECK_RESULT_WARNING
         - CHECK_RESULT_FAILED
         - CHECK_RESULT_SKIPPED
+    warder.v1.CheckSessionRequest:
+      type: object
+      title: CheckSessionRequest
+      additionalProperties: false
+    warder.v1.CheckSessionResponse:
+      type: object
+      title: CheckSessionResponse
+      additionalProperties: false
     warder.v1.ClaimCondition:
       type: object
       properties:
@@ -3497,6 +3566,9 @@ components:
           format: int64
           description: If set, the request fails with CONFLICT if somebody has changed the credential since this revision. 0 means that it must not exist.
           nullable: true
+        ifVault:
+          title: if_vault
+          $ref: '#/components/schemas/warder.v1.VaultCondition'
       title: DeleteCredentialRequest
       additionalProperties: false
     warder.v1.DeleteCredentialResponse:
@@ -4515,6 +4587,8 @@ components:
         - ERROR_CAUSE_UNKNOWN_SYMBOL
         - ERROR_CAUSE_UNKNOWN_DATABASE_ROLE
         - ERROR_CAUSE_LOST_EXIT
+        - ERROR_CAUSE_OTHER_VAULT_PATH
+        - ERROR_CAUSE_OTHER_VAULT_VERSION
       description: ErrorCause is more specific than a Reason. Most errors have none, and new causes may be added.
     warder.v1.ErrorInfo:
       type: object
@@ -5631,6 +5705,20 @@ components:
           title: device
           $ref: '#/components/schemas/warder.v1.Device'
       title: GetDeviceResponse
+      additionalProperties: false
+    warder.v1.GetEndpointKeyRequest:
+      type: object
+      title: GetEndpointKeyRequest
+      additionalProperties: false
+    warder.v1.GetEndpointKeyResponse:
+      type: object
+      properties:
+        key:
+          type: string
+          title: key
+          format: byte
+          description: 32 bytes.
+      title: GetEndpointKeyResponse
       additionalProperties: false
     warder.v1.GetExchangeProfileRequest:
       type: object
@@ -7184,7 +7272,7 @@ components:
           maxLength: 32
           description: |-
             "kubernetes", "github-actions", "gitlab", "aws", "google", "azure", "spiffe-jwt", "spiffe-x509", "jwt" for other
-             workloads, or "oidc" for people.
+             workloads, "approle" for the secret IDs of Vault's clients, or "oidc" for people.
         url:
           type: string
           title: url
@@ -7291,6 +7379,12 @@ components:
           type: boolean
           title: provider_only
           description: 'For people: linked operators sign in only here. They lose their certificates, and their factors count only as second factors.'
+        roleId:
+          type: string
+          title: role_id
+          description: |
+            For the preset "approle": what programs send as role_id. Empty means the issuer's name.
+            string.max_bytes = 255
       title: IssuerSettings
       additionalProperties: false
       description: IssuerSettings say which proofs an issuer's registration accepts, and what they get.
@@ -8648,6 +8742,31 @@ components:
           title: needs_further_steps
           description: The caller has the right only with a second factor or approvals.
       title: ListReviewNodesResponse
+      additionalProperties: false
+    warder.v1.ListSecretIDsRequest:
+      type: object
+      properties:
+        namespace:
+          type: string
+          title: namespace
+          maxLength: 63
+          pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
+        name:
+          type: string
+          title: name
+          maxLength: 63
+          pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
+      title: ListSecretIDsRequest
+      additionalProperties: false
+    warder.v1.ListSecretIDsResponse:
+      type: object
+      properties:
+        secretIds:
+          type: array
+          items:
+            $ref: '#/components/schemas/warder.v1.SecretID'
+          title: secret_ids
+      title: ListSecretIDsResponse
       additionalProperties: false
     warder.v1.ListSecretReadersRequest:
       type: object
@@ -12102,6 +12221,30 @@ components:
           description: Names each node that may go on passing the exits of bots, because it lacks this change.
       title: RevokeLeaseResponse
       additionalProperties: false
+    warder.v1.RevokeSecretIDRequest:
+      type: object
+      properties:
+        namespace:
+          type: string
+          title: namespace
+          maxLength: 63
+          pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
+        name:
+          type: string
+          title: name
+          maxLength: 63
+          pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
+        accessor:
+          type: string
+          title: accessor
+          maxLength: 32
+          minLength: 1
+      title: RevokeSecretIDRequest
+      additionalProperties: false
+    warder.v1.RevokeSecretIDResponse:
+      type: object
+      title: RevokeSecretIDResponse
+      additionalProperties: false
     warder.v1.RevokeTokenRequest:
       type: object
       properties:
@@ -12253,6 +12396,10 @@ components:
         metadata:
           title: metadata
           $ref: '#/components/schemas/warder.v1.SecretMetadata'
+        ifVault:
+          title: if_vault
+          description: With this, the field warder.vault gives only the keys and types. The new version keeps the rest of the active one's.
+          $ref: '#/components/schemas/warder.v1.VaultCondition'
       title: RotateCredentialRequest
       additionalProperties: false
     warder.v1.RotateCredentialResponse:
@@ -12275,6 +12422,13 @@ components:
           title: restorable_until
           description: 'For the profile "static": until when RestoreSecret can bring the previous version back. Absent if it cannot.'
           $ref: '#/components/schemas/google.protobuf.Timestamp'
+        vaultVersion:
+          type:
+            - integer
+            - string
+          title: vault_version
+          format: int64
+          description: 'With if_vault: the number that Vault''s clients see for the new version.'
       title: RotateCredentialResponse
       additionalProperties: false
     warder.v1.RotateDataRequest:
@@ -12758,6 +12912,33 @@ components:
       description: |-
         SecretField is one named value of a credential, for example api_key or secret. The credential's profile defines the
          names. The profile "static" accepts any name, for example PASSWORD or tls.key.
+    warder.v1.SecretID:
+      type: object
+      properties:
+        accessor:
+          type: string
+          title: accessor
+          description: Names the secret ID, and is no secret. It is the subject of its sessions.
+        createdAt:
+          title: created_at
+          $ref: '#/components/schemas/google.protobuf.Timestamp'
+        createdBy:
+          title: created_by
+          $ref: '#/components/schemas/warder.v1.Principal'
+        expiresAt:
+          title: expires_at
+          description: Absent if it never expires.
+          $ref: '#/components/schemas/google.protobuf.Timestamp'
+        usedAt:
+          title: used_at
+          description: The time of a sign-in that is at most an hour older than the last one; absent if there was none.
+          $ref: '#/components/schemas/google.protobuf.Timestamp'
+        revoking:
+          type: boolean
+          title: revoking
+          description: RevokeSecretID has not finished. The secret ID is refused, but it may still have sessions.
+      title: SecretID
+      additionalProperties: false
     warder.v1.SecretMetadata:
       type: object
       allOf:
@@ -13542,6 +13723,67 @@ components:
       title: SignInFacts
       additionalProperties: false
       description: SignInFacts says how a principal proved its identity. Policies read it as principal.sign_in.
+    warder.v1.SignInThroughEndpointRequest:
+      type: object
+      properties:
+        namespace:
+          type: string
+          title: namespace
+          maxLength: 63
+          pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
+        proof:
+          type: string
+          title: proof
+          description: |
+            A JWT, or a secret ID.
+            string.max_bytes = 16384
+        roleId:
+          type: string
+          title: role_id
+          description: |
+            For a secret ID: the role ID of its issuer.
+            string.max_bytes = 255
+        issuer:
+          type: string
+          title: issuer
+          maxLength: 63
+          description: 'For a JWT: the name of its issuer.'
+        role:
+          type: string
+          title: role
+          description: |
+            For a JWT, optional: the name of the issuer, or of the workload that the JWT must sign in as.
+            string.max_bytes = 255
+        csr:
+          type: string
+          title: csr
+          maxLength: 8192
+          minLength: 64
+          format: byte
+          description: |
+            A certificate request (PKCS#10, DER).
+            bytes.const = []
+      title: SignInThroughEndpointRequest
+      additionalProperties: false
+    warder.v1.SignInThroughEndpointResponse:
+      type: object
+      properties:
+        certificate:
+          type: string
+          title: certificate
+          format: byte
+          description: |-
+            The session's certificate in DER. A request of the endpoint runs in the session if its header Warder-Session has this in base64.
+             After the session has ended, such a request fails with TOKEN_REVOKED.
+        principal:
+          title: principal
+          $ref: '#/components/schemas/warder.v1.Principal'
+        ttl:
+          title: ttl
+          description: How long the session lasts.
+          $ref: '#/components/schemas/google.protobuf.Duration'
+      title: SignInThroughEndpointResponse
+      additionalProperties: false
     warder.v1.SignInWithFactorRequest:
       type: object
       properties:
@@ -14928,6 +15170,27 @@ components:
           title: missing_files
       title: UploadManifestResponse
       additionalProperties: false
+    warder.v1.VaultCondition:
+      type: object
+      properties:
+        path:
+          type: string
+          title: path
+          description: |
+            Such as "secret/prod/db": a secret with another path in Vault counts as missing. Policies see this path.
+            string.max_bytes = 4096
+            string.min_bytes = 1
+        versions:
+          type: array
+          items:
+            type: integer
+            maxItems: 1000
+          title: versions
+          maxItems: 1000
+          description: 'Optional: the request fails with CONFLICT unless Vault''s clients see one of these numbers for the active version.'
+      title: VaultCondition
+      additionalProperties: false
+      description: VaultCondition says which secret a client of Vault means.
     warder.v1.VerifiedBackup:
       type: object
       properties:
@@ -17042,10 +17305,10 @@ paths:
     post:
       tags:
         - CredentialService
-      summary: 'DeleteCredential deletes a credential and destroys all its versions. Those of the profile "static" are first kept for the  recovery window: see SecretService.'
+      summary: 'DeleteCredential deletes a credential and destroys all its versions. Those of the profile "static" are first kept for the  recovery window: see SecretService. A workload can make only a deletion that can be undone.'
       description: |-
         DeleteCredential deletes a credential and destroys all its versions. Those of the profile "static" are first kept for the
-         recovery window: see SecretService.
+         recovery window: see SecretService. A workload can make only a deletion that can be undone.
       operationId: CredentialService_DeleteCredential
       parameters:
         - name: Connect-Protocol-Version
@@ -18569,6 +18832,118 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/warder.v1.SetMinKeyVersionResponse'
+  /warder.v1.EndpointService/CheckSession:
+    post:
+      tags:
+        - EndpointService
+      summary: CheckSession succeeds if the caller is authenticated.
+      description: CheckSession succeeds if the caller is authenticated.
+      operationId: EndpointService_CheckSession
+      parameters:
+        - name: Connect-Protocol-Version
+          in: header
+          required: true
+          schema:
+            $ref: '#/components/schemas/connect-protocol-version'
+        - name: Connect-Timeout-Ms
+          in: header
+          schema:
+            $ref: '#/components/schemas/connect-timeout-header'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/warder.v1.CheckSessionRequest'
+        required: true
+      responses:
+        default:
+          description: Error
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/connect.error'
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/warder.v1.CheckSessionResponse'
+  /warder.v1.EndpointService/GetEndpointKey:
+    post:
+      tags:
+        - EndpointService
+      summary: GetEndpointKey returns the key with which the caller's replicas seal their clients' tokens. It changes when the caller is revoked  or disabled.
+      description: |-
+        GetEndpointKey returns the key with which the caller's replicas seal their clients' tokens. It changes when the caller is revoked
+         or disabled.
+      operationId: EndpointService_GetEndpointKey
+      parameters:
+        - name: Connect-Protocol-Version
+          in: header
+          required: true
+          schema:
+            $ref: '#/components/schemas/connect-protocol-version'
+        - name: Connect-Timeout-Ms
+          in: header
+          schema:
+            $ref: '#/components/schemas/connect-timeout-header'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/warder.v1.GetEndpointKeyRequest'
+        required: true
+      responses:
+        default:
+          description: Error
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/connect.error'
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/warder.v1.GetEndpointKeyResponse'
+  /warder.v1.EndpointService/SignInThroughEndpoint:
+    post:
+      tags:
+        - EndpointService
+      summary: SignInThroughEndpoint starts a workload's session, which only the endpoint in the client certificate can use. A request can be  repeated with the same key.
+      description: |-
+        SignInThroughEndpoint starts a workload's session, which only the endpoint in the client certificate can use. A request can be
+         repeated with the same key.
+      operationId: EndpointService_SignInThroughEndpoint
+      parameters:
+        - name: Connect-Protocol-Version
+          in: header
+          required: true
+          schema:
+            $ref: '#/components/schemas/connect-protocol-version'
+        - name: Connect-Timeout-Ms
+          in: header
+          schema:
+            $ref: '#/components/schemas/connect-timeout-header'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/warder.v1.SignInThroughEndpointRequest'
+        required: true
+      responses:
+        default:
+          description: Error
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/connect.error'
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/warder.v1.SignInThroughEndpointResponse'
   /warder.v1.ExchangeService/DeleteExchangeProfile:
     post:
       tags:
@@ -22003,6 +22378,114 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/warder.v1.SetKeyScheduleResponse'
+  /warder.v1.SecretIDService/AddSecretID:
+    post:
+      tags:
+        - SecretIDService
+      summary: AddSecretID lets the holder of a secret sign in as the issuer's workload. The caller needs the rights to issue it a certificate.
+      description: AddSecretID lets the holder of a secret sign in as the issuer's workload. The caller needs the rights to issue it a certificate.
+      operationId: SecretIDService_AddSecretID
+      parameters:
+        - name: Connect-Protocol-Version
+          in: header
+          required: true
+          schema:
+            $ref: '#/components/schemas/connect-protocol-version'
+        - name: Connect-Timeout-Ms
+          in: header
+          schema:
+            $ref: '#/components/schemas/connect-timeout-header'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/warder.v1.AddSecretIDRequest'
+        required: true
+      responses:
+        default:
+          description: Error
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/connect.error'
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/warder.v1.AddSecretIDResponse'
+  /warder.v1.SecretIDService/ListSecretIDs:
+    post:
+      tags:
+        - SecretIDService
+      summary: ListSecretIDs returns an issuer's secret IDs without their secrets, the oldest first.
+      description: ListSecretIDs returns an issuer's secret IDs without their secrets, the oldest first.
+      operationId: SecretIDService_ListSecretIDs
+      parameters:
+        - name: Connect-Protocol-Version
+          in: header
+          required: true
+          schema:
+            $ref: '#/components/schemas/connect-protocol-version'
+        - name: Connect-Timeout-Ms
+          in: header
+          schema:
+            $ref: '#/components/schemas/connect-timeout-header'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/warder.v1.ListSecretIDsRequest'
+        required: true
+      responses:
+        default:
+          description: Error
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/connect.error'
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/warder.v1.ListSecretIDsResponse'
+  /warder.v1.SecretIDService/RevokeSecretID:
+    post:
+      tags:
+        - SecretIDService
+      summary: RevokeSecretID deletes a secret ID, and ends its sessions.
+      description: RevokeSecretID deletes a secret ID, and ends its sessions.
+      operationId: SecretIDService_RevokeSecretID
+      parameters:
+        - name: Connect-Protocol-Version
+          in: header
+          required: true
+          schema:
+            $ref: '#/components/schemas/connect-protocol-version'
+        - name: Connect-Timeout-Ms
+          in: header
+          schema:
+            $ref: '#/components/schemas/connect-timeout-header'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/warder.v1.RevokeSecretIDRequest'
+        required: true
+      responses:
+        default:
+          description: Error
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/connect.error'
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/warder.v1.RevokeSecretIDResponse'
   /warder.v1.SecretService/AnnotateSecret:
     post:
       tags:
@@ -23512,6 +23995,12 @@ tags:
 
        A ciphertext has the form of Vault's transit engine: "vault:v", the key's version, a colon, and the base64 of nonce, encrypted data
        and tag. Each node serves Encrypt, Decrypt and GenerateDataKey from its own copy of the key.
+  - name: EndpointService
+    description: |-
+      EndpointService serves "warder agent vault". Such an endpoint is a workload that signs other workloads in, and makes their requests.
+       It needs no permit, and has the rights of a session only after somebody has given it a proof for that session.
+  - name: SecretIDService
+    description: SecretIDService manages the shared secrets of the issuers with the preset "approle". Nodes store only their hashes.
   - name: LeaseService
     description: |-
       LeaseService issues leases. A lease is a key pair in the form that a broker's client library expects. A bot signs its requests

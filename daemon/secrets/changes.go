@@ -7,6 +7,7 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/effect"
 	"warder/daemon/secrets/credential"
@@ -50,6 +51,9 @@ func judgeProfile(_ context.Context, _ *kv.Tx, change *access.Change) error {
 func judgeVaultPath(_ context.Context, tx *kv.Tx, change *access.Change) error {
 	h := credential.Handle{Namespace: change.Target.Resource.Namespace, Name: change.Target.Resource.Name}
 	request, _ := change.Message.(*warderv1.RotateCredentialRequest)
+	if _, err := credential.Read(tx, h); request == nil && err == nil {
+		return nil // the name is taken, so there will be nothing to approve
+	}
 	next := credential.Change{Values: credential.Values{}, Remove: request.GetRemoveFields(), From: request.GetKeepFromVersion()}
 	for _, field := range change.Message.(interface {
 		GetFields() []*warderv1.SecretField
@@ -64,6 +68,10 @@ func judgeVaultPath(_ context.Context, tx *kv.Tx, change *access.Change) error {
 	case err == nil && isNew && slices.Contains(vaultorigin.Names(after.Mount, after.Path), h.Name.String()):
 	default:
 		change.Add(effect.Loosens("moves the secret from the path %q to %q, where others may read it and its later values", before, after.FullPath()))
+		if request != nil {
+			newPath := map[string]any{policy.VaultPathAttribute: after.FullPath()}
+			change.Needs = append(change.Needs, access.Permission{Action: policy.CredentialRotate, Resource: h.Resource(), Context: newPath})
+		}
 	}
 	return nil
 }

@@ -65,7 +65,7 @@ func NewCredentialService(
 	s := credentialService{exchanges, credentials, policies, tokens, checks, consumers, sources, clock, rpc.NewLister()}
 	return rpc.NewService[warderv1connect.CredentialServiceHandler](warderv1connect.NewCredentialServiceHandler, s, rpc.Rows{
 		"PutCredential": {
-			Action: policy.CredentialWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential),
+			Action: policy.CredentialWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: newSecretTarget, HasVaultPath: true,
 			Judge: access.Both(judgeProfile, judgeVaultPath), JudgedFields: 13, Asks: access.Asks{access.Shows: {policy.CredentialRead}},
 		},
 		"ListCredentials": {
@@ -84,9 +84,11 @@ func NewCredentialService(
 			HasVaultPath: true, InlineTokenFor: policy.Credential,
 		},
 		"RotateCredential": {
-			Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential),
-			Judge: access.Both(access.Both(rotatesSecret, judgeKeptExpiry(clock)), withHistory(clock, judgeReplacement)), JudgedFields: 17,
-			Asks: access.Asks{access.Shows: {policy.CredentialRead}, access.Prepares: {policy.CredentialReveal}},
+			Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.conditionalTarget,
+			Judge: access.Both(access.Both(rotatesSecret, judgeKeptExpiry(clock)), withHistory(clock, judgeReplacement)), JudgedFields: 20,
+			HasVaultPath: true, Asks: access.Asks{
+				access.Shows: {policy.CredentialRead}, access.Prepares: {policy.CredentialReveal}, access.MayNeed: {policy.CredentialRotate},
+			},
 		},
 		"SetCredentialEnvironment": {
 			Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential),
@@ -101,11 +103,13 @@ func NewCredentialService(
 			Judge: withHistory(clock, judgeDestruction), JudgedFields: 4,
 		},
 		"DeleteCredential": {
-			Action: policy.CredentialDelete, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential),
-			Judge: access.Both(withHistory(clock, judgeDeletion), judgeDeletedSource), JudgedFields: 4,
+			Action: policy.CredentialDelete, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.conditionalTarget,
+			HasVaultPath: true,
+			Judge:        access.Both(withHistory(clock, judgeDeletion), judgeDeletedSource), JudgedFields: 7,
 			Asks: access.Asks{access.MayNeed: {rotationConfigure}},
 		},
-	}).ForWorkloads("PutCredential", "RotateCredential").WithLargeRequests(maxLargeMessage, "PutCredential", "RotateCredential").
+	}).ForWorkloads("PutCredential", "RotateCredential", "DeleteCredential").
+		WithLargeRequests(maxLargeMessage, "PutCredential", "RotateCredential").
 		WithFastPaths(rpc.NewFastPath("RevealCredential", s.RevealCredential), rpc.NewFastPath("PutCredential", s.PutCredential), rpc.NewFastPath("SignWithCredential", s.SignWithCredential))
 }
 
@@ -197,6 +201,12 @@ func (s credentialService) RotateCredential(ctx context.Context, request *warder
 	if asked := request.GetGrace(); asked != nil {
 		change.Grace = asked.AsDuration()
 	}
+	var offset int64
+	if request.GetIfVault() != nil {
+		if offset, err = s.continueOrigin(ctx, values); err != nil {
+			return nil, err
+		}
+	}
 	var rotated keycheck.Rotation
 	switch {
 	case len(values)+len(change.Remove) == 0 && change.From == 0:
@@ -206,9 +216,9 @@ func (s credentialService) RotateCredential(ctx context.Context, request *warder
 	case change.From != 0 && !change.Keep:
 		err = fmt.Errorf("%w: keep_from_version needs keep_other_fields", rpc.ErrField)
 	case request.GetCheckKey() || change.NeedsProof:
-		rotated, err = s.checks.Rotate(rpc.Rejudging(ctx), AuthorizedCredential(ctx), change)
+		rotated, err = s.checks.Rotate(rejudgingIf(ctx, request), AuthorizedCredential(ctx), change)
 	default:
-		rotated.Credential, err = s.credentials.AddVersion(rpc.Rejudging(ctx), AuthorizedCredential(ctx), change, s.clock())
+		rotated.Credential, err = s.credentials.AddVersion(rejudgingIf(ctx, request), AuthorizedCredential(ctx), change, s.clock())
 	}
 	if err != nil {
 		return nil, err
@@ -221,10 +231,14 @@ func (s credentialService) RotateCredential(ctx context.Context, request *warder
 		warnings = append(warnings, fmt.Sprintf(`the new version lacks the fields %s; "update" keeps the fields that you do not give`,
 			strings.Join(dropped, ", ")))
 	}
-	return &warderv1.RotateCredentialResponse{
+	response := &warderv1.RotateCredentialResponse{
 		Credential: s.fromCredential(ctx, stored), Warnings: warnings, KeyUnproven: rotated.IsUnproven,
 		RestorableUntil: s.replacedUntil(ctx, stored),
-	}, nil
+	}
+	if request.GetIfVault() != nil {
+		response.VaultVersion = int64(stored.ActiveVersion()) + offset
+	}
+	return response, nil
 }
 
 func (s credentialService) SetCredentialEnvironment(ctx context.Context, request *warderv1.SetCredentialEnvironmentRequest) (*warderv1.SetCredentialEnvironmentResponse, error) {
@@ -248,14 +262,18 @@ func (s credentialService) DeleteCredential(
 	ctx context.Context, request *warderv1.DeleteCredentialRequest,
 ) (*warderv1.DeleteCredentialResponse, error) {
 	how := credential.Deletion{IsFinal: request.GetDestroy(), IfRevision: request.IfRevision}
+	how.MustBeUndoable = rpc.CallerOf(ctx).Principal.Kind == identity.Workload
 	last, kept := &rotation.Record{}, json.RawMessage(nil)
 	how.Source = func(tx *kv.Tx) json.RawMessage {
 		last, _ = rotation.Load(tx, AuthorizedCredential(ctx)) // a damaged source is deleted too
 		kept = last.Keep()
 		return kept
 	}
-	until, err := s.credentials.Delete(rpc.Rejudging(ctx), AuthorizedCredential(ctx), how, s.clock())
+	until, err := s.credentials.Delete(rejudgingIf(ctx, request), AuthorizedCredential(ctx), how, s.clock())
 	if err != nil && !errors.Is(err, credential.ErrNotFound) {
+		return nil, err
+	}
+	if err != nil && request.GetIfVault() != nil { // the name may belong to an exchange's key
 		return nil, err
 	}
 	forgotten := s.ForgetAccount(ctx, AuthorizedCredential(ctx)) // also for a repeated request, because the first may have ended here

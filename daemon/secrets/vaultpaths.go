@@ -102,7 +102,7 @@ func (s credentialService) explainTakenName(ctx context.Context, wanted vaultori
 		advice = "use the name " + names[len(names)-1]
 	}
 	return fmt.Errorf("%w: %s is another secret, with %s, so others may read any value under this name; %s",
-		credential.ErrExists, taken, text, advice)
+		credential.ErrNameTaken, taken, text, advice)
 }
 
 // inheritedPathWarnings names the path that a new value has got without asking for it, if policies choose readers by paths.

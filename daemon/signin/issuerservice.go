@@ -44,7 +44,7 @@ func NewIssuerService(
 	return rpc.NewService[warderv1connect.IssuerServiceHandler](warderv1connect.NewIssuerServiceHandler, s, rpc.Rows{
 		"AddIssuer": {
 			Action: policy.IssuerAdd, Callers: access.Registered, Limit: ratelimit.Write, Resolve: addIssuerTarget,
-			Judge: access.Both(judgeAddIssuer, s.judgeReplacement), JudgedFields: 28, ControlsIdentity: true,
+			Judge: access.Both(judgeAddIssuer, s.judgeReplacement), JudgedFields: 29, ControlsIdentity: true,
 			Asks: access.Asks{access.MayNeedElsewhere: {policy.IdentitySetGroups}, access.MayNeed: {policy.IssuerRemove},
 				access.Shows: {policy.PolicyRead}},
 		},
@@ -246,6 +246,7 @@ func toIssuer(m *warderv1.IssuerSettings) (i issuer.Issuer, err error) {
 	i = issuer.Issuer{
 		Preset: issuer.Preset(m.GetPreset()), URL: m.GetUrl(), Audience: m.GetAudience(), Keys: m.GetKeys(), KeysURL: m.GetKeysUrl(), CA: m.GetCaCertificatePem(),
 		TTL: m.GetTtl().AsDuration(), SingleUse: m.GetSingleUse(), AccountClaim: m.GetAccountClaim(), PublicClientSecret: m.GetPublicClientSecret(),
+		RoleID: m.GetRoleId(),
 	}
 	if m.SingleUse == nil {
 		i.SingleUse = i.Preset.SingleUse()
@@ -282,7 +283,7 @@ func fromIssuer(i *issuer.Issuer) *warderv1.Issuer {
 		Preset: string(i.Preset), Url: i.URL, Audience: i.Audience, Keys: i.Keys, KeysUrl: i.KeysURL, CaCertificatePem: i.CA,
 		Ttl: durationpb.New(i.TTL), SingleUse: &i.SingleUse, AccountClaim: i.AccountClaim, PublicClientSecret: i.PublicClientSecret,
 		GroupsClaim: i.People.GroupsClaim, Scopes: i.People.MoreScopes, PeopleNamespace: i.People.Namespace.String(),
-		ProviderOnly: i.People.ProviderOnly,
+		ProviderOnly: i.People.ProviderOnly, RoleId: i.RoleID,
 	}
 	for _, mapping := range i.People.Mappings {
 		settings.Groups = append(settings.Groups, &warderv1.GroupMapping{From: mapping.From, To: mapping.To.String()})

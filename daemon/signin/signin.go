@@ -34,14 +34,17 @@ import (
 
 // Restores is the part of signin in a restore.
 var Restores = feature.Restores{
-	"sessions": {session.FindRevocations},
-	"issuers":  {issuer.FindRevocations},
-	"factors":  {factor.FindRevocations},
-	"oauth":    {feature.NothingToList}, // its tokens are those of core
+	"sessions":  {session.FindRevocations},
+	"issuers":   {issuer.FindRevocations},
+	"factors":   {factor.FindRevocations},
+	"endpoints": {issuer.FindRevokedSecretIDs},
+	"oauth":     {feature.NothingToList}, // its tokens are those of core
 }
 
-// Keepers keep the issuers, links, factors and sessions ended in a restored state.
-var Keepers = []backup.RevocationKeeper{issuer.KeepRevocations, factor.KeepRevocations, session.KeepRevocations}
+// Keepers keep the issuers, links, secret IDs, factors and sessions ended in a restored state.
+var Keepers = []backup.RevocationKeeper{
+	issuer.KeepRevokedSecretIDs, issuer.KeepRevocations, factor.KeepRevocations, session.KeepRevocations,
+}
 
 // Inventory has the kinds of keys of signin.
 var Inventory = inventory.Kinds{
@@ -50,6 +53,7 @@ var Inventory = inventory.Kinds{
 		Replacement: "add a new factor; then warder factor remove", Find: factor.FindExposed,
 	}},
 	"sessions": inventory.None, "issuers": inventory.None, "oauth": inventory.None,
+	"endpoints": inventory.None, // a secret ID is stored as a hash, and an endpoint's key opens nothing without its certificate
 }
 
 // New returns the features with which callers prove who they are.
@@ -87,6 +91,7 @@ func New(n *feature.Node, certificates *mtls.Authenticator, sessions *session.St
 			Authenticators: []access.Authenticator{person.New(factors)},
 		},
 		oauthParts(n, certificates, issuers),
+		endpointParts(n, sessions, issuers),
 	}
 }
 
@@ -113,7 +118,7 @@ func RequestEvidence(r *http.Request) access.Evidence {
 	if evidence := dpop.NewEvidence(r); evidence != nil {
 		return evidence
 	}
-	return bearer.NewEvidence(mtls.FromRequest(r), r.Header["Authorization"])
+	return bearer.NewEvidence(mtls.FromRPC(r), r.Header["Authorization"])
 }
 
 // ConnContext remembers a TLS connection, so that [Connection] finds it. It is for http.Server.

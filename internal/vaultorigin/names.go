@@ -4,7 +4,10 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
+	"slices"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"warder/internal/lazy"
 )
@@ -31,6 +34,14 @@ func Names(mount, path string) []string {
 		return []string{suffixed}
 	}
 	return []string{plain, suffixed}
+}
+
+// IsPath reports whether a text can be the path of a secret: it is printable, and has no empty part.
+func IsPath(path string) bool {
+	if !utf8.ValidString(path) || strings.ContainsFunc(path, unicode.IsControl) {
+		return false
+	}
+	return !slices.Contains(strings.Split(path, "/"), "")
 }
 
 // NamePrefix returns how the names of all paths in a folder begin.

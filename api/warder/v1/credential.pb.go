@@ -1221,6 +1221,61 @@ func (x *RevealCredentialResponse) GetCreatedAt() *timestamppb.Timestamp {
 	return nil
 }
 
+// VaultCondition says which secret a client of Vault means.
+type VaultCondition struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Such as "secret/prod/db": a secret with another path in Vault counts as missing. Policies see this path.
+	Path string `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
+	// Optional: the request fails with CONFLICT unless Vault's clients see one of these numbers for the active version.
+	Versions      []uint32 `protobuf:"varint,2,rep,packed,name=versions,proto3" json:"versions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *VaultCondition) Reset() {
+	*x = VaultCondition{}
+	mi := &file_warder_v1_credential_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *VaultCondition) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*VaultCondition) ProtoMessage() {}
+
+func (x *VaultCondition) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_credential_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use VaultCondition.ProtoReflect.Descriptor instead.
+func (*VaultCondition) Descriptor() ([]byte, []int) {
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *VaultCondition) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *VaultCondition) GetVersions() []uint32 {
+	if x != nil {
+		return x.Versions
+	}
+	return nil
+}
+
 type RotateCredentialRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
@@ -1241,15 +1296,17 @@ type RotateCredentialRequest struct {
 	// With keep_other_fields: take the other fields from this version, which may be retired. 0 means the active version.
 	KeepFromVersion uint32 `protobuf:"varint,9,opt,name=keep_from_version,json=keepFromVersion,proto3" json:"keep_from_version,omitempty"`
 	// If set, the request fails with CONFLICT if somebody has changed the credential since this revision. 0 means that it must not exist.
-	IfRevision    *uint64         `protobuf:"varint,10,opt,name=if_revision,json=ifRevision,proto3,oneof" json:"if_revision,omitempty"`
-	Metadata      *SecretMetadata `protobuf:"bytes,11,opt,name=metadata,proto3" json:"metadata,omitempty"`
+	IfRevision *uint64         `protobuf:"varint,10,opt,name=if_revision,json=ifRevision,proto3,oneof" json:"if_revision,omitempty"`
+	Metadata   *SecretMetadata `protobuf:"bytes,11,opt,name=metadata,proto3" json:"metadata,omitempty"`
+	// With this, the field warder.vault gives only the keys and types. The new version keeps the rest of the active one's.
+	IfVault       *VaultCondition `protobuf:"bytes,12,opt,name=if_vault,json=ifVault,proto3" json:"if_vault,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RotateCredentialRequest) Reset() {
 	*x = RotateCredentialRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[14]
+	mi := &file_warder_v1_credential_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1261,7 +1318,7 @@ func (x *RotateCredentialRequest) String() string {
 func (*RotateCredentialRequest) ProtoMessage() {}
 
 func (x *RotateCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[14]
+	mi := &file_warder_v1_credential_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1274,7 +1331,7 @@ func (x *RotateCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateCredentialRequest.ProtoReflect.Descriptor instead.
 func (*RotateCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{14}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *RotateCredentialRequest) GetNamespace() string {
@@ -1354,6 +1411,13 @@ func (x *RotateCredentialRequest) GetMetadata() *SecretMetadata {
 	return nil
 }
 
+func (x *RotateCredentialRequest) GetIfVault() *VaultCondition {
+	if x != nil {
+		return x.IfVault
+	}
+	return nil
+}
+
 type RotateCredentialResponse struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	Credential *Credential            `protobuf:"bytes,1,opt,name=credential,proto3" json:"credential,omitempty"`
@@ -1363,13 +1427,15 @@ type RotateCredentialResponse struct {
 	KeyUnproven bool `protobuf:"varint,3,opt,name=key_unproven,json=keyUnproven,proto3" json:"key_unproven,omitempty"`
 	// For the profile "static": until when RestoreSecret can bring the previous version back. Absent if it cannot.
 	RestorableUntil *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=restorable_until,json=restorableUntil,proto3" json:"restorable_until,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// With if_vault: the number that Vault's clients see for the new version.
+	VaultVersion  int64 `protobuf:"varint,5,opt,name=vault_version,json=vaultVersion,proto3" json:"vault_version,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RotateCredentialResponse) Reset() {
 	*x = RotateCredentialResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[15]
+	mi := &file_warder_v1_credential_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1381,7 +1447,7 @@ func (x *RotateCredentialResponse) String() string {
 func (*RotateCredentialResponse) ProtoMessage() {}
 
 func (x *RotateCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[15]
+	mi := &file_warder_v1_credential_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1394,7 +1460,7 @@ func (x *RotateCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateCredentialResponse.ProtoReflect.Descriptor instead.
 func (*RotateCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{15}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *RotateCredentialResponse) GetCredential() *Credential {
@@ -1425,6 +1491,13 @@ func (x *RotateCredentialResponse) GetRestorableUntil() *timestamppb.Timestamp {
 	return nil
 }
 
+func (x *RotateCredentialResponse) GetVaultVersion() int64 {
+	if x != nil {
+		return x.VaultVersion
+	}
+	return 0
+}
+
 type SetCredentialEnvironmentRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
@@ -1437,7 +1510,7 @@ type SetCredentialEnvironmentRequest struct {
 
 func (x *SetCredentialEnvironmentRequest) Reset() {
 	*x = SetCredentialEnvironmentRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[16]
+	mi := &file_warder_v1_credential_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1449,7 +1522,7 @@ func (x *SetCredentialEnvironmentRequest) String() string {
 func (*SetCredentialEnvironmentRequest) ProtoMessage() {}
 
 func (x *SetCredentialEnvironmentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[16]
+	mi := &file_warder_v1_credential_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1462,7 +1535,7 @@ func (x *SetCredentialEnvironmentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetCredentialEnvironmentRequest.ProtoReflect.Descriptor instead.
 func (*SetCredentialEnvironmentRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{16}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SetCredentialEnvironmentRequest) GetNamespace() string {
@@ -1495,7 +1568,7 @@ type SetCredentialEnvironmentResponse struct {
 
 func (x *SetCredentialEnvironmentResponse) Reset() {
 	*x = SetCredentialEnvironmentResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[17]
+	mi := &file_warder_v1_credential_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1507,7 +1580,7 @@ func (x *SetCredentialEnvironmentResponse) String() string {
 func (*SetCredentialEnvironmentResponse) ProtoMessage() {}
 
 func (x *SetCredentialEnvironmentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[17]
+	mi := &file_warder_v1_credential_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1520,7 +1593,7 @@ func (x *SetCredentialEnvironmentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetCredentialEnvironmentResponse.ProtoReflect.Descriptor instead.
 func (*SetCredentialEnvironmentResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{17}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SetCredentialEnvironmentResponse) GetCredential() *Credential {
@@ -1542,7 +1615,7 @@ type HttpHeader struct {
 
 func (x *HttpHeader) Reset() {
 	*x = HttpHeader{}
-	mi := &file_warder_v1_credential_proto_msgTypes[18]
+	mi := &file_warder_v1_credential_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1554,7 +1627,7 @@ func (x *HttpHeader) String() string {
 func (*HttpHeader) ProtoMessage() {}
 
 func (x *HttpHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[18]
+	mi := &file_warder_v1_credential_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1567,7 +1640,7 @@ func (x *HttpHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HttpHeader.ProtoReflect.Descriptor instead.
 func (*HttpHeader) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{18}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *HttpHeader) GetName() string {
@@ -1597,7 +1670,7 @@ type HttpRequest struct {
 
 func (x *HttpRequest) Reset() {
 	*x = HttpRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[19]
+	mi := &file_warder_v1_credential_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1609,7 +1682,7 @@ func (x *HttpRequest) String() string {
 func (*HttpRequest) ProtoMessage() {}
 
 func (x *HttpRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[19]
+	mi := &file_warder_v1_credential_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1622,7 +1695,7 @@ func (x *HttpRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HttpRequest.ProtoReflect.Descriptor instead.
 func (*HttpRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{19}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *HttpRequest) GetMethod() HttpMethod {
@@ -1664,7 +1737,7 @@ type SignWithCredentialRequest struct {
 
 func (x *SignWithCredentialRequest) Reset() {
 	*x = SignWithCredentialRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[20]
+	mi := &file_warder_v1_credential_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1676,7 +1749,7 @@ func (x *SignWithCredentialRequest) String() string {
 func (*SignWithCredentialRequest) ProtoMessage() {}
 
 func (x *SignWithCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[20]
+	mi := &file_warder_v1_credential_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1689,7 +1762,7 @@ func (x *SignWithCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignWithCredentialRequest.ProtoReflect.Descriptor instead.
 func (*SignWithCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{20}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SignWithCredentialRequest) GetNamespace() string {
@@ -1725,7 +1798,7 @@ type SignWithCredentialResponse struct {
 
 func (x *SignWithCredentialResponse) Reset() {
 	*x = SignWithCredentialResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[21]
+	mi := &file_warder_v1_credential_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1737,7 +1810,7 @@ func (x *SignWithCredentialResponse) String() string {
 func (*SignWithCredentialResponse) ProtoMessage() {}
 
 func (x *SignWithCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[21]
+	mi := &file_warder_v1_credential_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1750,7 +1823,7 @@ func (x *SignWithCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignWithCredentialResponse.ProtoReflect.Descriptor instead.
 func (*SignWithCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{21}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SignWithCredentialResponse) GetRequest() *HttpRequest {
@@ -1788,7 +1861,7 @@ type DestroyCredentialVersionRequest struct {
 
 func (x *DestroyCredentialVersionRequest) Reset() {
 	*x = DestroyCredentialVersionRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[22]
+	mi := &file_warder_v1_credential_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1800,7 +1873,7 @@ func (x *DestroyCredentialVersionRequest) String() string {
 func (*DestroyCredentialVersionRequest) ProtoMessage() {}
 
 func (x *DestroyCredentialVersionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[22]
+	mi := &file_warder_v1_credential_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1813,7 +1886,7 @@ func (x *DestroyCredentialVersionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DestroyCredentialVersionRequest.ProtoReflect.Descriptor instead.
 func (*DestroyCredentialVersionRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{22}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *DestroyCredentialVersionRequest) GetNamespace() string {
@@ -1855,7 +1928,7 @@ type DestroyCredentialVersionResponse struct {
 
 func (x *DestroyCredentialVersionResponse) Reset() {
 	*x = DestroyCredentialVersionResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[23]
+	mi := &file_warder_v1_credential_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1867,7 +1940,7 @@ func (x *DestroyCredentialVersionResponse) String() string {
 func (*DestroyCredentialVersionResponse) ProtoMessage() {}
 
 func (x *DestroyCredentialVersionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[23]
+	mi := &file_warder_v1_credential_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1880,7 +1953,7 @@ func (x *DestroyCredentialVersionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DestroyCredentialVersionResponse.ProtoReflect.Descriptor instead.
 func (*DestroyCredentialVersionResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{23}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *DestroyCredentialVersionResponse) GetCredential() *Credential {
@@ -1904,14 +1977,15 @@ type DeleteCredentialRequest struct {
 	// Keep nothing for the recovery window, and destroy what is kept under this name. The credential may be deleted already.
 	Destroy bool `protobuf:"varint,3,opt,name=destroy,proto3" json:"destroy,omitempty"`
 	// If set, the request fails with CONFLICT if somebody has changed the credential since this revision. 0 means that it must not exist.
-	IfRevision    *uint64 `protobuf:"varint,4,opt,name=if_revision,json=ifRevision,proto3,oneof" json:"if_revision,omitempty"`
+	IfRevision    *uint64         `protobuf:"varint,4,opt,name=if_revision,json=ifRevision,proto3,oneof" json:"if_revision,omitempty"`
+	IfVault       *VaultCondition `protobuf:"bytes,5,opt,name=if_vault,json=ifVault,proto3" json:"if_vault,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DeleteCredentialRequest) Reset() {
 	*x = DeleteCredentialRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[24]
+	mi := &file_warder_v1_credential_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1923,7 +1997,7 @@ func (x *DeleteCredentialRequest) String() string {
 func (*DeleteCredentialRequest) ProtoMessage() {}
 
 func (x *DeleteCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[24]
+	mi := &file_warder_v1_credential_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1936,7 +2010,7 @@ func (x *DeleteCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteCredentialRequest.ProtoReflect.Descriptor instead.
 func (*DeleteCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{24}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *DeleteCredentialRequest) GetNamespace() string {
@@ -1967,6 +2041,13 @@ func (x *DeleteCredentialRequest) GetIfRevision() uint64 {
 	return 0
 }
 
+func (x *DeleteCredentialRequest) GetIfVault() *VaultCondition {
+	if x != nil {
+		return x.IfVault
+	}
+	return nil
+}
+
 type DeleteCredentialResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Until when RestoreSecret can undo the deletion. Absent if it cannot.
@@ -1979,7 +2060,7 @@ type DeleteCredentialResponse struct {
 
 func (x *DeleteCredentialResponse) Reset() {
 	*x = DeleteCredentialResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[25]
+	mi := &file_warder_v1_credential_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1991,7 +2072,7 @@ func (x *DeleteCredentialResponse) String() string {
 func (*DeleteCredentialResponse) ProtoMessage() {}
 
 func (x *DeleteCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[25]
+	mi := &file_warder_v1_credential_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2004,7 +2085,7 @@ func (x *DeleteCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteCredentialResponse.ProtoReflect.Descriptor instead.
 func (*DeleteCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{25}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *DeleteCredentialResponse) GetRestorableUntil() *timestamppb.Timestamp {
@@ -2125,7 +2206,11 @@ const file_warder_v1_credential_proto_rawDesc = "" +
 	"\x03tag\x18\x05 \x01(\fH\x00R\x03tag\x88\x01\x01\x129\n" +
 	"\n" +
 	"created_at\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\tcreatedAtB\x06\n" +
-	"\x04_tag\"\xcb\x04\n" +
+	"\x04_tag\"W\n" +
+	"\x0eVaultCondition\x12\x1e\n" +
+	"\x04path\x18\x01 \x01(\tB\n" +
+	"\xbaH\ar\x05 \x01(\x80 R\x04path\x12%\n" +
+	"\bversions\x18\x02 \x03(\rB\t\xbaH\x06\x92\x01\x03\x10\xe8\aR\bversions\"\x81\x05\n" +
 	"\x17RotateCredentialRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x129\n" +
@@ -2139,15 +2224,17 @@ const file_warder_v1_credential_proto_rawDesc = "" +
 	"\vif_revision\x18\n" +
 	" \x01(\x04H\x00R\n" +
 	"ifRevision\x88\x01\x01\x125\n" +
-	"\bmetadata\x18\v \x01(\v2\x19.warder.v1.SecretMetadataR\bmetadataB\x0e\n" +
-	"\f_if_revision\"\xd7\x01\n" +
+	"\bmetadata\x18\v \x01(\v2\x19.warder.v1.SecretMetadataR\bmetadata\x124\n" +
+	"\bif_vault\x18\f \x01(\v2\x19.warder.v1.VaultConditionR\aifVaultB\x0e\n" +
+	"\f_if_revision\"\xfc\x01\n" +
 	"\x18RotateCredentialResponse\x125\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x15.warder.v1.CredentialR\n" +
 	"credential\x12\x1a\n" +
 	"\bwarnings\x18\x02 \x03(\tR\bwarnings\x12!\n" +
 	"\fkey_unproven\x18\x03 \x01(\bR\vkeyUnproven\x12E\n" +
-	"\x10restorable_until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x0frestorableUntil\"\xc4\x01\n" +
+	"\x10restorable_until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x0frestorableUntil\x12#\n" +
+	"\rvault_version\x18\x05 \x01(\x03R\fvaultVersion\"\xc4\x01\n" +
 	"\x1fSetCredentialEnvironmentRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12)\n" +
@@ -2183,13 +2270,14 @@ const file_warder_v1_credential_proto_rawDesc = "" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x15.warder.v1.CredentialR\n" +
 	"credential\x12\x1a\n" +
-	"\bwarnings\x18\x02 \x03(\tR\bwarnings\"\xe1\x01\n" +
+	"\bwarnings\x18\x02 \x03(\tR\bwarnings\"\x97\x02\n" +
 	"\x17DeleteCredentialRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12\x18\n" +
 	"\adestroy\x18\x03 \x01(\bR\adestroy\x12$\n" +
 	"\vif_revision\x18\x04 \x01(\x04H\x00R\n" +
-	"ifRevision\x88\x01\x01B\x0e\n" +
+	"ifRevision\x88\x01\x01\x124\n" +
+	"\bif_vault\x18\x05 \x01(\v2\x19.warder.v1.VaultConditionR\aifVaultB\x0e\n" +
 	"\f_if_revision\"}\n" +
 	"\x18DeleteCredentialResponse\x12E\n" +
 	"\x10restorable_until\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x0frestorableUntil\x12\x1a\n" +
@@ -2236,7 +2324,7 @@ func file_warder_v1_credential_proto_rawDescGZIP() []byte {
 }
 
 var file_warder_v1_credential_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_warder_v1_credential_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
+var file_warder_v1_credential_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
 var file_warder_v1_credential_proto_goTypes = []any{
 	(HttpMethod)(0),                          // 0: warder.v1.HttpMethod
 	(EndpointClass)(0),                       // 1: warder.v1.EndpointClass
@@ -2254,79 +2342,82 @@ var file_warder_v1_credential_proto_goTypes = []any{
 	(*GetCredentialResponse)(nil),            // 13: warder.v1.GetCredentialResponse
 	(*RevealCredentialRequest)(nil),          // 14: warder.v1.RevealCredentialRequest
 	(*RevealCredentialResponse)(nil),         // 15: warder.v1.RevealCredentialResponse
-	(*RotateCredentialRequest)(nil),          // 16: warder.v1.RotateCredentialRequest
-	(*RotateCredentialResponse)(nil),         // 17: warder.v1.RotateCredentialResponse
-	(*SetCredentialEnvironmentRequest)(nil),  // 18: warder.v1.SetCredentialEnvironmentRequest
-	(*SetCredentialEnvironmentResponse)(nil), // 19: warder.v1.SetCredentialEnvironmentResponse
-	(*HttpHeader)(nil),                       // 20: warder.v1.HttpHeader
-	(*HttpRequest)(nil),                      // 21: warder.v1.HttpRequest
-	(*SignWithCredentialRequest)(nil),        // 22: warder.v1.SignWithCredentialRequest
-	(*SignWithCredentialResponse)(nil),       // 23: warder.v1.SignWithCredentialResponse
-	(*DestroyCredentialVersionRequest)(nil),  // 24: warder.v1.DestroyCredentialVersionRequest
-	(*DestroyCredentialVersionResponse)(nil), // 25: warder.v1.DestroyCredentialVersionResponse
-	(*DeleteCredentialRequest)(nil),          // 26: warder.v1.DeleteCredentialRequest
-	(*DeleteCredentialResponse)(nil),         // 27: warder.v1.DeleteCredentialResponse
-	(VersionState)(0),                        // 28: warder.v1.VersionState
-	(*timestamppb.Timestamp)(nil),            // 29: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),              // 30: google.protobuf.Duration
+	(*VaultCondition)(nil),                   // 16: warder.v1.VaultCondition
+	(*RotateCredentialRequest)(nil),          // 17: warder.v1.RotateCredentialRequest
+	(*RotateCredentialResponse)(nil),         // 18: warder.v1.RotateCredentialResponse
+	(*SetCredentialEnvironmentRequest)(nil),  // 19: warder.v1.SetCredentialEnvironmentRequest
+	(*SetCredentialEnvironmentResponse)(nil), // 20: warder.v1.SetCredentialEnvironmentResponse
+	(*HttpHeader)(nil),                       // 21: warder.v1.HttpHeader
+	(*HttpRequest)(nil),                      // 22: warder.v1.HttpRequest
+	(*SignWithCredentialRequest)(nil),        // 23: warder.v1.SignWithCredentialRequest
+	(*SignWithCredentialResponse)(nil),       // 24: warder.v1.SignWithCredentialResponse
+	(*DestroyCredentialVersionRequest)(nil),  // 25: warder.v1.DestroyCredentialVersionRequest
+	(*DestroyCredentialVersionResponse)(nil), // 26: warder.v1.DestroyCredentialVersionResponse
+	(*DeleteCredentialRequest)(nil),          // 27: warder.v1.DeleteCredentialRequest
+	(*DeleteCredentialResponse)(nil),         // 28: warder.v1.DeleteCredentialResponse
+	(VersionState)(0),                        // 29: warder.v1.VersionState
+	(*timestamppb.Timestamp)(nil),            // 30: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),              // 31: google.protobuf.Duration
 }
 var file_warder_v1_credential_proto_depIdxs = []int32{
-	28, // 0: warder.v1.CredentialVersion.state:type_name -> warder.v1.VersionState
-	29, // 1: warder.v1.CredentialVersion.created_at:type_name -> google.protobuf.Timestamp
-	29, // 2: warder.v1.CredentialVersion.retired_at:type_name -> google.protobuf.Timestamp
-	29, // 3: warder.v1.CredentialVersion.destroy_at:type_name -> google.protobuf.Timestamp
-	29, // 4: warder.v1.CredentialVersion.expires_at:type_name -> google.protobuf.Timestamp
+	29, // 0: warder.v1.CredentialVersion.state:type_name -> warder.v1.VersionState
+	30, // 1: warder.v1.CredentialVersion.created_at:type_name -> google.protobuf.Timestamp
+	30, // 2: warder.v1.CredentialVersion.retired_at:type_name -> google.protobuf.Timestamp
+	30, // 3: warder.v1.CredentialVersion.destroy_at:type_name -> google.protobuf.Timestamp
+	30, // 4: warder.v1.CredentialVersion.expires_at:type_name -> google.protobuf.Timestamp
 	3,  // 5: warder.v1.Credential.versions:type_name -> warder.v1.CredentialVersion
-	29, // 6: warder.v1.Credential.created_at:type_name -> google.protobuf.Timestamp
-	29, // 7: warder.v1.Credential.expires_at:type_name -> google.protobuf.Timestamp
-	29, // 8: warder.v1.SecretMetadata.expires_at:type_name -> google.protobuf.Timestamp
+	30, // 6: warder.v1.Credential.created_at:type_name -> google.protobuf.Timestamp
+	30, // 7: warder.v1.Credential.expires_at:type_name -> google.protobuf.Timestamp
+	30, // 8: warder.v1.SecretMetadata.expires_at:type_name -> google.protobuf.Timestamp
 	2,  // 9: warder.v1.PutCredentialRequest.fields:type_name -> warder.v1.SecretField
 	5,  // 10: warder.v1.PutCredentialRequest.metadata:type_name -> warder.v1.SecretMetadata
 	4,  // 11: warder.v1.PutCredentialResponse.credential:type_name -> warder.v1.Credential
 	4,  // 12: warder.v1.ListCredentialsResponse.credentials:type_name -> warder.v1.Credential
 	4,  // 13: warder.v1.GetCredentialResponse.credential:type_name -> warder.v1.Credential
 	2,  // 14: warder.v1.RevealCredentialResponse.fields:type_name -> warder.v1.SecretField
-	28, // 15: warder.v1.RevealCredentialResponse.state:type_name -> warder.v1.VersionState
-	30, // 16: warder.v1.RevealCredentialResponse.ends_in:type_name -> google.protobuf.Duration
-	29, // 17: warder.v1.RevealCredentialResponse.created_at:type_name -> google.protobuf.Timestamp
+	29, // 15: warder.v1.RevealCredentialResponse.state:type_name -> warder.v1.VersionState
+	31, // 16: warder.v1.RevealCredentialResponse.ends_in:type_name -> google.protobuf.Duration
+	30, // 17: warder.v1.RevealCredentialResponse.created_at:type_name -> google.protobuf.Timestamp
 	2,  // 18: warder.v1.RotateCredentialRequest.fields:type_name -> warder.v1.SecretField
-	30, // 19: warder.v1.RotateCredentialRequest.grace:type_name -> google.protobuf.Duration
+	31, // 19: warder.v1.RotateCredentialRequest.grace:type_name -> google.protobuf.Duration
 	5,  // 20: warder.v1.RotateCredentialRequest.metadata:type_name -> warder.v1.SecretMetadata
-	4,  // 21: warder.v1.RotateCredentialResponse.credential:type_name -> warder.v1.Credential
-	29, // 22: warder.v1.RotateCredentialResponse.restorable_until:type_name -> google.protobuf.Timestamp
-	4,  // 23: warder.v1.SetCredentialEnvironmentResponse.credential:type_name -> warder.v1.Credential
-	0,  // 24: warder.v1.HttpRequest.method:type_name -> warder.v1.HttpMethod
-	20, // 25: warder.v1.HttpRequest.headers:type_name -> warder.v1.HttpHeader
-	21, // 26: warder.v1.SignWithCredentialRequest.request:type_name -> warder.v1.HttpRequest
-	21, // 27: warder.v1.SignWithCredentialResponse.request:type_name -> warder.v1.HttpRequest
-	1,  // 28: warder.v1.SignWithCredentialResponse.endpoint_class:type_name -> warder.v1.EndpointClass
-	4,  // 29: warder.v1.DestroyCredentialVersionResponse.credential:type_name -> warder.v1.Credential
-	29, // 30: warder.v1.DeleteCredentialResponse.restorable_until:type_name -> google.protobuf.Timestamp
-	6,  // 31: warder.v1.CredentialService.PutCredential:input_type -> warder.v1.PutCredentialRequest
-	8,  // 32: warder.v1.CredentialService.ListCredentials:input_type -> warder.v1.ListCredentialsRequest
-	10, // 33: warder.v1.CredentialService.ListVaultFolder:input_type -> warder.v1.ListVaultFolderRequest
-	12, // 34: warder.v1.CredentialService.GetCredential:input_type -> warder.v1.GetCredentialRequest
-	14, // 35: warder.v1.CredentialService.RevealCredential:input_type -> warder.v1.RevealCredentialRequest
-	16, // 36: warder.v1.CredentialService.RotateCredential:input_type -> warder.v1.RotateCredentialRequest
-	18, // 37: warder.v1.CredentialService.SetCredentialEnvironment:input_type -> warder.v1.SetCredentialEnvironmentRequest
-	22, // 38: warder.v1.CredentialService.SignWithCredential:input_type -> warder.v1.SignWithCredentialRequest
-	24, // 39: warder.v1.CredentialService.DestroyCredentialVersion:input_type -> warder.v1.DestroyCredentialVersionRequest
-	26, // 40: warder.v1.CredentialService.DeleteCredential:input_type -> warder.v1.DeleteCredentialRequest
-	7,  // 41: warder.v1.CredentialService.PutCredential:output_type -> warder.v1.PutCredentialResponse
-	9,  // 42: warder.v1.CredentialService.ListCredentials:output_type -> warder.v1.ListCredentialsResponse
-	11, // 43: warder.v1.CredentialService.ListVaultFolder:output_type -> warder.v1.ListVaultFolderResponse
-	13, // 44: warder.v1.CredentialService.GetCredential:output_type -> warder.v1.GetCredentialResponse
-	15, // 45: warder.v1.CredentialService.RevealCredential:output_type -> warder.v1.RevealCredentialResponse
-	17, // 46: warder.v1.CredentialService.RotateCredential:output_type -> warder.v1.RotateCredentialResponse
-	19, // 47: warder.v1.CredentialService.SetCredentialEnvironment:output_type -> warder.v1.SetCredentialEnvironmentResponse
-	23, // 48: warder.v1.CredentialService.SignWithCredential:output_type -> warder.v1.SignWithCredentialResponse
-	25, // 49: warder.v1.CredentialService.DestroyCredentialVersion:output_type -> warder.v1.DestroyCredentialVersionResponse
-	27, // 50: warder.v1.CredentialService.DeleteCredential:output_type -> warder.v1.DeleteCredentialResponse
-	41, // [41:51] is the sub-list for method output_type
-	31, // [31:41] is the sub-list for method input_type
-	31, // [31:31] is the sub-list for extension type_name
-	31, // [31:31] is the sub-list for extension extendee
-	0,  // [0:31] is the sub-list for field type_name
+	16, // 21: warder.v1.RotateCredentialRequest.if_vault:type_name -> warder.v1.VaultCondition
+	4,  // 22: warder.v1.RotateCredentialResponse.credential:type_name -> warder.v1.Credential
+	30, // 23: warder.v1.RotateCredentialResponse.restorable_until:type_name -> google.protobuf.Timestamp
+	4,  // 24: warder.v1.SetCredentialEnvironmentResponse.credential:type_name -> warder.v1.Credential
+	0,  // 25: warder.v1.HttpRequest.method:type_name -> warder.v1.HttpMethod
+	21, // 26: warder.v1.HttpRequest.headers:type_name -> warder.v1.HttpHeader
+	22, // 27: warder.v1.SignWithCredentialRequest.request:type_name -> warder.v1.HttpRequest
+	22, // 28: warder.v1.SignWithCredentialResponse.request:type_name -> warder.v1.HttpRequest
+	1,  // 29: warder.v1.SignWithCredentialResponse.endpoint_class:type_name -> warder.v1.EndpointClass
+	4,  // 30: warder.v1.DestroyCredentialVersionResponse.credential:type_name -> warder.v1.Credential
+	16, // 31: warder.v1.DeleteCredentialRequest.if_vault:type_name -> warder.v1.VaultCondition
+	30, // 32: warder.v1.DeleteCredentialResponse.restorable_until:type_name -> google.protobuf.Timestamp
+	6,  // 33: warder.v1.CredentialService.PutCredential:input_type -> warder.v1.PutCredentialRequest
+	8,  // 34: warder.v1.CredentialService.ListCredentials:input_type -> warder.v1.ListCredentialsRequest
+	10, // 35: warder.v1.CredentialService.ListVaultFolder:input_type -> warder.v1.ListVaultFolderRequest
+	12, // 36: warder.v1.CredentialService.GetCredential:input_type -> warder.v1.GetCredentialRequest
+	14, // 37: warder.v1.CredentialService.RevealCredential:input_type -> warder.v1.RevealCredentialRequest
+	17, // 38: warder.v1.CredentialService.RotateCredential:input_type -> warder.v1.RotateCredentialRequest
+	19, // 39: warder.v1.CredentialService.SetCredentialEnvironment:input_type -> warder.v1.SetCredentialEnvironmentRequest
+	23, // 40: warder.v1.CredentialService.SignWithCredential:input_type -> warder.v1.SignWithCredentialRequest
+	25, // 41: warder.v1.CredentialService.DestroyCredentialVersion:input_type -> warder.v1.DestroyCredentialVersionRequest
+	27, // 42: warder.v1.CredentialService.DeleteCredential:input_type -> warder.v1.DeleteCredentialRequest
+	7,  // 43: warder.v1.CredentialService.PutCredential:output_type -> warder.v1.PutCredentialResponse
+	9,  // 44: warder.v1.CredentialService.ListCredentials:output_type -> warder.v1.ListCredentialsResponse
+	11, // 45: warder.v1.CredentialService.ListVaultFolder:output_type -> warder.v1.ListVaultFolderResponse
+	13, // 46: warder.v1.CredentialService.GetCredential:output_type -> warder.v1.GetCredentialResponse
+	15, // 47: warder.v1.CredentialService.RevealCredential:output_type -> warder.v1.RevealCredentialResponse
+	18, // 48: warder.v1.CredentialService.RotateCredential:output_type -> warder.v1.RotateCredentialResponse
+	20, // 49: warder.v1.CredentialService.SetCredentialEnvironment:output_type -> warder.v1.SetCredentialEnvironmentResponse
+	24, // 50: warder.v1.CredentialService.SignWithCredential:output_type -> warder.v1.SignWithCredentialResponse
+	26, // 51: warder.v1.CredentialService.DestroyCredentialVersion:output_type -> warder.v1.DestroyCredentialVersionResponse
+	28, // 52: warder.v1.CredentialService.DeleteCredential:output_type -> warder.v1.DeleteCredentialResponse
+	43, // [43:53] is the sub-list for method output_type
+	33, // [33:43] is the sub-list for method input_type
+	33, // [33:33] is the sub-list for extension type_name
+	33, // [33:33] is the sub-list for extension extendee
+	0,  // [0:33] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_credential_proto_init() }
@@ -2340,15 +2431,15 @@ func file_warder_v1_credential_proto_init() {
 		(*SecretMetadata_NeverExpires)(nil),
 	}
 	file_warder_v1_credential_proto_msgTypes[13].OneofWrappers = []any{}
-	file_warder_v1_credential_proto_msgTypes[14].OneofWrappers = []any{}
-	file_warder_v1_credential_proto_msgTypes[24].OneofWrappers = []any{}
+	file_warder_v1_credential_proto_msgTypes[15].OneofWrappers = []any{}
+	file_warder_v1_credential_proto_msgTypes[25].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_credential_proto_rawDesc), len(file_warder_v1_credential_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   26,
+			NumMessages:   27,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -320,16 +320,22 @@ const (
 	ErrorCause_ERROR_CAUSE_UNKNOWN_DATABASE_ROLE ErrorCause = 3
 	// From SetLimit with keep_exits: an open trade would lose its exit.
 	ErrorCause_ERROR_CAUSE_LOST_EXIT ErrorCause = 4
+	// With ALREADY_EXISTS: the credential of this name has another path in Vault, or none.
+	ErrorCause_ERROR_CAUSE_OTHER_VAULT_PATH ErrorCause = 10
+	// With CONFLICT: the active version is not among VaultCondition.versions.
+	ErrorCause_ERROR_CAUSE_OTHER_VAULT_VERSION ErrorCause = 11
 )
 
 // Enum value maps for ErrorCause.
 var (
 	ErrorCause_name = map[int32]string{
-		0: "ERROR_CAUSE_UNSPECIFIED",
-		1: "ERROR_CAUSE_UNKNOWN_CREDENTIAL",
-		2: "ERROR_CAUSE_UNKNOWN_SYMBOL",
-		3: "ERROR_CAUSE_UNKNOWN_DATABASE_ROLE",
-		4: "ERROR_CAUSE_LOST_EXIT",
+		0:  "ERROR_CAUSE_UNSPECIFIED",
+		1:  "ERROR_CAUSE_UNKNOWN_CREDENTIAL",
+		2:  "ERROR_CAUSE_UNKNOWN_SYMBOL",
+		3:  "ERROR_CAUSE_UNKNOWN_DATABASE_ROLE",
+		4:  "ERROR_CAUSE_LOST_EXIT",
+		10: "ERROR_CAUSE_OTHER_VAULT_PATH",
+		11: "ERROR_CAUSE_OTHER_VAULT_VERSION",
 	}
 	ErrorCause_value = map[string]int32{
 		"ERROR_CAUSE_UNSPECIFIED":           0,
@@ -337,6 +343,8 @@ var (
 		"ERROR_CAUSE_UNKNOWN_SYMBOL":        2,
 		"ERROR_CAUSE_UNKNOWN_DATABASE_ROLE": 3,
 		"ERROR_CAUSE_LOST_EXIT":             4,
+		"ERROR_CAUSE_OTHER_VAULT_PATH":      10,
+		"ERROR_CAUSE_OTHER_VAULT_VERSION":   11,
 	}
 )
 
@@ -583,14 +591,17 @@ const file_warder_v1_error_proto_rawDesc = "" +
 	"\x14REASON_SHUTTING_DOWN\x10=\x12\x1c\n" +
 	"\x18REASON_DEADLINE_EXCEEDED\x10>\x12\x13\n" +
 	"\x0fREASON_CANCELED\x10?\x12\x13\n" +
-	"\x0fREASON_INTERNAL\x10Z*\xaf\x01\n" +
+	"\x0fREASON_INTERNAL\x10Z*\xf6\x01\n" +
 	"\n" +
 	"ErrorCause\x12\x1b\n" +
 	"\x17ERROR_CAUSE_UNSPECIFIED\x10\x00\x12\"\n" +
 	"\x1eERROR_CAUSE_UNKNOWN_CREDENTIAL\x10\x01\x12\x1e\n" +
 	"\x1aERROR_CAUSE_UNKNOWN_SYMBOL\x10\x02\x12%\n" +
 	"!ERROR_CAUSE_UNKNOWN_DATABASE_ROLE\x10\x03\x12\x19\n" +
-	"\x15ERROR_CAUSE_LOST_EXIT\x10\x04B\x1fZ\x1dwarder/api/warder/v1;warderv1b\x06proto3"
+	"\x15ERROR_CAUSE_LOST_EXIT\x10\x04\x12 \n" +
+	"\x1cERROR_CAUSE_OTHER_VAULT_PATH\x10\n" +
+	"\x12#\n" +
+	"\x1fERROR_CAUSE_OTHER_VAULT_VERSION\x10\vB\x1fZ\x1dwarder/api/warder/v1;warderv1b\x06proto3"
 
 var (
 	file_warder_v1_error_proto_rawDescOnce sync.Once

@@ -30,7 +30,7 @@ const (
 type IssuerSettings struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// "kubernetes", "github-actions", "gitlab", "aws", "google", "azure", "spiffe-jwt", "spiffe-x509", "jwt" for other
-	// workloads, or "oidc" for people.
+	// workloads, "approle" for the secret IDs of Vault's clients, or "oidc" for people.
 	Preset string `protobuf:"bytes,1,opt,name=preset,proto3" json:"preset,omitempty"`
 	// The claim "iss" of the tokens, or spiffe://<trust domain>. Some presets have a default.
 	Url string `protobuf:"bytes,2,opt,name=url,proto3" json:"url,omitempty"`
@@ -66,7 +66,9 @@ type IssuerSettings struct {
 	// If it is empty, only linked accounts sign in.
 	PeopleNamespace string `protobuf:"bytes,16,opt,name=people_namespace,json=peopleNamespace,proto3" json:"people_namespace,omitempty"`
 	// For people: linked operators sign in only here. They lose their certificates, and their factors count only as second factors.
-	ProviderOnly  bool `protobuf:"varint,17,opt,name=provider_only,json=providerOnly,proto3" json:"provider_only,omitempty"`
+	ProviderOnly bool `protobuf:"varint,17,opt,name=provider_only,json=providerOnly,proto3" json:"provider_only,omitempty"`
+	// For the preset "approle": what programs send as role_id. Empty means the issuer's name.
+	RoleId        string `protobuf:"bytes,18,opt,name=role_id,json=roleId,proto3" json:"role_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -218,6 +220,13 @@ func (x *IssuerSettings) GetProviderOnly() bool {
 		return x.ProviderOnly
 	}
 	return false
+}
+
+func (x *IssuerSettings) GetRoleId() string {
+	if x != nil {
+		return x.RoleId
+	}
+	return ""
 }
 
 // GroupMapping gives a group to the sessions of the people who are in one of the provider's groups.
@@ -1511,7 +1520,7 @@ var File_warder_v1_issuer_proto protoreflect.FileDescriptor
 
 const file_warder_v1_issuer_proto_rawDesc = "" +
 	"\n" +
-	"\x16warder/v1/issuer.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\x1a\x18warder/v1/identity.proto\"\xbd\x06\n" +
+	"\x16warder/v1/issuer.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\x1a\x18warder/v1/identity.proto\"\xe0\x06\n" +
 	"\x0eIssuerSettings\x12\x1f\n" +
 	"\x06preset\x18\x01 \x01(\tB\a\xbaH\x04r\x02\x18 R\x06preset\x12\x1a\n" +
 	"\x03url\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\x04R\x03url\x12$\n" +
@@ -1534,7 +1543,8 @@ const file_warder_v1_issuer_proto_rawDesc = "" +
 	"\x06scopes\x18\x0e \x03(\tB\x1f\xbaH\x1c\x92\x01\x19\x10\x10\"\x15r\x13(\xff\x012\x0e^[!#-\\[\\]-~]+$R\x06scopes\x12:\n" +
 	"\x06groups\x18\x0f \x03(\v2\x17.warder.v1.GroupMappingB\t\xbaH\x06\x92\x01\x03\x10\x80\x02R\x06groups\x122\n" +
 	"\x10people_namespace\x18\x10 \x01(\tB\a\xbaH\x04r\x02\x18?R\x0fpeopleNamespace\x12#\n" +
-	"\rprovider_only\x18\x11 \x01(\bR\fproviderOnlyB\r\n" +
+	"\rprovider_only\x18\x11 \x01(\bR\fproviderOnly\x12!\n" +
+	"\arole_id\x18\x12 \x01(\tB\b\xbaH\x05r\x03(\xff\x01R\x06roleIdB\r\n" +
 	"\v_single_use\"E\n" +
 	"\fGroupMapping\x12\x1c\n" +
 	"\x04from\x18\x01 \x01(\tB\b\xbaH\x05r\x03(\xff\x01R\x04from\x12\x17\n" +

@@ -30,6 +30,7 @@ func newIssuerCmd(sess *session.Session) *cobra.Command {
 		sess.WithConfirmation(sess.CompleteArg(newIssuerRemoveCmd(sess), "issuer.read", issuerNames), "remove issuer %s and end all its sessions"),
 		newIssuerLinkCmd(sess),
 		sess.WithConfirmation(newIssuerUnlinkCmd(sess), "unlink %[2]s from issuer %[1]s and end the sessions of that link"),
+		newSecretIDCmd(sess),
 	)
 }
 
@@ -178,9 +179,13 @@ func addIssuerRows(t *output.Table, i *warderv1.Issuer) {
 	s := i.GetSettings()
 	t.Row("issuer", output.FullName(i.GetNamespace(), i.GetName()))
 	t.Row("preset", s.GetPreset())
-	t.Row("url", s.GetUrl())
-	t.Row("keys", cmp.Or(s.GetKeysUrl(), "from a file"))
-	t.Row("audience", s.GetAudience())
+	if s.GetPreset() == "approle" {
+		t.Row("role_id", cmp.Or(s.GetRoleId(), i.GetName()))
+	} else {
+		t.Row("url", s.GetUrl())
+		t.Row("keys", cmp.Or(s.GetKeysUrl(), "from a file"))
+		t.Row("audience", s.GetAudience())
+	}
 	for _, condition := range s.GetConditions() {
 		t.Row("requires", condition.GetClaim()+" = "+strings.Join(condition.GetValues(), " or "))
 	}

@@ -39,6 +39,8 @@ Run "warder issuer link" for each workload. A link counts as a condition on sub.
 github-actions and gitlab also need a branch or an environment, such as ref=refs/heads/main or environment=production. To admit all
 branches and pull requests, require 'ref=refs/*' at GitHub, and 'ref_path=refs/*' at GitLab.
 
+The preset approle is for Vault's clients at "warder agent vault". It needs only --identity, and then "warder issuer secret-id add".
+
 The preset oidc is for people and "warder login". Register a native app at your identity provider, with the redirect address
 http://127.0.0.1/callback. Give its --client-id here. With --map-group and --people-namespace, people get their groups from the
 provider, and are created at their first sign-in. Such groups and people never change policies, identities or the cluster, and never
@@ -80,6 +82,7 @@ func newIssuerAddCmd(sess *session.Session) *cobra.Command {
 	f.StringVar(&o.identity, "identity", "", "registered workload or device that accepted tokens sign in as")
 	f.StringArrayVar(&o.conditions, "require", nil, "condition as CLAIM=VALUE; VALUE may end with *; repeat a claim to accept several values")
 	f.StringVar(&o.settings.Audience, "audience", "", `the claim "aud" of the tokens (default https:// and this cluster's trust domain)`)
+	f.StringVar(&o.settings.RoleId, "role-id", "", "for the preset approle: what programs send as role_id (default the issuer's name)")
 	f.StringVar(&o.keysFile, "keys-file", "", "file with a JWK set or a SPIFFE bundle; - is stdin")
 	f.StringVar(&o.settings.KeysUrl, "keys-url", "", "HTTPS address of a JWK set or a SPIFFE bundle endpoint")
 	f.StringVar(&o.caFile, "issuer-ca", "", "file with the CA certificates of the issuer's HTTPS server (default the system's)")
@@ -100,8 +103,9 @@ func newIssuerAddCmd(sess *session.Session) *cobra.Command {
 	command.GroupFlags(cmd, "people",
 		"client-id account-claim public-client-secret map-group groups-claim scope people-namespace provider-only")
 	command.GroupFlags(cmd, "the issuer's keys", "keys-file keys-url issuer-ca")
-	command.GroupFlags(cmd, "workloads", "identity require audience")
-	command.CompleteFlagValues(cmd, "preset", "kubernetes", "github-actions", "gitlab", "aws", "google", "azure", "spiffe-jwt", "spiffe-x509", "jwt", "oidc")
+	command.GroupFlags(cmd, "workloads", "identity require audience role-id")
+	command.CompleteFlagValues(cmd, "preset",
+		"kubernetes", "github-actions", "gitlab", "aws", "google", "azure", "spiffe-jwt", "spiffe-x509", "jwt", "approle", "oidc")
 	cmd.MarkFlagsMutuallyExclusive("audience", "client-id")
 	return command.Require(cmd, "preset")
 }

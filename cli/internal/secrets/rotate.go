@@ -57,6 +57,7 @@ The new key is tried, and the old version is kept for a grace period, as with "w
 func withNewVersion(sess *session.Session, of noun, request *warderv1.RotateCredentialRequest, cmd *cobra.Command) *cobra.Command {
 	var fields fieldFlags
 	var metadata metadataFlags
+	var path vaultPathOptions
 	var grace time.Duration
 	var allowsEmpty, skipsCheck, replaces, yes bool
 	isUpdate := request.GetKeepOtherFields()
@@ -66,7 +67,8 @@ func withNewVersion(sess *session.Session, of noun, request *warderv1.RotateCred
 				return err
 			}
 		}
-		if !fields.isEmpty() || len(request.GetRemoveFields()) == 0 && request.GetKeepFromVersion() == 0 {
+		changesMore := len(request.GetRemoveFields()) > 0 || request.GetKeepFromVersion() != 0 || path.path != ""
+		if !fields.isEmpty() || !changesMore {
 			if request.Fields, err = fields.read(sess); err != nil {
 				return err
 			}
@@ -82,6 +84,9 @@ func withNewVersion(sess *session.Session, of noun, request *warderv1.RotateCred
 		return sess.WithClientAndName(args[0], func(c *session.Client, namespace, name string) error {
 			request.Namespace, request.Name, request.CheckKey = namespace, name, !skipsCheck
 			request.Metadata = metadata.message
+			if err := path.addFirstOrigin(c, request); err != nil {
+				return err
+			}
 			if !isUpdate && !replaces {
 				if err := chooseOtherFields(c, of, request, yes); err != nil {
 					return err
@@ -111,6 +116,9 @@ func withNewVersion(sess *session.Session, of noun, request *warderv1.RotateCred
 	}
 	cmd.Flags().BoolVar(&allowsEmpty, "allow-empty", false, "accept an empty value")
 	command.DurationVar(cmd.Flags(), &grace, "grace", 0, "grace period of the old version (default: chosen by the server)")
+	if of == secret && isUpdate {
+		path.addFlags(cmd)
+	}
 	if of == secret {
 		metadata.add(sess, cmd)
 		return cmd

@@ -54,6 +54,8 @@ func (s *Store) Destroy(ctx context.Context, h Handle, which Selector, now time.
 type Deletion struct {
 	IsFinal    bool    // nothing under the name stays kept
 	IfRevision *uint64 // see [Change]
+	// MustBeUndoable refuses the deletion unless [Store.Restore] can undo it for the whole recovery window.
+	MustBeUndoable bool
 	// Source, if set, reads the source that is deleted with the secret. Its result is kept with the active version, and has no secret.
 	Source func(*kv.Tx) json.RawMessage
 }
@@ -72,6 +74,11 @@ func (s *Store) Delete(ctx context.Context, h Handle, how Deletion, now time.Tim
 }
 
 func (s *Store) deleteIn(tx *kv.Tx, h Handle, how Deletion, now time.Time) (until time.Time, isDone bool, err error) {
+	if how.MustBeUndoable {
+		if err := checkUndoable(tx, h, how, now); err != nil {
+			return until, false, err
+		}
+	}
 	_, err = getUnchanged(tx, h, how.IfRevision)
 	if isMissing := errors.Is(err, keystore.ErrNotFound); how.IsFinal && (err == nil || isMissing) {
 		if count, err := destroyKept(tx, h); err != nil || isMissing && count > 0 {
@@ -117,6 +124,28 @@ func (s *Store) deleteIn(tx *kv.Tx, h Handle, how Deletion, now time.Time) (unti
 		}
 	}
 	return until, true, endTokensAndLeases(tx, h, now)
+}
+
+var errFinalDeletion = problem.Public(problem.PermissionDenied, "a workload may make only a deletion that can be undone",
+	problem.Hint("ask an operator"))
+
+func checkUndoable(tx *kv.Tx, h Handle, how Deletion, now time.Time) error {
+	history, err := ReadHistory(tx, h, now)
+	switch {
+	case err != nil:
+		return err
+	case how.IsFinal:
+		return fmt.Errorf("%w, and this one destroys the secret", errFinalDeletion)
+	case !history.Exists():
+		return keystore.ErrNotFound
+	case history.Profile != Static:
+		return fmt.Errorf("%w, and no copy is kept of a key with the profile %s", errFinalDeletion, history.Profile)
+	case history.Window == 0:
+		return fmt.Errorf("%w, and the cluster has no recovery window; see warder secret recovery-window", errFinalDeletion)
+	case !history.KeepsDeleted():
+		return fmt.Errorf("%w, and too many versions are kept under this name; warder secret destroy makes room", errFinalDeletion)
+	}
+	return nil
 }
 
 // endTokensAndLeases records a credential's deletion for its tokens and leases.

@@ -134,6 +134,9 @@ func checkSameVaultPath(tx *kv.Tx, h Handle, change Change, kept, next Values) e
 		return isGiven
 	})
 	before, err := readOrigin(tx, h, change.From)
+	if before.Mount == "" && !change.CannotRead { // a first path gives this user nothing new
+		return err
+	}
 	if err == nil && len(secrets) > 0 && before.FullPath() != next.Origin().FullPath() {
 		return fmt.Errorf("%w: policies can decide by the path in %s; to change it, also give %s again", ErrInvalid, vaultorigin.Field, strings.Join(secrets, " and "))
 	}

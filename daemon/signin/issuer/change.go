@@ -31,7 +31,7 @@ func (c change) keeps(subject string) bool {
 	if before.Preset != after.Preset || before.URL != after.URL || before.Audience != after.Audience || before.Identity != after.Identity {
 		return false
 	}
-	if !after.People.keepsSessionsOf(before.People) {
+	if before.ClientRoleID() != after.ClientRoleID() || !after.People.keepsSessionsOf(before.People) {
 		return false
 	}
 	known := map[string]string{"sub": subject}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/requests/problem"
 	"warder/internal/issuerpreset"
 	"warder/internal/slicesx"
@@ -44,6 +45,11 @@ func ParseID(text string) (id ID, err error) {
 // String returns "namespace/name".
 func (id ID) String() string { return id.Namespace.String() + "/" + id.Name.String() }
 
+// Resource returns the issuer as policies name it.
+func (id ID) Resource() policy.Resource {
+	return policy.Resource{Type: policy.Issuer, Namespace: id.Namespace, Name: id.Name}
+}
+
 // Issuer is a registered issuer. The message IssuerSettings of the API documents the settings and their defaults.
 type Issuer struct {
 	ID                 ID                 `json:"id"`
@@ -59,6 +65,7 @@ type Issuer struct {
 	SingleUse          bool               `json:"single_use,omitempty"`
 	AccountClaim       string             `json:"account_claim,omitempty"`
 	PublicClientSecret string             `json:"public_client_secret,omitempty"`
+	RoleID             string             `json:"role_id,omitempty"`
 	AddedBy            identity.Principal `json:"added_by"`
 	People             People             `json:"people,omitzero"`
 
@@ -103,7 +110,7 @@ func (i *Issuer) setDefaults(audience string) {
 	switch i.Preset {
 	case OIDC:
 		i.AccountClaim = cmp.Or(i.AccountClaim, issuerpreset.AccountClaim)
-	case SPIFFEX509: // certificates have no audience
+	case SPIFFEX509, AppRole: // only tokens have an audience
 	default:
 		i.Audience = cmp.Or(i.Audience, audience)
 	}
@@ -113,6 +120,12 @@ func (i *Issuer) setDefaults(audience string) {
 func (i *Issuer) validate() error {
 	if _, known := presets()[i.Preset]; !known {
 		return fmt.Errorf("the preset must be one of %v", presetNames())
+	}
+	if i.Preset == AppRole {
+		return i.validateAppRole()
+	}
+	if i.RoleID != "" {
+		return errors.New("only the preset approle has a role ID")
 	}
 	if i.Keys != "" && i.KeysURL != "" {
 		return errors.New("give either the keys or their address")

@@ -23,8 +23,9 @@ const (
 	Azure         Preset = "azure"
 	SPIFFEJWT     Preset = "spiffe-jwt"
 	SPIFFEX509    Preset = "spiffe-x509"
-	JWT           Preset = "jwt"  // any other issuer for workloads
-	OIDC          Preset = "oidc" // an OpenID provider for people
+	AppRole       Preset = "approle" // the secret IDs of Vault's clients, which sign in through an endpoint
+	JWT           Preset = "jwt"     // any other issuer for workloads
+	OIDC          Preset = "oidc"    // an OpenID provider for people
 )
 
 // presetRules are a preset's requirements.
@@ -50,7 +51,7 @@ func presets() map[Preset]presetRules {
 			tenantClaims: []string{"sub", "email", "/google/compute_engine/project_number"}, sharedHosts: []string{"accounts.google.com"},
 		},
 		Azure:     {tenantClaims: []string{"oid", "sub"}, sharedHosts: []string{"sts.windows.net", "login.microsoftonline.com"}},
-		SPIFFEJWT: {}, SPIFFEX509: {}, JWT: {}, OIDC: {},
+		SPIFFEJWT: {}, SPIFFEX509: {}, JWT: {}, OIDC: {}, AppRole: {},
 	}
 }
 

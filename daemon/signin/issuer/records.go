@@ -11,10 +11,11 @@ import (
 
 // The first parts of this package's record keys. All values are JSON.
 const (
-	issuerPrefix = "issuer"        // namespace, name → Issuer
-	linkPrefix   = "issuer-link"   // namespace, name, account → Link
-	changePrefix = "issuer-change" // registration → change
-	usedPrefix   = "issuer-used"   // hash of a token → usedToken
+	issuerPrefix   = "issuer"        // namespace, name → Issuer
+	linkPrefix     = "issuer-link"   // namespace, name, account → Link
+	changePrefix   = "issuer-change" // registration → change
+	usedPrefix     = "issuer-used"   // hash of a token → usedToken
+	secretIDPrefix = "issuer-secret" // namespace, hash of a role ID and a secret → SecretID
 
 	personPrefix      = "issuer-person"   // hash of a provider's URL, subject → person
 	peopleCountPrefix = "issuer-people"   // hash of a provider's URL → a counter

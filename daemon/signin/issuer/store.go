@@ -15,9 +15,11 @@ import (
 	"warder/daemon/core/authorization/identity/registry"
 	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/custody/backup"
+	"warder/daemon/core/lifecycle/upgrade"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/core/storage/kvwrite"
 	"warder/internal/sockets"
+	"warder/internal/version"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -79,12 +81,19 @@ func (s *Store) put(ctx context.Context, issuer Issuer, update func(tx *kv.Tx, s
 		return nil, err
 	}
 	defer s.keys.limit.release(issuer.ID.Namespace)
-	if err := s.keys.fetcher.probe(ctx, &issuer); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrInvalid, err)
+	if issuer.Preset != AppRole {
+		if err := s.keys.fetcher.probe(ctx, &issuer); err != nil {
+			return nil, fmt.Errorf("%w: %w", ErrInvalid, err)
+		}
 	}
 	issuer.AddedAt, issuer.Registration = s.cfg.Clock().UTC(), rand.Text()
 	var stored *Issuer
 	err := kvwrite.Update(ctx, s.cfg.DB, func(tx *kv.Tx) error {
+		if issuer.Preset == AppRole {
+			if err := upgrade.Require(tx, version.Release090, "the preset approle"); err != nil {
+				return err
+			}
+		}
 		others, err := kvjson.List[*Issuer](tx, kv.K(issuerPrefix, issuer.ID.Namespace.String()))
 		if err != nil {
 			return err
@@ -128,6 +137,9 @@ func (i *Issuer) takeKeysOf(next Issuer) error {
 		i.SingleUse != next.SingleUse || i.AccountClaim != next.AccountClaim || i.PublicClientSecret != next.PublicClientSecret ||
 		!slices.EqualFunc(i.Conditions, next.Conditions, isSame) {
 		return fmt.Errorf("%w: %s; only its keys can be replaced, so repeat its other settings, or add --replace", ErrExists, i.ID)
+	}
+	if i.Preset == AppRole {
+		return fmt.Errorf("%w: %s; to change its role ID, add --replace", ErrExists, i.ID)
 	}
 	if !i.People.equals(next.People) {
 		return fmt.Errorf("%w: %s, with other settings for people; add --replace", ErrExists, i.ID)

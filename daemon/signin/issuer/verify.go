@@ -50,14 +50,22 @@ type attempt struct {
 // Verify checks a token or an X.509-SVID, with which the caller asks for a certificate. csr is a PKCS #10 request in DER. For a wrong proof, the
 // error is [ErrRefused].
 func (s *Store) Verify(ctx context.Context, id ID, proof string, csr []byte) (*Verified, error) {
+	presented, err := newAttempt(proof, csr)
+	if err != nil {
+		return nil, err
+	}
+	return s.verify(ctx, id, presented)
+}
+
+func newAttempt(proof string, csr []byte) (attempt, error) {
 	if len(csr) > maxCSR {
-		return nil, ErrRefused
+		return attempt{}, ErrRefused
 	}
 	request, err := pkcs10.Parse(csr)
 	if err != nil {
-		return nil, ErrRefused
+		return attempt{}, ErrRefused
 	}
-	return s.verify(ctx, id, attempt{proof, sha256.Sum256(request.RawSubjectPublicKeyInfo), request})
+	return attempt{proof, sha256.Sum256(request.RawSubjectPublicKeyInfo), request}, nil
 }
 
 // VerifyToken is like Verify for a caller that wants no certificate, as in a token exchange (RFC 8693). It accepts only workloads' tokens.
@@ -87,16 +95,21 @@ func (s *Store) verify(ctx context.Context, id ID, presented attempt) (*Verified
 			return v.Redeem(tx) // a dry run: View discards the changes
 		})
 	}
+	if err != nil {
+		return nil, s.noteRefusal(issuer, err)
+	}
+	return v, nil
+}
+
+// noteRefusal remembers the cause of a refusal for operators, and returns the error.
+func (s *Store) noteRefusal(issuer *Issuer, err error) error {
 	if refused, ok := errors.AsType[*refusedError](err); ok {
 		s.refusals.add(issuer, refused, s.cfg.Clock())
 		if refused.check == unknownKey {
 			s.unknownKeys.Add(1)
 		}
 	}
-	if err != nil {
-		return nil, err
-	}
-	return v, nil
+	return err
 }
 
 // checkProof checks a proof against v.issuer, and sets v's claims and facts.
@@ -106,6 +119,8 @@ func (s *Store) checkProof(ctx context.Context, v *Verified, presented attempt) 
 	switch {
 	case len(presented.proof) > maxProof:
 		return refusef("the proof is longer than %d bytes", maxProof)
+	case preset == AppRole:
+		return refusef("the preset approle accepts only a secret ID, through warder agent vault")
 	case presented.csr == nil && (preset == OIDC || preset == SPIFFEX509):
 		return refusef("the preset %s needs a certificate request", preset)
 	case preset == SPIFFEX509:

@@ -136,7 +136,7 @@ func (s *Store) startTx(tx *kv.Tx, r Request, key kv.Key) (pki.Certificate, erro
 	next := record{ID: rand.Text(), Principal: r.Principal, Epoch: r.Epoch, SignIn: r.SignIn}
 	if old.isValid(r.Epoch, s.cfg.Clock()) {
 		// A CSR is not secret. Another caller who submits a copy must not overwrite the session of the key's owner.
-		if old.SignIn.Method != r.SignIn.Method || old.SignIn.Issuer != r.SignIn.Issuer || old.SignIn.Subject != r.SignIn.Subject {
+		if !isSameCaller(old.SignIn, r.SignIn) {
 			return pki.Certificate{}, ErrKeyInUse
 		}
 		next.ID, next.Ends = old.ID, old.Ends
@@ -153,6 +153,13 @@ func (s *Store) startTx(tx *kv.Tx, r Request, key kv.Key) (pki.Certificate, erro
 		next.Ends = certificate.NotAfter
 	}
 	return certificate, kvjson.Put(tx, key, next)
+}
+
+func isSameCaller(a, b identity.SignIn) bool {
+	if a.Method != b.Method || a.Endpoint != b.Endpoint {
+		return false
+	}
+	return a.Issuer == b.Issuer && a.Subject == b.Subject
 }
 
 // deleteExpiredOf deletes the expired sessions of an identity at its limit. Sweep follows the steady clock, which can be days behind.

@@ -93,7 +93,7 @@ type CredentialServiceClient interface {
 	// It also reaches a version that is kept for the recovery window. It refuses the active version of the profile "static".
 	DestroyCredentialVersion(context.Context, *v1.DestroyCredentialVersionRequest) (*v1.DestroyCredentialVersionResponse, error)
 	// DeleteCredential deletes a credential and destroys all its versions. Those of the profile "static" are first kept for the
-	// recovery window: see SecretService.
+	// recovery window: see SecretService. A workload can make only a deletion that can be undone.
 	DeleteCredential(context.Context, *v1.DeleteCredentialRequest) (*v1.DeleteCredentialResponse, error)
 }
 
@@ -306,7 +306,7 @@ type CredentialServiceHandler interface {
 	// It also reaches a version that is kept for the recovery window. It refuses the active version of the profile "static".
 	DestroyCredentialVersion(context.Context, *v1.DestroyCredentialVersionRequest) (*v1.DestroyCredentialVersionResponse, error)
 	// DeleteCredential deletes a credential and destroys all its versions. Those of the profile "static" are first kept for the
-	// recovery window: see SecretService.
+	// recovery window: see SecretService. A workload can make only a deletion that can be undone.
 	DeleteCredential(context.Context, *v1.DeleteCredentialRequest) (*v1.DeleteCredentialResponse, error)
 }
 

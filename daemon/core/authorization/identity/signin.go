@@ -7,6 +7,7 @@ const (
 	MethodCertificate = "certificate"  // a certificate whose key is registered for the identity
 	MethodOIDC        = "oidc"         // a person's ID token
 	MethodJWT         = "jwt"          // a workload's token
+	MethodAppRole     = "approle"      // a workload's secret ID
 	MethodX509SVID    = "x509-svid"    // a certificate of another SPIFFE trust domain
 	MethodSecurityKey = "security-key" // WebAuthn
 	MethodTOTP        = "totp"
@@ -30,7 +31,12 @@ type SignIn struct {
 	Groups MappedGroups `json:"groups,omitempty"`
 	// IsCreated means that the caller is a person whom an issuer has created, and not a registered operator.
 	IsCreated bool `json:"created,omitempty"`
+	// Endpoint is the workload that has got the proof from the caller, and that alone can use the session. It is zero for all others.
+	Endpoint Principal `json:"endpoint,omitzero"`
 }
+
+// IsThroughEndpoint reports whether an endpoint makes the caller's requests.
+func (s SignIn) IsThroughEndpoint() bool { return s.Endpoint != Principal{} }
 
 // IsTemporary reports whether the caller's access comes from a sign-in, and not from a registered key.
 func (s SignIn) IsTemporary() bool { return s.Method != "" && s.Method != MethodCertificate }

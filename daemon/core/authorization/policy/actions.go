@@ -42,13 +42,10 @@ var (
 	PolicyTest               = declare("policy.test", on(Policy, Namespace), operators(), nil, "test what the policies decide for a request")
 	ApprovalApprove          = declare("approval.approve", on(Policy), operators(), nil, "see, approve and reject the requests for which this policy demands approvals")
 	ApprovalBreakGlass       = declare("approval.break-glass", on(Policy), operators(), nil, "skip the approvals that this policy demands; only a permit that names this action gives it")
-	CredentialWrite          = declare("credential.write", on(Credential), operators(), nil, "store a new credential")
 	CredentialRead           = declare("credential.read", on(Credential, Namespace), operatorsAndWorkloads(), pathContext(), "read or list credentials, without their secrets")
 	CredentialReveal         = declare("credential.reveal", on(Credential), operatorsAndWorkloads(), pathContext(), "read the secrets of a credential, or choose where they are sent")
-	CredentialRotate         = declare("credential.rotate", on(Credential), operators(), nil, "replace or check the secrets of a credential, change its settings, or log in with it")
 	CredentialSign           = declare("credential.sign", on(Credential), operatorsAndWorkloads(), signContext(), "sign a request to an exchange")
 	CredentialUse            = declare("credential.use", on(Credential), operatorsAndWorkloads(), signContext(), "send a request to an exchange through the gateway, without seeing its signature")
-	CredentialDelete         = declare("credential.delete", on(Credential), operators(), nil, "delete a credential, or destroy one version")
 	KeyCreate                = declare("key.create", on(Key), operators(), keyContext(), "create a key")
 	KeyRead                  = declare("key.read", on(Key, Namespace), allExceptNodes(), nil, "read or list keys, without their private parts")
 	KeyRotate                = declare("key.rotate", on(Key), operators(), keyContext(), "replace the private key of a key, schedule that, or set its lowest usable version")
@@ -68,6 +65,12 @@ var (
 	TradingResume            = declare("trading.resume", on(Cluster, Namespace, Credential), operators(), nil, "end a halt of trading")
 	LimitWrite               = declare("limit.write", on(Credential), operators(), nil, "set or delete the trading limits of a credential")
 	LimitRead                = declare("limit.read", on(Credential, Namespace), operatorsAndWorkloads(), nil, "read or list trading limits, and list halts of trading")
+
+	CredentialWrite  = declare("credential.write", on(Credential), operators(), pathContext(), "store a new credential")
+	CredentialRotate = declare("credential.rotate", on(Credential), operators(), pathContext(),
+		"replace or check the secrets of a credential, change its settings, or log in with it")
+	CredentialDelete = declare("credential.delete", on(Credential), operators(), pathContext(),
+		"delete a credential, or destroy one version")
 )
 
 // The actions with rules of their own.

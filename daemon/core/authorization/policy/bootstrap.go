@@ -28,5 +28,5 @@ func (r *Request) isByAdministrator() bool {
 // StoreBootstrapPolicy stores the policy [BootstrapText] in a new cluster.
 func StoreBootstrapPolicy(tx *kv.Tx, now time.Time) error {
 	doc := Document{ID: identity.MustName("bootstrap"), Namespace: systemNamespace, Text: BootstrapText}
-	return usage{documents: 1, bytes: doc.put(tx, now, false)}.addToQuota(tx, systemNamespace, false)
+	return usage{documents: 1, bytes: doc.put(tx, now, record{})}.addToQuota(tx, systemNamespace, false)
 }

@@ -35,7 +35,7 @@ func (r *Reviewer) values(attribute string) []string {
 		"context.state":     {"active", "suspended", "revoked", "pending"},
 		"principal.sign_in.method": {
 			identity.MethodCertificate, identity.MethodOIDC, identity.MethodJWT, identity.MethodX509SVID, identity.MethodSecurityKey, identity.MethodTOTP, identity.MethodOAuth,
-			identity.MethodTelegram,
+			identity.MethodTelegram, identity.MethodAppRole,
 		},
 	}[attribute]
 }

@@ -51,11 +51,12 @@ type statement struct {
 	scope    scopeKey
 	mentions conditionReferences
 
-	requirements    Requirements // zero unless the statement is a forbid with @second_factor or @approvals
-	shares          bool         // it is a permit with @share
-	isOnlyForSecret bool         // it is a permit with @only or @share
-	end             time.Time    // of a permit with @until
-	isForWorkloads  bool         // see [Stored.IsForWorkloads]; only set in a partition
+	requirements     Requirements // zero unless the statement is a forbid with @second_factor or @approvals
+	shares           bool         // it is a permit with @share
+	isOnlyForSecret  bool         // it is a permit with @only or @share
+	end              time.Time    // of a permit with @until
+	isForWorkloads   bool         // see [Stored.IsForWorkloads]; only set in a partition
+	hasSecretChanges bool         // likewise for [Stored.HasSecretChanges]
 }
 
 // tree returns the statement's syntax tree. Callers must not modify it.
@@ -112,10 +113,14 @@ func compileAt(old *Set, stored []Stored, now time.Time) *Set {
 		}
 		set.documents[key] = document
 		for _, s := range document.statements {
-			s.isForWorkloads = one.IsForWorkloads
+			s.isForWorkloads, s.hasSecretChanges = one.IsForWorkloads, one.HasSecretChanges
 			p.namesRenewal = p.namesRenewal || s.namesAction(DeviceRenew) // the end of a permit must not open renewal to all
 			if hasEnded := set.period.note(s.end); hasEnded {
 				continue
+			}
+			if s.mentions.vaultPath && !s.hasSecretChanges && s.testsVaultPath() {
+				s.policy, err = s.withoutPathInChanges()
+				p.broken = errors.Join(p.broken, err)
 			}
 			p.all = append(p.all, s)
 			set.readsHost = set.readsHost || hasHostCondition(s.policy)

@@ -15,7 +15,7 @@ const SignInAttribute = "sign_in"
 
 const signInSchema = `// How the principal proved its identity, as principal.sign_in.
 type SignIn = {
-    method: String, // certificate, oidc, jwt, x509-svid, security-key, totp, oauth or telegram
+    method: String, // certificate, oidc, jwt, approle, x509-svid, security-key, totp, oauth or telegram
     issuer: String, // name of the registered issuer; empty if there is none
     subject: String, // the caller's name at that issuer
     factors: Set<String>, // such as security-key or totp, and those that the issuer reports

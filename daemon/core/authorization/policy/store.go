@@ -28,13 +28,16 @@ type Stored struct {
 	Fault    error // why the stored record cannot be decoded, or nil
 	// IsForWorkloads means that its permits for workloads to write count. See [Stored.HasDormantPermits].
 	IsForWorkloads bool
+	// HasSecretChanges means that the rules in secretchanges.go count.
+	HasSecretChanges bool
 }
 
 // record is the stored form of a policy, in JSON. Its key is policy/<namespace>/<name>.
 type record struct {
-	Text           string    `json:"text"`
-	Updated        time.Time `json:"updated"`
-	IsForWorkloads bool      `json:"for_workloads,omitempty"`
+	Text             string    `json:"text"`
+	Updated          time.Time `json:"updated"`
+	IsForWorkloads   bool      `json:"for_workloads,omitempty"`
+	HasSecretChanges bool      `json:"secret_changes,omitempty"`
 }
 
 const (
@@ -204,7 +207,7 @@ func decode(item kv.Item) (Stored, error) {
 		one.Fault = fmt.Errorf("%w: cannot decode the stored policy %s: %w", ErrInvalid, one.fullName(), err)
 		return one, nil
 	}
-	one.Text, one.Updated, one.IsForWorkloads = r.Text, r.Updated, r.IsForWorkloads
+	one.Text, one.Updated, one.IsForWorkloads, one.HasSecretChanges = r.Text, r.Updated, r.IsForWorkloads, r.HasSecretChanges
 	return one, nil
 }
 

@@ -20,7 +20,7 @@ import (
 var workloadActions = []Action{ // by their names, because [Declare] reads this list
 	"credential.write", "credential.rotate", "identity.create", "identity.update", "identity.set-groups",
 	"issuer.add", "issuer.read", "issuer.remove", "policy.write", "policy.read", "limit.write", "device.configure",
-	"device.enrolment-token", "signer.write", "database-role.write", "database-role.read",
+	"device.enrolment-token", "signer.write", "database-role.write", "database-role.read", "credential.delete",
 }
 
 // NeedsWorkloadPermit reports whether a principal of the kind gets the action only under the built-in rules for workloads.
@@ -41,6 +41,9 @@ func (r *Request) breaksWorkloadRules(s statement) bool {
 
 // letsWorkloads reports whether a statement of a set can permit one of the workloadActions to a workload.
 func (s statement) letsWorkloads(action Action) bool {
+	if action == CredentialDelete && !s.hasSecretChanges {
+		return false
+	}
 	return s.isForWorkloads && permitsWorkloads(s.policy, action)
 }
 
@@ -68,11 +71,17 @@ func (d *compiledDocument) permitsWorkloadActions() bool {
 // HasDormantPermits reports whether a policy has permits for workloads that count only once it is stored again. Earlier releases accepted
 // and ignored such a permit if it also named another action, and an upgrade must not give it power.
 func (s Stored) HasDormantPermits() bool {
-	if s.IsForWorkloads || !strings.Contains(s.Text, "Workload") {
+	if !strings.Contains(s.Text, "Workload") && !strings.Contains(s.Text, VaultPathAttribute) {
 		return false
 	}
 	compiled, err := compileDocument(s.Document)
-	return err == nil && compiled.permitsWorkloadActions()
+	if err != nil {
+		return false
+	}
+	if !s.IsForWorkloads && compiled.permitsWorkloadActions() {
+		return true
+	}
+	return !s.HasSecretChanges && compiled.dependsOnSecretChanges()
 }
 
 // demandApproval adds an approval to the decision about a workload's change that loosens. The approvers are those of the policy that permits

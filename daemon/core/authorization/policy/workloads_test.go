@@ -87,6 +87,24 @@ func TestAnUpgradeGivesAStoredPermitNoPower(t *testing.T) {
 	})
 }
 
+func TestAnUpgradeGivesAStoredPolicyNoPowerOverChangesOfSecrets(t *testing.T) {
+	const inFolder = `permit (principal, action, resource) when { context has vault_path && context.vault_path like "secret/*" };`
+	const deletes = `permit (principal is Workload, action in [Action::"credential.reveal", Action::"credential.delete"], resource);`
+	for text, kind := range map[string]identity.Kind{inFolder: identity.Operator, deletes: identity.Workload} {
+		for _, isNew := range []bool{false, true} {
+			stored := policy.Stored{Document: doc(t, "shop/rule", text), IsForWorkloads: true, HasSecretChanges: isNew}
+			set, r := policy.Compile(nil, []policy.Stored{stored}), rotation(t, "shop/job", "shop/db", false)
+			r.Principal.Kind, r.Context = kind, map[string]any{policy.VaultPathAttribute: "secret/db"}
+			for action, want := range map[policy.Action]bool{policy.CredentialReveal: true, policy.CredentialDelete: isNew} {
+				r.Action = action
+				if got := set.Decide(r); got.Allow != want || stored.HasDormantPermits() == isNew {
+					t.Errorf("%s, stored by 0.9.0: %t: %s gives %+v", text, isNew, action, got)
+				}
+			}
+		}
+	}
+}
+
 func TestPoliciesAreWrittenTogetherOrNotAtAll(t *testing.T) {
 	virtualtime.Test(t, func(t *testing.T) {
 		db, _ := keystoretest.Open(t)

@@ -113,7 +113,11 @@ func (s *Store) writeAll(tx *kv.Tx, writes []Write, compiled []*compiledDocument
 		if w.Deletes {
 			tx.Delete(w.key())
 		} else {
-			size := w.put(tx, time.Now(), compiled[i].permitsWorkloadActions())
+			hasSecretChanges, err := compiled[i].getsSecretChanges(tx)
+			if err != nil {
+				return w.failed(err, i)
+			}
+			size := w.put(tx, time.Now(), record{IsForWorkloads: compiled[i].permitsWorkloadActions(), HasSecretChanges: hasSecretChanges})
 			grown = usage{grown.documents + 1, grown.bytes + size}
 		}
 		growth[w.Namespace] = grown
@@ -138,9 +142,10 @@ func (w Write) failed(err error, index int) error {
 	return WriteError{fmt.Errorf("policy %s: %w", w.fullName(), err), index}
 }
 
-// put stores the policy as part of tx, and returns the size of its record.
-func (d Document) put(tx *kv.Tx, now time.Time, isForWorkloads bool) int {
-	value, _ := json.Marshal(record{Text: d.Text, Updated: now.UTC().Truncate(time.Millisecond), IsForWorkloads: isForWorkloads}) // plain fields
+// put stores the policy with the marks of a record as part of tx, and returns the record's size.
+func (d Document) put(tx *kv.Tx, now time.Time, marked record) int {
+	marked.Text, marked.Updated = d.Text, now.UTC().Truncate(time.Millisecond)
+	value, _ := json.Marshal(marked) // plain fields
 	tx.Put(d.key(), value)
 	return len(value)
 }
@@ -176,7 +181,7 @@ func (s *Set) After(writes ...Write) *Set {
 	for _, w := range writes {
 		stored = slices.DeleteFunc(stored, func(one Stored) bool { return one.Namespace == w.Namespace && one.ID == w.ID })
 		if !w.Deletes {
-			stored = append(stored, Stored{Document: w.Document, IsForWorkloads: true})
+			stored = append(stored, Stored{Document: w.Document, IsForWorkloads: true, HasSecretChanges: true})
 		}
 	}
 	return Compile(s, stored)

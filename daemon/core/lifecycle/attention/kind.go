@@ -91,7 +91,7 @@ var descriptions = [kindCount]Description{
 	},
 	KeyEnding: {
 		Name: "key-ending", Receivers: "its namespace",
-		When: "an exchange's key or a secret expires within 14 days",
+		When: "an exchange's key, a secret, or a secret ID that is in use expires within 14 days",
 	},
 	LoginEnding: {
 		Name: "login-ending", Receivers: "its namespace",

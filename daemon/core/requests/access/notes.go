@@ -19,6 +19,9 @@ const (
 // NoteNoCertificate marks the creation of an identity that gets no certificate with it.
 const NoteNoCertificate = "note_no_certificate"
 
+// NoteEndpoint names the workload that has made a request for the caller.
+const NoteEndpoint = "note_endpoint"
+
 // maxNotedOrders is the maximum number of orders that one audit record describes for a batch request.
 const maxNotedOrders = 16
 
@@ -67,6 +70,9 @@ func (g *Grant) auditAttributes() map[string]any {
 	}
 	if len(all) < maxAttributes-1 {
 		note(verify.NoteSignInRun, g.caller.SignIn.Run)
+	}
+	if g.caller.SignIn.IsThroughEndpoint() && len(all) < maxAttributes-1 {
+		note(NoteEndpoint, g.caller.SignIn.Endpoint.String())
 	}
 	if orders := g.target.Orders; len(orders) > 0 { // last, because the orders fill the remaining room
 		all[verify.NoteBatchSize] = int64(len(orders))

@@ -61,6 +61,8 @@ type Operation struct {
 	LimitByAddress bool
 	// EvidenceInMessage returns the token or proof in a request's message. Set this field if Callers == Admitted.
 	EvidenceInMessage func(message any) Evidence
+	// ThroughEndpoint means that an endpoint sends the proof in the message, with its own client certificate.
+	ThroughEndpoint bool
 	// Resolve finds the resource that a request acts on. It runs before authorization and changes nothing.
 	Resolve func(ctx context.Context, caller Caller, message any) (Target, error)
 	// Judge says what kind of change a request is. Every operation that writes has one. Its audit record then has the whole request.

@@ -3,6 +3,7 @@ package access
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net/netip"
@@ -43,6 +44,8 @@ type Config struct {
 	// IsMigrated reports whether the cluster uses the formats that this program writes without asking. It may be nil.
 	IsMigrated func() bool
 	Watcher    Watcher // may be nil
+	// VaultPath returns a credential's path in Vault, or "". It may be nil.
+	VaultPath func(*kv.Tx, policy.Resource) (string, error)
 
 	// Reason returns the name of an error's reason for the audit log, such as "not_found". It is "internal" for unknown errors.
 	Reason func(error) string
@@ -263,6 +266,7 @@ func (p *Pipeline) resolveAndAuthorize(ctx context.Context, g *Grant) error {
 		g.target.Context = nil // invalid facts may be too long for the audit log
 		return p.maskNotFound(g, err)
 	}
+	g.target.Context = g.withVaultPath(ctx, Permission{g.operation.Action, target.Resource, target.Context})
 	if err := g.checkRehearsable(); err != nil {
 		return err
 	}
@@ -282,6 +286,8 @@ func (p *Pipeline) authenticate(ctx context.Context, g *Grant) error {
 		return ErrNotOnSocket
 	case local:
 		return p.identifyCaller(ctx, g, request.Evidence)
+	case operation.ThroughEndpoint:
+		return p.authenticateThroughEndpoint(ctx, g)
 	case operation.Callers == Admitted: // limited first, so that parallel guesses do not get past the limit
 		if err := p.Limiter.AllowAddress(request.Remote.Addr(), ratelimit.Unauthenticated); err != nil {
 			return err
@@ -306,13 +312,16 @@ func (p *Pipeline) authenticate(ctx context.Context, g *Grant) error {
 	if operation.Callers&Registered != 0 {
 		err = p.identifyCaller(ctx, g, request.Evidence)
 	}
-	if err != nil {
+	if err == nil {
+		return nil
+	}
+	if !errors.Is(err, ErrSessionOfEndpoint) { // all clients of an endpoint share its address
 		if limited := p.Limiter.AllowAddress(request.Remote.Addr(), ratelimit.Unauthenticated); limited != nil {
 			return limited
 		}
-		if request.Evidence != nil && p.beyondStalenessBound(operation) {
-			return ErrStale // the certificate or token may be valid on a node that is up to date
-		}
+	}
+	if request.Evidence != nil && p.beyondStalenessBound(operation) {
+		return ErrStale // the certificate or token may be valid on a node that is up to date
 	}
 	return err
 }

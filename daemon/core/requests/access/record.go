@@ -229,6 +229,7 @@ func AuditAttributeKinds() map[string]verify.Kind {
 		verify.NoteDatabaseUser: verify.Text, verify.NoteSerial: verify.Text, NoteAlso: verify.Text, verify.NoteTurnover: verify.Text,
 		verify.NoteVersion: verify.Text, verify.NoteStored: verify.Text, verify.NoteConsumer: verify.Text, NoteNoCertificate: verify.Text,
 		NoteSignerKey: verify.Text, NoteSSHKey: verify.Text, NoteForwards: verify.Text, verify.NoteSignInRun: verify.Text,
+		NoteEndpoint:     verify.Text,
 		verify.NoteAlert: verify.Text, verify.NoteAlertKind: verify.Text, verify.NoteAlertResponse: verify.Text, verify.NoteAlertIdentity: verify.Text,
 		verify.NoteDeletedFrom: verify.Number, verify.NoteDeletedTo: verify.Number, verify.NoteRetention: verify.Text, verify.NoteArchived: verify.Flag,
 	}

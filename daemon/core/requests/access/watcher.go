@@ -22,7 +22,7 @@ type CredentialRequest struct {
 	ID          string
 	Remote      netip.AddrPort
 	Principal   identity.Principal
-	Certificate [sha256.Size]byte // its hash; zero without one
+	Certificate [sha256.Size]byte // its hash; zero without one, and for a session of an endpoint
 	Action      policy.Action
 	Resource    policy.Resource
 	Class       string // of the request to a broker, if there is one
@@ -41,11 +41,15 @@ func (p *Pipeline) tellWatcher(g *Grant, refused error) {
 	if p.Watcher == nil || g.caller.kind != Registered {
 		return
 	}
+	certificate := g.caller.CertificateHash
+	if g.caller.SignIn.IsThroughEndpoint() { // each replica of the endpoint may use it
+		certificate = [sha256.Size]byte{}
+	}
 	tell := func(asked Permission) {
 		if asked.Resource.Type == policy.Credential {
 			class, _ := asked.Context["class"].(string)
 			p.Watcher.SawCredentialRequest(CredentialRequest{
-				ID: g.request.ID, Remote: g.request.Remote, Principal: g.caller.Principal, Certificate: g.caller.CertificateHash,
+				ID: g.request.ID, Remote: g.request.Remote, Principal: g.caller.Principal, Certificate: certificate,
 				Action: asked.Action, Resource: asked.Resource, Class: class, Refusal: refused,
 			})
 		}

@@ -24,6 +24,10 @@ func denial(action policy.Action, kind identity.Kind) error {
 	if !action.NeedsWorkloadPermit(kind) {
 		return ErrDenied
 	}
-	return fmt.Errorf("%w: a workload needs a permit that names Workload and the action, stored by release 0.4.0 or later; "+
-		"it never applies to operators, to %s or to another namespace", ErrDenied, policy.System)
+	since := "0.4.0"
+	if action == policy.CredentialDelete {
+		since = "0.9.0"
+	}
+	return fmt.Errorf("%w: a workload needs a permit that names Workload and the action, stored by release %s or later; "+
+		"it never applies to operators, to %s or to another namespace", ErrDenied, since, policy.System)
 }

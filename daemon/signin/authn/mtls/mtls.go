@@ -50,7 +50,10 @@ type Config struct {
 }
 
 // Authenticator verifies client certificates. It is safe for concurrent use.
-type Authenticator struct{ cfg Config }
+type Authenticator struct {
+	cfg       Config
+	forwarded forwardedCache
+}
 
 // DeviceIssuer knows the certificates of the device CAs. It becomes the [access.Caller.Proof] of their holders.
 type DeviceIssuer interface {
@@ -106,10 +109,20 @@ func FromRequest(r *http.Request) access.Evidence {
 
 // Authenticate implements access.Authenticator. It refuses a certificate with one of this package's errors, or with [session.ErrEnded].
 func (a *Authenticator) Authenticate(ctx context.Context, evidence access.Evidence) (access.Caller, error) {
-	connection, ok := evidence.(*Connection)
-	if !ok {
-		return access.Caller{}, ErrNoCertificate
+	switch presented := evidence.(type) {
+	case forwarded:
+		return a.authenticateForwarded(ctx, presented)
+	case *Connection:
+		caller, err := a.authenticate(ctx, presented)
+		if caller.SignIn.IsThroughEndpoint() {
+			return access.Caller{}, session.ErrEnded
+		}
+		return caller, err
 	}
+	return access.Caller{}, ErrNoCertificate
+}
+
+func (a *Authenticator) authenticate(ctx context.Context, connection *Connection) (access.Caller, error) {
 	now, found := a.cfg.Clock(), connection.verified.Load()
 	if found == nil {
 		var err error

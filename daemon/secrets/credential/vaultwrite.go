@@ -1,0 +1,71 @@
+package credential
+
+import (
+	"context"
+	"slices"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/storage/kvread"
+	"warder/internal/vaultorigin"
+	"warder/keystore"
+	"warder/keystore/kv"
+)
+
+var (
+	// ErrVaultVersion means that a check-and-set has failed.
+	ErrVaultVersion = problem.Public(problem.Conflict, "the secret's active version has another number in Vault",
+		problem.Cause(warderv1.ErrorCause_ERROR_CAUSE_OTHER_VAULT_VERSION))
+	// ErrNameTaken is [ErrExists] for a name that a secret with another path in Vault has.
+	ErrNameTaken = problem.Public(problem.AlreadyExists, "the credential already exists",
+		problem.Cause(warderv1.ErrorCause_ERROR_CAUSE_OTHER_VAULT_PATH))
+)
+
+// VaultCondition says which secret a client of Vault means. The zero value accepts any.
+type VaultCondition struct {
+	Path string // with its mount
+	// Versions, unless it is empty, must have the number that Vault's clients see for the active version.
+	Versions []uint32
+}
+
+// Check returns [ErrNotFound] unless the active version has the path, and [ErrVaultVersion] unless it has one of the numbers.
+func (c VaultCondition) Check(tx *kv.Tx, h Handle) error {
+	if c.Path == "" {
+		return nil
+	}
+	stored, err := Read(tx, h)
+	if err != nil {
+		return err
+	}
+	if stored.Profile != Static {
+		return h.wrapError(keystore.ErrNotFound)
+	}
+	origin, err := readOrigin(tx, h, 0)
+	if err != nil {
+		return h.wrapError(err)
+	}
+	if origin.FullPath() != c.Path {
+		return h.wrapError(keystore.ErrNotFound)
+	}
+	isActive := func(number uint32) bool { return int64(number) == int64(stored.ActiveVersion())+origin.Offset() }
+	if len(c.Versions) > 0 && !slices.ContainsFunc(c.Versions, isActive) {
+		return ErrVaultVersion
+	}
+	return nil
+}
+
+// OriginFor returns the active version's origin with the keys and types of other values. A client of Vault may write without the right
+// to read, so it cannot keep the count of versions and the metadata itself.
+func (s *Store) OriginFor(ctx context.Context, h Handle, values Values) (vaultorigin.Origin, error) {
+	origin, err := kvread.View(ctx, s.db, func(tx *kv.Tx) (vaultorigin.Origin, error) { return readOrigin(tx, h, 0) })
+	given := values.Origin()
+	origin.Keys, origin.Types = given.Keys, given.Types
+	return origin, h.wrapError(err)
+}
+
+// VaultPathOf is [VaultPathIn] for the active version of a resource.
+func VaultPathOf(tx *kv.Tx, secret policy.Resource) (string, error) {
+	path, _, err := VaultPathIn(tx, Handle{Namespace: secret.Namespace, Name: secret.Name}, 0)
+	return path, err
+}

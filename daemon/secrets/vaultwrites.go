@@ -1,0 +1,74 @@
+package secrets
+
+import (
+	"context"
+	"encoding/json"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/rpc"
+	"warder/daemon/secrets/credential"
+	"warder/internal/vaultorigin"
+	"warder/keystore"
+	"warder/keystore/kv"
+)
+
+// This file has what the writes of CredentialService need for secrets with a path in Vault.
+
+// newSecretTarget resolves a request to store a credential. Policies see the path in its fields.
+func newSecretTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+	target, err := rpc.TargetByName(policy.Credential)(ctx, caller, message)
+	var origin vaultorigin.Origin
+	for _, field := range message.(*warderv1.PutCredentialRequest).GetFields() {
+		if field.GetName() == vaultorigin.Field {
+			origin = vaultorigin.Of(map[string]string{vaultorigin.Field: string(field.GetValue())})
+		}
+	}
+	if origin.Mount != "" {
+		target.Context = map[string]any{policy.VaultPathAttribute: origin.FullPath()}
+	}
+	return target, err
+}
+
+func conditionOf(message any) credential.VaultCondition {
+	condition := message.(interface {
+		GetIfVault() *warderv1.VaultCondition
+	}).GetIfVault()
+	return credential.VaultCondition{Path: condition.GetPath(), Versions: condition.GetVersions()}
+}
+
+// conditionalTarget resolves a change of a credential. If the request has a condition, policies see its path, and nobody is asked to
+// approve a request that does not meet it.
+func (s credentialService) conditionalTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+	target, err := rpc.TargetByName(policy.Credential)(ctx, caller, message)
+	if condition := conditionOf(message); condition.Path != "" {
+		h := credential.Handle{Namespace: target.Resource.Namespace, Name: target.Resource.Name}
+		target.Context = map[string]any{policy.VaultPathAttribute: condition.Path}
+		target.Check = func(access.Caller) error {
+			return s.credentials.ReadEntry(ctx, h, func(tx *kv.Tx, _ keystore.Entry) error { return condition.Check(tx, h) })
+		}
+	}
+	return target, err
+}
+
+// rejudgingIf is [rpc.Rejudging], and also checks the request's condition in the transaction.
+func rejudgingIf(ctx context.Context, message any) context.Context {
+	return kv.WithCheck(ctx, func(tx *kv.Tx) error {
+		if err := conditionOf(message).Check(tx, AuthorizedCredential(ctx)); err != nil {
+			return err
+		}
+		return rpc.GrantOf(ctx).Rejudge(ctx, tx)
+	})
+}
+
+// continueOrigin gives the values the active version's origin, and returns what Vault's clients see added to a version's number.
+func (s credentialService) continueOrigin(ctx context.Context, values credential.Values) (offset int64, _ error) {
+	origin, err := s.credentials.OriginFor(ctx, AuthorizedCredential(ctx), values)
+	if err != nil {
+		return 0, err
+	}
+	record, err := json.Marshal(origin)
+	values[vaultorigin.Field] = keystore.NewSecret(record)
+	return origin.Offset(), err
+}

@@ -1,0 +1,96 @@
+package signin
+
+import (
+	"context"
+	"crypto/hkdf"
+	"crypto/sha256"
+	"fmt"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/lifecycle/upgrade"
+	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/ratelimit"
+	"warder/daemon/core/requests/rpc"
+	"warder/daemon/signin/authn/federated"
+	"warder/daemon/signin/issuer"
+	"warder/daemon/signin/session"
+	"warder/internal/version"
+	"warder/keystore/keyring"
+	"warder/keystore/kv"
+)
+
+// endpointService serves "warder agent vault".
+type endpointService struct {
+	sessions *session.Store
+	derive   keyring.DeriveFunc
+	clock    func() time.Time
+}
+
+func newEndpointService(sessions *session.Store, derive keyring.DeriveFunc, clock func() time.Time) *rpc.Service {
+	s := endpointService{sessions, derive, clock}
+	return rpc.NewService[warderv1connect.EndpointServiceHandler](warderv1connect.NewEndpointServiceHandler, s, rpc.Rows{
+		"GetEndpointKey": {Open: true, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.TargetByCaller(policy.Identity)},
+		"SignInThroughEndpoint": {
+			Callers: access.Admitted, ThroughEndpoint: true, EvidenceInMessage: loginEvidence, Limit: ratelimit.Write, Resolve: loginTarget,
+		},
+		"CheckSession": {Open: true, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.TargetByCaller(policy.Identity)},
+	}).WithFastPaths(rpc.NewFastPath("SignInThroughEndpoint", s.SignInThroughEndpoint), rpc.NewFastPath("CheckSession", s.CheckSession))
+}
+
+func loginEvidence(message any) access.Evidence {
+	request := message.(*warderv1.SignInThroughEndpointRequest)
+	return federated.Login{
+		Namespace: request.GetNamespace(), Proof: request.GetProof(), RoleID: request.GetRoleId(),
+		Issuer: request.GetIssuer(), Role: request.GetRole(), CSR: request.GetCsr(),
+	}
+}
+
+func loginTarget(_ context.Context, caller access.Caller, _ any) (access.Target, error) {
+	id, err := issuer.ParseID(caller.SignIn.Issuer)
+	return access.Target{Resource: id.Resource()}, err
+}
+
+func (s endpointService) GetEndpointKey(ctx context.Context, _ *warderv1.GetEndpointKeyRequest) (*warderv1.GetEndpointKeyResponse, error) {
+	caller := rpc.CallerOf(ctx)
+	if !caller.CanBeEndpoint() {
+		return nil, access.ErrNoEndpoint
+	}
+	shared, err := s.derive("keys of endpoints")
+	if err != nil {
+		return nil, err
+	}
+	key, err := hkdf.Expand(sha256.New, shared[:], fmt.Sprint(caller.Principal, " ", caller.Epoch), len(shared))
+	return &warderv1.GetEndpointKeyResponse{Key: key}, err
+}
+
+func (s endpointService) SignInThroughEndpoint(
+	ctx context.Context, request *warderv1.SignInThroughEndpointRequest,
+) (*warderv1.SignInThroughEndpointResponse, error) {
+	caller := rpc.CallerOf(ctx)
+	login := caller.Proof.(*issuer.Login)
+	certificate, err := s.sessions.Start(ctx, session.Request{
+		Principal: caller.Principal, Epoch: caller.Epoch, CSR: request.GetCsr(), TTL: login.TTL, SignIn: caller.SignIn,
+		InTransaction: func(tx *kv.Tx) error {
+			if err := upgrade.Require(tx, version.Release090, "a sign-in through an endpoint"); err != nil {
+				return err
+			}
+			return login.Redeem(tx)
+		},
+	})
+	if err != nil {
+		return nil, err
+	}
+	return &warderv1.SignInThroughEndpointResponse{
+		Certificate: certificate.DER, Principal: rpc.FromPrincipal(caller.Principal),
+		Ttl: durationpb.New(certificate.NotAfter.Sub(s.clock())),
+	}, nil
+}
+
+func (endpointService) CheckSession(context.Context, *warderv1.CheckSessionRequest) (*warderv1.CheckSessionResponse, error) {
+	return &warderv1.CheckSessionResponse{}, nil
+}
