@@ -13,6 +13,8 @@ import (
 	"warder/daemon/core/authorization/policy"
 )
 
+var webRole = []vaultsource.Role{{Name: "web", Policies: []string{"p0", "p1"}, RoleID: "web", NeedsSecretID: true, MaxTTL: 3600}}
+
 // draft translates policies, which get the names p0, p1 and so on. Package internal/e2e/workloads compares drafts with a real Vault.
 func draft(t *testing.T, roles []vaultsource.Role, texts ...string) (vaultdraft.Drafts, *policy.Set) {
 	t.Helper()
@@ -85,7 +87,7 @@ func TestDraftsPermitWhatVaultPermits(t *testing.T) {
 		{[]string{hcl("secret/* deny; secret/metadata/a/* list")}, "!secret/a/ secret/a/b/", "^$"},
 		{[]string{hcl("transit/decrypt/sops update")}, "!secret/a", "key.decrypt"},
 	} {
-		drafts, set := draft(t, []vaultsource.Role{{Name: "web", Policies: []string{"p0", "p1"}}}, test.policies...)
+		drafts, set := draft(t, webRole, test.policies...)
 		for _, word := range strings.Fields(test.paths) {
 			if path, isRefused := strings.CutPrefix(word, "!"); permits(set, len(test.policies), path) == isRefused {
 				t.Errorf("%q: want %s:\n%v", test.policies, word, drafts.Files)
@@ -102,7 +104,7 @@ func TestLargeDraftsStayValidAndNeverPermitMore(t *testing.T) {
 	for i := range 30 {
 		texts = append(texts, hcl(fmt.Sprintf("old/%d deny", i)))
 	}
-	drafts, set := draft(t, []vaultsource.Role{{Name: "web", Policies: []string{"p0", "p1"}}}, texts...)
+	drafts, set := draft(t, webRole, texts...)
 	if !permits(set, 2, "old/1") || permits(set, 2, "old/0") || permits(set, 3, "old/1") || len(drafts.LeftOut) != 1 {
 		t.Errorf("with many policies: %v", drafts)
 	}

@@ -194,8 +194,15 @@ func TestImportedSecretsComeBackThroughTheAgent(t *testing.T) {
 
 // startVaultAgent serves a folder of teams/kv as the workload, and returns a function that checks the answer for a path below that mount.
 func (f programFixture) startVaultAgent(folder string) func(path, want string) {
-	p := f.start("agent secrets --vault-mount teams/kv=kv-v2 --vault-path " + folder + "=shop --vault-token-file $DIR/token --vault-listen 127.0.0.1:0")
-	f.T.Cleanup(func() { p.stop(); p.expectEnd(0, "") })
+	ask, _ := f.startVaultAgentWith(folder, "")
+	return ask
+}
+
+func (f programFixture) startVaultAgentWith(folder, flags string) (ask func(path, want string), stop func()) {
+	p := f.start("agent secrets --vault-mount teams/kv=kv-v2 --vault-path " + folder + "=shop --vault-token-file $DIR/token" +
+		" --vault-listen 127.0.0.1:0" + flags)
+	stop = func() { p.stop(); p.expectEnd(0, "") }
+	f.T.Cleanup(stop)
 	p.await(&p.stderr, `it serves `+folder+`\*`)
 	address := regexp.MustCompile(`127\.0\.0\.1:\d+`).FindString(p.stderr.String()[strings.Index(p.stderr.String(), "Vault's API"):])
 	return func(path, want string) {
@@ -208,7 +215,7 @@ func (f programFixture) startVaultAgent(folder string) func(path, want string) {
 		defer response.Body.Close()
 		body, _ := io.ReadAll(response.Body)
 		f.Match(path, fmt.Sprint(response.StatusCode, " ", string(body)), []string{want})
-	}
+	}, stop
 }
 
 func TestADeletedSecretStaysDeletedAfterAnImport(t *testing.T) {
@@ -255,7 +262,7 @@ func TestAPolicyNamesAFolderOfVault(t *testing.T) {
 
 		// Whoever may only rotate a secret cannot move it to where they may read it.
 		f.WriteFile("origin", []byte(`{"mount":"teams/kv","path":"prod/old-root"}`))
-		for _, change := range []string{"prod-old-root --field warder.vault=@$DIR/origin", "app --field warder.vault=@$DIR/origin", "prod-db --remove warder.vault"} {
+		for _, change := range []string{"prod-old-root --field warder.vault=@$DIR/origin", "prod-db --remove warder.vault"} {
 			f.Fails("credential update shop/"+change, "to change it, also give")
 		}
 		f.Warder("credential delete shop/prod-eu-db --yes")
@@ -276,15 +283,21 @@ func TestImportDraftsPoliciesAndWorkloadsForApply(t *testing.T) {
 			"/v1/sys/policies/acl":         `{"keys":["prod","no_root","root"]}`,
 			"/v1/sys/policies/acl/prod":    fmt.Sprintf(`{"policy":%q}`, `path "teams/kv/+/prod/*" { capabilities = ["read", "list", "update"] }`),
 			"/v1/sys/policies/acl/no_root": fmt.Sprintf(`{"policy":%q}`, `path "teams/kv/data/prod/root" { capabilities = ["deny"] }`),
-			"/v1/auth/approle/role":        `{"keys":["web"]}`,
+			"/v1/auth/approle/role":        `{"keys":["api","web"]}`,
 			"/v1/auth/approle/role/web":    `{"token_policies":["prod","no_root"],"token_bound_cidrs":["192.0.2.0/24"]}`,
+			"/v1/auth/approle/role/api":    `{"token_policies":["prod"],"bind_secret_id":true,"token_period":60}`,
+
+			"/v1/auth/approle/role/api/role-id": `{"role_id":"0: #ü"}`,
 		}})
 		flags := "teams/kv --drafts " + filepath.Join(f.Dir, "drafts")
-		run(flags+" --dry-run", 0, "policies: 1. Drafted workloads: 1", "!warder apply")
-		run(flags, 0, `left out: policy "prod": path "teams/kv/\+/prod/\*": update`, "role/web: its binding to 192.0.2.0/24", "auth/k8s/", "warder apply")
+		run(flags+" --dry-run", 0, "policies: 1. Drafted workloads: 2. Drafted AppRoles: 1", "!warder apply")
+		run(flags, 0, `left out: policy "prod": path "teams/kv/\+/prod/\*": update`, "role/web: its login.*192.0.2.0/24", "auth/k8s/",
+			"role/api: its periodic tokens", "warder apply", "agent vault: --vault-auth approle=shop --vault-mount")
 		run(flags, 1, "exists")
 		f.Match("the notes", f.ReadFile("drafts/LEFT-OUT.md"), []string{": update"})
-		f.Warder("apply $DIR/drafts --yes", "done: .*policy shop/vault-prod", "done: update workload shop/web")
+		f.Warder("apply $DIR/drafts --yes", "done: .*policy shop/vault-prod", "done: update workload shop/web", "!issuer shop/web")
+		f.Warder("apply $DIR/drafts --check")
+		f.Warder("issuer secret-id add shop/api", "role_id +0: #ü\n")
 		expect := f.startVaultAgent("teams/kv/")
 		for path, want := range map[string]string{"data/prod/db": "^200", "data/prod/root": "^403", "data/test": "^403", "metadata/prod?list=true": `"db","root"`} {
 			expect(path, want)

@@ -28,6 +28,16 @@ service:
   loadBalancerClass: ""
   loadBalancerSourceRanges: []
 
+# Vault's API at https://RELEASE-vault.NAMESPACE.svc:8200. See docs/guides/serve-vault.md.
+vaultEndpoint:
+  enabled: false
+  replicas: 2
+  issuer: "" # NAMESPACE/NAME in Warder, where the service account RELEASE-vault signs in; the ConfigMap warder-ca has the key ca.pem
+  tlsSecret: "" # a Secret with tls.crt and tls.key
+  args: [] # the mounts, such as --vault-auth=approle=shop and --vault-path=secret/=shop
+  resources:
+    requests: {cpu: 100m, memory: 128Mi}
+
 # Choose one seal.
 seal:
   awsKMS:

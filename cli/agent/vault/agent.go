@@ -13,17 +13,22 @@ import (
 	"warder/cli/agent/delivery"
 )
 
+// Engines says what a server mounts.
+type Engines struct {
+	// KV and Transit have the engines by their mounts. The agent connects them to the cluster.
+	KV      map[string]*KV
+	Transit map[string]*Transit
+	// Databases is as in [Server.MountDatabases].
+	Databases map[string]string
+}
+
 // Config says what an [Agent] serves, and where.
 type Config struct {
 	// Address is a loopback address, or unix:///path.
 	Address string
 	// TokenFile has the token that programs must send. The agent creates it if it does not exist.
 	TokenFile string
-	// KV and Transit have the engines by their mounts. The agent connects them to the cluster.
-	KV      map[string]*KV
-	Transit map[string]*Transit
-	// Databases is as in [Server.MountDatabases].
-	Databases map[string]string
+	Engines
 	// Secrets are the credentials in KV and Databases that the source must read at its start.
 	Secrets []string
 	// MaxAge is how long a secret is served that the cluster does not confirm. With 0, that is through any outage.
@@ -74,6 +79,7 @@ func (a *Agent) Run(ctx context.Context) error {
 func (a *Agent) mountKV() error {
 	for mount, engine := range a.config.KV {
 		engine.Credentials, engine.MaxAge = kvCredentials{a.source.Store, a.source.Cluster}, cmp.Or(a.config.MaxAge, client.Forever)
+		engine.imported.forgetMissing(engine.Credentials)
 		if err := a.server.Mount(mount, engine); err != nil {
 			return err
 		}

@@ -32,8 +32,8 @@ func (s *Server) findToken(text string) (_ token, isValid bool) {
 	return token{text, time.Unix(created, 0), time.Unix(ends, 0)}, time.Now().Unix() < ends
 }
 
-// createChild serves clients that work with a short-lived token, such as OpenTofu's provider. It refuses the restrictions that it cannot keep.
-func (s *Server) createChild(_ context.Context, r *Request) (*Response, error) {
+// ChildTTL returns the longest lifetime that a request to auth/token/create asks for. It refuses the restrictions that Warder cannot keep.
+func ChildTTL(r *Request) (time.Duration, error) {
 	var body struct {
 		ID          string
 		Policies    []string
@@ -43,17 +43,27 @@ func (s *Server) createChild(_ context.Context, r *Request) (*Response, error) {
 		Uses        int     `json:"num_uses"`
 	}
 	if err := r.Decode(&body); err != nil {
-		return nil, err
+		return 0, err
 	}
 	if r.Operation != Write || r.Path != "" || body.ID != "" || len(body.Policies) > 0 || body.Period != 0 || body.Uses != 0 {
-		return nil, Unsupported("create tokens with a role, id, policies, period or num_uses; a child has all rights of the agent")
+		return 0, Unsupported("create tokens with a role, id, policies, period or num_uses; a child has all rights of its parent")
 	}
-	now, ttl := time.Now().Unix(), int64(defaultTTL)
+	ttl := seconds(defaultTTL)
 	for _, limit := range []seconds{body.TTL, body.Lease, body.MaxTTL} {
 		if limit > 0 {
-			ttl = min(ttl, int64(limit))
+			ttl = min(ttl, limit)
 		}
 	}
+	return time.Duration(ttl) * time.Second, nil
+}
+
+// createChild serves clients that work with a short-lived token, such as OpenTofu's provider.
+func (s *Server) createChild(_ context.Context, r *Request) (*Response, error) {
+	longest, err := ChildTTL(r)
+	if err != nil {
+		return nil, err
+	}
+	now, ttl := time.Now().Unix(), int64(longest/time.Second)
 	if parent := r.token.ends; !parent.IsZero() {
 		ttl = min(ttl, parent.Unix()-now)
 	}

@@ -29,7 +29,7 @@ type DatabaseUsers interface {
 // and a lease outlasts its restart.
 type databases struct {
 	users  DatabaseUsers
-	secret func(name string) (client.TaggedSecret, error)
+	secret func(ctx context.Context, name string) (client.TaggedSecret, error)
 	roles  map[string]string
 }
 
@@ -50,8 +50,21 @@ func CutDatabasePath(path string) (mount, name string, isStatic bool) {
 
 // MountDatabases serves users of databases. roles maps the paths of [CutDatabasePath] to the full names of roles or of secrets.
 func (s *Server) MountDatabases(users DatabaseUsers, secret func(string) (client.TaggedSecret, error), roles map[string]string) error {
-	d, mounts := databases{users, secret, roles}, map[string][]string{}
-	for path := range roles {
+	d := databases{users, func(_ context.Context, name string) (client.TaggedSecret, error) { return secret(name) }, roles}
+	if err := s.mountDatabases(d); err != nil {
+		return err
+	}
+	for _, folder := range []string{"sys/leases/", "sys/"} { // older clients use the second
+		s.Handle(folder+"renew", d.aboutLease(d.renew))
+		s.Handle(folder+"revoke", d.aboutLease(d.revoke))
+	}
+	s.Handle("sys/leases/lookup", d.aboutLease(d.lookUp))
+	return nil
+}
+
+func (s *Server) mountDatabases(d databases) error {
+	mounts := map[string][]string{}
+	for path := range d.roles {
 		mount, _, _ := CutDatabasePath(path)
 		mounts[mount] = append(mounts[mount], strings.TrimPrefix(path, mount+"/"))
 	}
@@ -60,11 +73,6 @@ func (s *Server) MountDatabases(users DatabaseUsers, secret func(string) (client
 			return err
 		}
 	}
-	for _, folder := range []string{"sys/leases/", "sys/"} { // older clients use the second
-		s.Handle(folder+"renew", d.aboutLease(d.renew))
-		s.Handle(folder+"revoke", d.aboutLease(d.revoke))
-	}
-	s.Handle("sys/leases/lookup", d.aboutLease(d.lookUp))
 	return nil
 }
 
@@ -82,7 +90,7 @@ func (m databaseMount) Serve(ctx context.Context, r *Request) (*Response, error)
 		return nil, Errorf(http.StatusBadRequest, "unknown role: %s", name)
 	}
 	if isStatic {
-		return m.staticCredentials(role)
+		return m.staticCredentials(ctx, role)
 	}
 	user, err := m.users.CreateDatabaseUser(ctx, role)
 	if err != nil {
@@ -95,8 +103,8 @@ func (m databaseMount) Serve(ctx context.Context, r *Request) (*Response, error)
 }
 
 // staticCredentials makes Vault's clients read again after a minute, because a rotation can begin at any time.
-func (d databases) staticCredentials(name string) (*Response, error) {
-	secret, err := d.secret(name)
+func (d databases) staticCredentials(ctx context.Context, name string) (*Response, error) {
+	secret, err := d.secret(ctx, name)
 	if err != nil || secret.Fields["username"] == "" {
 		return nil, cmp.Or[error](err, Errorf(http.StatusBadRequest, "the secret %s has no field username", name))
 	}

@@ -30,7 +30,19 @@ type Credentials interface {
 	List(ctx context.Context, namespace, mount, folder string) ([]string, error)
 }
 
-// KV answers the reads and lists of Vault's key-value engine.
+// kvSource is where a [KV] gets its secrets: from the local agent's memory, or with each caller's own session.
+type kvSource interface {
+	// named returns a version of a credential, or the active one for 0. at returns the active version of the secret with a path.
+	named(ctx context.Context, fullName string, version uint32) (kvSecret, error)
+	at(ctx context.Context, namespace, mount, path string) (kvSecret, error)
+	describe(ctx context.Context, fullName string) (*warderv1.Credential, error)
+	// keys returns paths below a folder, without the folder.
+	keys(ctx context.Context, namespace, mount, folder string) ([]string, error)
+	// created returns when Warder has stored a version.
+	created(context.Context, kvSecret) time.Time
+}
+
+// KV answers the requests of Vault's key-value engine.
 type KV struct {
 	Credentials Credentials
 	IsVersion1  bool
@@ -43,6 +55,8 @@ type KV struct {
 	// MaxAge is how long a list or a secret's metadata is used while the cluster does not answer.
 	MaxAge time.Duration
 
+	direct *Direct // replaces Credentials, and the memory below
+
 	imported     importedPaths
 	lists        memory[[]string]             // by folder
 	descriptions memory[*warderv1.Credential] // by a credential's full name
@@ -52,12 +66,20 @@ type KV struct {
 // kvSecret is a version of a credential as Vault's clients see it.
 type kvSecret struct {
 	client.Secret
-	name   string
-	origin vaultorigin.Origin // zero unless the credential was imported
+	name     string
+	origin   vaultorigin.Origin // zero unless the credential was imported
+	storedAt time.Time          // only from [Direct]
+}
+
+func (k *KV) source() kvSource {
+	if k.direct != nil {
+		return k.direct
+	}
+	return keptSecrets{k}
 }
 
 func newKVSecret(name string, secret client.Secret) kvSecret {
-	return kvSecret{secret, name, vaultorigin.Of(secret.Fields)}
+	return kvSecret{Secret: secret, name: name, origin: vaultorigin.Of(secret.Fields)}
 }
 
 // Type implements [Engine].
@@ -80,7 +102,7 @@ func (k *KV) Paths() []string {
 // Serve implements [Engine].
 func (k *KV) Serve(ctx context.Context, r *Request) (*Response, error) {
 	if r.Operation != Read && r.Operation != List {
-		return nil, Unsupported(`change secrets; use "warder credential"`)
+		return k.change(ctx, r)
 	}
 	folder, endpoint, path := k.split(r.Path)
 	path = folder + path
@@ -155,11 +177,10 @@ func asFolder(path string) string {
 // find returns the active version of the secret at a path.
 func (k *KV) find(ctx context.Context, mount, path string) (kvSecret, error) {
 	if name := k.Listed[path]; name != "" {
-		secret, err := k.Credentials.Get(name)
-		return newKVSecret(name, secret), err
+		return k.source().named(ctx, name, 0)
 	}
 	if namespace := k.namespaceOf(path); namespace != "" {
-		return k.imported.find(ctx, k.Credentials, namespace, mount, path)
+		return k.source().at(ctx, namespace, mount, path)
 	}
 	return kvSecret{}, ErrMissing
 }
@@ -190,9 +211,8 @@ func (k *KV) version(ctx context.Context, active kvSecret, text string) (kvSecre
 	case stored < 1 || stored > int64(active.Version):
 		return kvSecret{}, ErrMissing
 	}
-	secret, err := k.Credentials.Reveal(ctx, active.name, uint32(stored))
-	older := newKVSecret(active.name, secret)
-	if isGone(err) || err == nil && older.number() != number {
+	older, err := k.source().named(ctx, active.name, uint32(stored))
+	if err == nil && older.number() != number {
 		return kvSecret{}, ErrMissing
 	}
 	return older, err
@@ -206,7 +226,19 @@ func isGone(err error) bool {
 func (s kvSecret) number() int64 { return int64(s.Version) + s.origin.Offset() }
 
 func (k *KV) versionMetadata(ctx context.Context, s kvSecret) map[string]any {
-	return map[string]any{"version": s.number(), "created_time": k.created(ctx, s), "deletion_time": "", "destroyed": false, "custom_metadata": s.origin.CustomMetadata}
+	return describeVersion(s.number(), k.created(ctx, s), s.origin.CustomMetadata)
+}
+
+func describeVersion(number int64, created time.Time, custom map[string]string) map[string]any {
+	return map[string]any{"version": number, "created_time": created, "deletion_time": "", "destroyed": false, "custom_metadata": custom}
+}
+
+// created returns when a version was stored, in Vault or else in Warder.
+func (k *KV) created(ctx context.Context, s kvSecret) time.Time {
+	if s.Version == s.origin.StoredAs && !s.origin.Created.IsZero() {
+		return s.origin.Created
+	}
+	return k.source().created(ctx, s)
 }
 
 // describeTimeout is how long a request for metadata waits for the cluster, before it gets only the active version.
@@ -221,7 +253,7 @@ func (k *KV) metadata(ctx context.Context, active kvSecret) *Response {
 	ctx, cancel := context.WithTimeout(ctx, describeTimeout)
 	defer cancel()
 	response, versions := &Response{}, map[int64]version{}
-	credential, _, err := k.describe(ctx, active.name)
+	credential, err := k.source().describe(ctx, active.name)
 	if err != nil {
 		response.Warnings = []string{"Only the active version is listed. The others need the action credential.read: " + toError(err).Message}
 	}
@@ -258,17 +290,12 @@ func (k *KV) list(ctx context.Context, mount, folder string) (*Response, error) 
 		if !strings.HasPrefix(folder, served) {
 			paths = append(paths, served)
 		} else if namespace == k.namespaceOf(folder) {
-			keys, isOld, err := k.lists.get(ctx, folder, k.MaxAge, func(ctx context.Context) ([]string, error) {
-				return k.Credentials.List(ctx, namespace, mount, folder)
-			})
+			keys, err := k.source().keys(ctx, namespace, mount, folder)
 			if err != nil {
 				return nil, err
 			}
 			for _, key := range keys {
 				paths = append(paths, folder+key)
-			}
-			if isOld {
-				paths = append(paths, k.imported.pathsInMemory(k.Credentials)...)
 			}
 		}
 	}

@@ -35,11 +35,15 @@ func (k kvCredentials) Reveal(ctx context.Context, fullName string, version uint
 	defer c.Close()
 	request := &warderv1.RevealCredentialRequest{Namespace: namespace, Name: name, Version: version}
 	reply, err := c.Credentials.RevealCredential(client.Linearizable(client.ForProgram(ctx)), request)
+	return secretOf(reply), err
+}
+
+func secretOf(reply *warderv1.RevealCredentialResponse) client.Secret {
 	secret := client.Secret{Version: reply.GetVersion(), Fields: map[string]string{}}
 	for _, field := range reply.GetFields() {
 		secret.Fields[field.GetName()] = string(field.GetValue())
 	}
-	return secret, err
+	return secret
 }
 
 func (k kvCredentials) Describe(ctx context.Context, fullName string) (*warderv1.Credential, error) {

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"warder/api/client"
+	"warder/cli/internal/input"
 	"warder/internal/vaultorigin"
 )
 
@@ -71,4 +72,48 @@ func (i *importedPaths) pathsInMemory(credentials Credentials) (paths []string) 
 		}
 	}
 	return paths
+}
+
+// HasServed reports whether a client has read a secret from a mapped folder.
+func (e Engines) HasServed(name string) bool {
+	for _, engine := range e.KV {
+		if _, isInMemory := engine.imported.inMemory.Load(name); isInMemory {
+			return true
+		}
+	}
+	return false
+}
+
+// Served returns the secrets that clients have read from mapped folders, sorted.
+func (e Engines) Served() (names []string) {
+	for _, engine := range e.KV {
+		for key := range engine.imported.inMemory.Range {
+			name, _ := key.(string)
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// Resume reports whether a secret that an earlier run has served is in a mapped folder. It then counts as served, if the store
+// that [Listen] gets has it.
+func (e Engines) Resume(name string, secret client.Secret) bool {
+	origin := vaultorigin.Of(secret.Fields)
+	namespace, _ := input.SplitName(name, "")
+	engine := e.KV[origin.Mount]
+	if engine == nil || engine.namespaceOf(origin.Path) != namespace {
+		return false
+	}
+	engine.imported.inMemory.Store(name, origin.Path)
+	return true
+}
+
+func (i *importedPaths) forgetMissing(credentials Credentials) {
+	for key := range i.inMemory.Range {
+		name, _ := key.(string)
+		if _, err := credentials.Get(name); err != nil {
+			i.inMemory.Delete(name)
+		}
+	}
 }

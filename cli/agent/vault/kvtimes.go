@@ -28,10 +28,7 @@ type versionTime struct {
 
 // created returns when a version was stored. The cluster does not send that with the fields. If the agent cannot read the credential's
 // metadata, the result is when it first served the version.
-func (k *KV) created(ctx context.Context, s kvSecret) time.Time {
-	if s.Version == s.origin.StoredAs && !s.origin.Created.IsZero() {
-		return s.origin.Created
-	}
+func (k keptSecrets) created(ctx context.Context, s kvSecret) time.Time {
 	key, now := versionKey{s.name, s.Version, maphash.String(fieldsSeed, fmt.Sprintf("%q", s.Fields))}, time.Now().UTC()
 	value, _ := k.times.LoadOrStore(key, versionTime{created: now, retryAt: now})
 	known, _ := value.(versionTime)
@@ -41,7 +38,7 @@ func (k *KV) created(ctx context.Context, s kvSecret) time.Time {
 	ctx, cancel := context.WithTimeout(ctx, time.Second) // a read from memory must stay quick in an outage
 	defer cancel()
 	known.retryAt = now.Add(refusalMemory)
-	if credential, isOld, err := k.describe(ctx, s.name); err == nil && !isOld {
+	if credential, isOld, err := k.remembered(ctx, s.name); err == nil && !isOld {
 		for _, version := range credential.GetVersions() {
 			if version.GetNumber() == s.Version {
 				known = versionTime{created: version.GetCreatedAt().AsTime()}
@@ -52,6 +49,6 @@ func (k *KV) created(ctx context.Context, s kvSecret) time.Time {
 	return known.created
 }
 
-func (k *KV) describe(ctx context.Context, name string) (_ *warderv1.Credential, isOld bool, _ error) {
+func (k keptSecrets) remembered(ctx context.Context, name string) (_ *warderv1.Credential, isOld bool, _ error) {
 	return k.descriptions.get(ctx, name, k.MaxAge, func(ctx context.Context) (*warderv1.Credential, error) { return k.Credentials.Describe(ctx, name) })
 }

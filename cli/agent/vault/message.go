@@ -1,6 +1,7 @@
 package vault
 
 import (
+	"bytes"
 	"cmp"
 	"crypto/rand"
 	"encoding/json"
@@ -10,6 +11,7 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -29,10 +31,12 @@ type Operation int
 
 // The operations. Vault's clients have several spellings for each.
 const (
-	Other Operation = iota // DELETE, PATCH and unknown methods
+	Other Operation = iota // unknown methods
 	Read                   // GET or HEAD
 	List                   // LIST, or GET with ?list=true
 	Write                  // PUT or POST
+	Patch
+	Delete
 )
 
 // Request is a client's request.
@@ -41,12 +45,15 @@ type Request struct {
 	Mount     string // without slashes at its ends; empty outside the mounts
 	Path      string // below the mount or the handler's path, not escaped
 	Query     url.Values
+	Header    http.Header
+	Token     string // as the client has sent it
 	body      io.ReadCloser
 	token     token
 }
 
 func newRequest(r *http.Request) *Request {
 	request := &Request{Path: strings.TrimPrefix(r.URL.Path, "/v1/"), Query: r.URL.Query(), body: r.Body}
+	request.Header, request.Token = r.Header, tokenOf(r)
 	switch isList, _ := strconv.ParseBool(request.Query.Get("list")); {
 	case r.Method == "LIST", r.Method == http.MethodGet && isList:
 		request.Operation = List
@@ -54,8 +61,34 @@ func newRequest(r *http.Request) *Request {
 		request.Operation = Read
 	case r.Method == http.MethodPut, r.Method == http.MethodPost:
 		request.Operation = Write
+	case r.Method == http.MethodPatch:
+		request.Operation = Patch
+	case r.Method == http.MethodDelete:
+		request.Operation = Delete
 	}
 	return request
+}
+
+// ReadBody reads the whole body now, so that a slow client holds up nothing later. limit is in bytes.
+func (r *Request) ReadBody(limit int64) error {
+	if r.body == http.NoBody {
+		return nil
+	}
+	errTooLong := Errorf(http.StatusRequestEntityTooLarge, "the body is longer than %d KiB", limit>>10)
+	if announced, _ := strconv.ParseInt(r.Header.Get("Content-Length"), 10, 64); announced > limit {
+		return errTooLong
+	}
+	body, err := io.ReadAll(io.LimitReader(r.body, limit+1))
+	switch {
+	case errors.Is(err, os.ErrDeadlineExceeded):
+		return Errorf(http.StatusRequestTimeout, "the body has not arrived in time")
+	case err != nil:
+		return Errorf(http.StatusBadRequest, "the body is incomplete")
+	case int64(len(body)) > limit:
+		return errTooLong
+	}
+	r.body = io.NopCloser(bytes.NewReader(body))
+	return nil
 }
 
 // Decode parses the JSON body into a value. An empty body leaves the value as it is. The error quotes nothing of the body.
@@ -81,8 +114,8 @@ type Response struct {
 	LeaseID       string
 	LeaseDuration int // in seconds
 	Renewable     bool
+	Auth          any
 
-	auth      any
 	mountType string
 	top       map[string]any // members beside "data"
 	isBare    bool           // the body has only the members of top
@@ -141,6 +174,12 @@ func toError(err error) *Error {
 	return &Error{http.StatusForbidden, "permission denied: Warder refuses the agent: " + message}
 }
 
+// StatusOf returns the status that a client gets for an error.
+func StatusOf(err error) int { return toError(err).Status }
+
+// WriteError answers a request with an error in Vault's form.
+func WriteError(w http.ResponseWriter, err error) { write(w, nil, err) }
+
 func write(w http.ResponseWriter, response *Response, err error) {
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Cache-Control", "no-store")
@@ -159,7 +198,7 @@ func write(w http.ResponseWriter, response *Response, err error) {
 	if !response.isBare {
 		body = map[string]any{
 			"request_id": newRequestID(), "lease_id": response.LeaseID, "lease_duration": response.LeaseDuration, "renewable": response.Renewable,
-			"data": response.Data, "warnings": response.Warnings, "auth": response.auth, "wrap_info": nil, "mount_type": response.mountType,
+			"data": response.Data, "warnings": response.Warnings, "auth": response.Auth, "wrap_info": nil, "mount_type": response.mountType,
 		}
 		maps.Copy(body, response.top)
 	}

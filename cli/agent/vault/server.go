@@ -6,13 +6,10 @@
 //	agent, err := vault.Listen(ctx, source, vault.Config{…})
 //	err = agent.Run(ctx)
 //
-// It is a part of "warder agent secrets", and shares that agent's source of secrets:
+// Package vaultendpoint serves the same routes to callers with sessions of their own: see [NewServerWith] and [Direct].
 //
-//	agent, err := vault.Listen(ctx, source, vault.Config{…})
-//	err = agent.Run(ctx)
-//
-// A [Server] checks the token, and answers what clients ask at their start. It passes the other requests to the [Engine] of their mount.
-// Each engine has a file here, and its flags have one in cli/internal/agent.
+// A [Server] asks its [Authenticator] about the token, and answers what clients ask at their start. It passes the other requests to the
+// [Engine] of their mount. Each engine has a file here, and its flags have one in cli/internal/agent.
 package vault
 
 import (
@@ -23,6 +20,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"warder/cli/agent/botproxy"
 )
@@ -43,9 +41,18 @@ type Engine interface {
 // Handler answers a request that has the token. A nil response is status 204. An error is an [*Error], or one of Warder's client.
 type Handler func(context.Context, *Request) (*Response, error)
 
+// Authenticator decides who may call a [Server].
+type Authenticator interface {
+	// LogIn answers a write to auth/MOUNT/login.
+	LogIn(context.Context, *Request) (*Response, error)
+	// Guard checks a request's token, and then calls next.
+	Guard(ctx context.Context, r *Request, next Handler) (*Response, error)
+}
+
 // Server is an http.Handler. Add its engines and handlers before it serves.
 type Server struct {
-	token    string
+	auth     Authenticator
+	token    string // of the local agent
 	started  time.Time
 	mounts   map[string]Engine
 	handlers map[string]Handler
@@ -53,9 +60,16 @@ type Server struct {
 
 // NewServer returns a server for programs that send the token.
 func NewServer(token string) *Server {
-	s := &Server{token: token, started: time.Now(), mounts: map[string]Engine{}, handlers: map[string]Handler{}}
-	s.handleMounts()
+	s := NewServerWith(nil)
+	s.auth, s.token = sharedToken{s}, token
 	s.handleTokens()
+	return s
+}
+
+// NewServerWith returns a server without the routes below auth/token/.
+func NewServerWith(auth Authenticator) *Server {
+	s := &Server{auth: auth, started: time.Now(), mounts: map[string]Engine{}, handlers: map[string]Handler{}}
+	s.handleMounts()
 	return s
 }
 
@@ -97,23 +111,27 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *Server) answer(ctx context.Context, r *http.Request) (*Response, error) {
-	if botproxy.MayComeFromWebPage(r) {
+	if s.token != "" && botproxy.MayComeFromWebPage(r) {
 		return nil, Errorf(http.StatusForbidden, "the agent refuses requests that may come from web pages; call 127.0.0.1 or localhost")
 	}
 	if r.Header.Get("X-Vault-Wrap-TTL") != "" { // the client would pass the secret on as if it were wrapped
 		return nil, Unsupported("wrap responses")
+	}
+	if !utf8.ValidString(r.URL.Path) {
+		return nil, Errorf(http.StatusBadRequest, "invalid path: it is not UTF-8")
 	}
 	request := newRequest(r)
 	if status := s.status(request); status != nil {
 		return status, nil
 	}
 	if isLogin(request) {
-		return s.login(request)
+		return s.auth.LogIn(ctx, request)
 	}
-	var isValid bool
-	if request.token, isValid = s.findToken(tokenOf(r)); !isValid {
-		return nil, errDenied
-	}
+	return s.auth.Guard(ctx, request, s.route)
+}
+
+// route passes a request with a valid token to its handler or its engine.
+func (s *Server) route(ctx context.Context, request *Request) (*Response, error) {
 	if path, rest, found := longestPrefix(s.handlers, request.Path); found {
 		request.Path = rest
 		return s.handlers[path](ctx, request)
@@ -127,7 +145,7 @@ func (s *Server) answer(ctx context.Context, r *http.Request) (*Response, error)
 		return response, err
 	}
 	if first, _, _ := strings.Cut(request.Path, "/"); slices.Contains([]string{"sys", "auth", "identity", "cubbyhole"}, first) {
-		return nil, Unsupported("serve " + request.Path)
+		return nil, Unsupported("serve " + request.Path + `; "warder help from-vault" has Warder's commands`)
 	}
 	return nil, Errorf(http.StatusNotFound, "no handler for route %q: Warder's agent has no such mount", request.Path)
 }

@@ -90,7 +90,7 @@ func renewToken(t token) (*Response, error) {
 
 // issued returns the answer that hands the token to a client. ttl is in seconds.
 func (t token) issued(ttl int64) *Response {
-	return &Response{mountType: "token", auth: map[string]any{
+	return &Response{mountType: "token", Auth: map[string]any{
 		"client_token": t.text, "accessor": tokenAccessor, "token_type": "service", "policies": tokenPolicies, "token_policies": tokenPolicies,
 		"entity_id": "", "metadata": nil, "num_uses": 0, "orphan": t.ends.IsZero(), "renewable": t.ends.IsZero(), "lease_duration": ttl,
 	}}
@@ -102,8 +102,20 @@ func isLogin(r *Request) bool {
 	return r.Operation == Write && len(parts) > 2 && parts[0] == "auth" && slices.Contains(parts[2:], "login")
 }
 
-// login serves programs that always sign in first. Their proof must be the token itself, so nobody learns it here.
-func (s *Server) login(r *Request) (*Response, error) {
+// sharedToken is the [Authenticator] of the local agent, whose clients all have its token.
+type sharedToken struct{ *Server }
+
+// Guard implements [Authenticator].
+func (s sharedToken) Guard(ctx context.Context, r *Request, next Handler) (*Response, error) {
+	var isValid bool
+	if r.token, isValid = s.findToken(r.Token); !isValid {
+		return nil, errDenied
+	}
+	return next(ctx, r)
+}
+
+// LogIn serves programs that always sign in first. Their proof must be the token itself, so nobody learns it here.
+func (s sharedToken) LogIn(_ context.Context, r *Request) (*Response, error) {
 	var proof struct {
 		SecretID      string `json:"secret_id"`
 		JWT, Password string

@@ -119,6 +119,7 @@ expires. The key stays in memory, unless --out asks for a context that other pro
 	cmd.AddCommand(newAgentRunCmd(sess), command.Uses(secretFlags, newAgentSecretsCmd(sess)), command.Uses(secretFlags, newAgentKubernetesCmd(sess)),
 		command.Uses(session.AnonymousFlags+" namespace", newAgentCRLCmd(sess)), command.Uses(secretFlags+" wait-for-approval", newAgentSignCmd(sess)))
 	cmd.AddCommand(command.Uses(secretFlags, newAgentRotateCmd(sess)))
+	cmd.AddCommand(command.Uses(session.CertificateFlags+" sign-in proof namespace", newAgentVaultCmd(sess)))
 	return cmd
 }
 

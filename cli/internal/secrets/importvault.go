@@ -246,6 +246,9 @@ func (v *vaultImport) addRows(t *output.Table) {
 	if len(v.AgentFlags) > 0 {
 		t.AppendText("For Vault's clients, give warder agent secrets: " + output.Safe(shellWords(v.AgentFlags)) + "\n")
 	}
+	if logins := v.Drafts.authFlags(v.cluster.Settings.Namespace); logins != nil {
+		t.AppendText("Or give warder agent vault: " + output.Safe(shellWords(append(logins, v.AgentFlags...))) + "\n")
+	}
 }
 
 func shellWords(words []string) string {

@@ -47,11 +47,22 @@ func (d *vaultDrafts) addText(t *output.Table, isDryRun bool) {
 	if d == nil {
 		return
 	}
-	t.AppendText(fmt.Sprintf("Drafted policies: %d. Drafted workloads: %d.\n", d.Policies, d.Workloads))
+	t.AppendText(fmt.Sprintf("Drafted policies: %d. Drafted workloads: %d. Drafted AppRoles: %d.\n", d.Policies, d.Workloads, d.AppRoles))
 	for _, line := range d.LeftOut {
 		t.AppendText("left out: " + output.Safe(line) + "\n")
 	}
 	if !isDryRun && d.Policies+d.Workloads > 0 {
 		t.AppendText("Read the drafts, and then run: warder apply " + output.Safe(shellWords([]string{d.Directory})) + "\n")
 	}
+}
+
+// authFlags returns the flags with which "agent vault" serves the drafted AppRoles.
+func (d *vaultDrafts) authFlags(namespace string) (flags []string) {
+	if d == nil {
+		return nil
+	}
+	for _, mount := range d.AuthMounts {
+		flags = append(flags, "--vault-auth", mount+"="+namespace)
+	}
+	return flags
 }

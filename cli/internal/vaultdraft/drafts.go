@@ -1,8 +1,9 @@
 // Package vaultdraft translates Vault's policies and AppRoles into files for "warder apply".
 //
-// A policy becomes a Cedar policy for a group, and an AppRole becomes a workload in the groups of its policies. Only the reads and lists of
-// key-value mounts are translated. In Vault, a rule of one policy can override a broader rule of another. So a permit has an exception for
-// the group of each such policy, and no combination of groups may do more than a token with those policies.
+// A policy becomes a Cedar policy for a group, and an AppRole becomes a workload in the groups of its policies, and an issuer.
+// Only the reads and lists of key-value mounts are translated. In Vault, a rule of one policy can override a broader rule of another.
+// So a permit has an exception for the group of each such policy, and no combination of groups may do more than a token with those
+// policies.
 package vaultdraft
 
 import (
@@ -24,6 +25,9 @@ type Drafts struct {
 	Files     map[string]string `json:"-"` // by their paths in the folder
 	Policies  int               `json:"policies"`
 	Workloads int               `json:"workloads"`
+	AppRoles  int               `json:"appRoles"`
+	// AuthMounts are the paths of the AppRoles' mounts, below auth/.
+	AuthMounts []string `json:"authMounts"`
 	// LeftOut names what Vault permits and the drafts do not, and what Vault demands of a sign-in.
 	LeftOut []string `json:"leftOut"`
 }
@@ -32,7 +36,7 @@ const leftOutIntroduction = `# What the drafts leave out
 
 They permit only to read and list key-value secrets in one namespace, and metadata only together with the secret. A list is refused if a rule
 refuses its folder with or without the last slash. The drafts do not know the policies of Vault's entities and groups, or of Sentinel.
-The workloads have no certificate or other way to sign in yet.
+Vault cannot export secret IDs, so store each one with "warder issuer secret-id add".
 
 `
 
@@ -48,7 +52,7 @@ func (d *drafter) groupOf(p *policy) string { return fmt.Sprintf("Group::%q", d.
 
 // Make returns the drafts for a namespace of Warder.
 func Make(access vaultsource.Access, namespace string) Drafts {
-	d, drafts := newDrafter(access, namespace), Drafts{Files: map[string]string{}, LeftOut: []string{}}
+	d, drafts := newDrafter(access, namespace), Drafts{Files: map[string]string{}, AuthMounts: []string{}, LeftOut: []string{}}
 	var allTexts strings.Builder
 	for _, p := range d.policies {
 		if !p.expires.IsZero() {
@@ -81,14 +85,9 @@ func Make(access vaultsource.Access, namespace string) Drafts {
 			notef("all, because a workload can be in only %d groups", maxGroups)
 			continue
 		}
-		if networks := slices.Concat(role.SecretIDCIDRs, role.TokenCIDRs); len(networks) > 0 {
-			notef("its binding to %s; the workload %s can sign in from anywhere", strings.Join(networks, ", "), names[i])
-		}
-		if role.SecretIDUses+role.TokenUses > 0 {
-			notef("its limit on the uses of a secret ID or token")
-		}
 		drafts.Files[path.Join(namespace, "workloads", names[i]+".yaml")] = "groups: [" + strings.Join(groups, ", ") + "]\n"
 		drafts.Workloads++
+		drafts.addAppRole(role, namespace, names[i], notef)
 	}
 	drafts.LeftOut = append(drafts.LeftOut, access.Unread...)
 	drafts.Files["LEFT-OUT.md"] = leftOutIntroduction + "    " + strings.Join(drafts.LeftOut, "\n    ") + "\n"

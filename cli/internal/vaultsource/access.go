@@ -35,6 +35,14 @@ type Role struct {
 	TokenCIDRs    []string `json:"token_bound_cidrs"`
 	SecretIDUses  int      `json:"secret_id_num_uses"`
 	TokenUses     int      `json:"token_num_uses"`
+	// RoleID is empty if Vault does not return it.
+	RoleID string `json:"role_id"`
+	// NeedsSecretID is false if the role ID is enough for a login.
+	NeedsSecretID bool `json:"bind_secret_id"`
+	// These are in seconds. Renewals prolong a token up to MaxTTL, or for ever if it has a Period.
+	MaxTTL         int `json:"token_max_ttl"`
+	ExplicitMaxTTL int `json:"token_explicit_max_ttl"`
+	Period         int `json:"token_period"`
 }
 
 // mount is Vault's description of an engine or an auth method.
@@ -126,12 +134,16 @@ func (c *Client) readRoles(ctx context.Context, mount string, into *Access) erro
 		if err != nil {
 			return err
 		}
+		if !found {
+			continue
+		}
+		if _, err := check(path+"/role-id", c.get(ctx, path+"/role-id", "", &role)); err != nil {
+			return err
+		}
 		if !role.HasNoDefault {
 			role.Policies = append(role.Policies, "default")
 		}
-		if found {
-			into.Roles = append(into.Roles, role)
-		}
+		into.Roles = append(into.Roles, role)
 	}
 	return nil
 }

@@ -7,6 +7,10 @@
 {app.kubernetes.io/name: warder-upgrade, app.kubernetes.io/instance: {{ quote .Release.Name }}}
 {{- end }}
 
+{{- define "warder.vaultLabels" -}}
+{app.kubernetes.io/name: warder-vault, app.kubernetes.io/instance: {{ quote .Release.Name }}}
+{{- end }}
+
 {{- define "warder.hasHooks" -}}
 {{ if and (.Values.upgradeHooks).enabled (eq (.Values.updateStrategy | default "OnDelete") "OnDelete") }}true{{ end }}
 {{- end }}
@@ -16,7 +20,7 @@
 {{- with .Values.image.digest }}@{{ . }}{{ end }}
 {{- end }}
 
-{{/* What the pods of nodes and of hooks share. */}}
+{{/* What all pods share. */}}
 {{- define "warder.podSettings" -}}
 enableServiceLinks: false
 {{- with .Values.priorityClassName }}

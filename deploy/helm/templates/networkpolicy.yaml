@@ -22,6 +22,12 @@ spec:
         - podSelector:
             matchLabels: {{ include "warder.hookLabels" $ }}
     {{- end }}
+    {{- if ($.Values.vaultEndpoint).enabled }}
+    - ports: [{port: 8443}]
+      from:
+        - podSelector:
+            matchLabels: {{ include "warder.vaultLabels" $ }}
+    {{- end }}
     {{- with .apiFrom }}
     - ports: [{port: 8443}]
       from: {{ toJson . }}

@@ -78,10 +78,15 @@ func (f *Fixture) MustSignIn(stub *stubissuer.Issuer, claims ...stubissuer.Claim
 func NewProviderFixture(t *testing.T, prepare ...func(*Node)) (f *Fixture, stub *stubissuer.Issuer, addIssuer string) {
 	f, stub = NewFixtureWithIssuers(t, prepare...), stubissuer.New(t)
 	f.WriteFile("issuer.pem", []byte(stub.CA))
+	f.ConnectAsOperator()
+	return f, stub, "issuer add sso --preset oidc --client-id warder --issuer-ca $DIR/issuer.pem --url " + stub.URL
+}
+
+// ConnectAsOperator gives the node's Operator and Client the certificate that the fixture's commands use.
+func (f *Fixture) ConnectAsOperator() {
 	own, err := tls.X509KeyPair([]byte(f.ReadFile(".config/warder/certificate.pem")), []byte(f.ReadFile(".config/warder/key.pem")))
 	f.Check(err)
 	f.Node.Roots.AppendCertsFromPEM([]byte(f.ReadFile(".config/warder/ca.pem")))
-	f.Node.Operator = f.Node.Caller(t, &own)
-	f.Node.Client = f.Node.Dial(t, f.Node.Operator)
-	return f, stub, "issuer add sso --preset oidc --client-id warder --issuer-ca $DIR/issuer.pem --url " + stub.URL
+	f.Node.Operator = f.Node.Caller(f.T, &own)
+	f.Node.Client = f.Node.Dial(f.T, f.Node.Operator)
 }

@@ -63,7 +63,9 @@ func (r *release) debContents(generated []file) (files.Contents, error) {
 		contents = append(contents, &files.Content{Source: from, Destination: "/" + to, FileInfo: &files.ContentFileInfo{Mode: mode, MTime: r.time}})
 	}
 	add(filepath.Join(r.source, "deploy/systemd/warder.service"), "lib/systemd/system/warder.service", 0o644)
-	add(filepath.Join(r.source, "deploy/systemd/warder-agent.service"), "usr/share/doc/warder/examples/warder-agent.service", 0o644)
+	for _, unit := range []string{"warder-agent.service", "warder-vault.service"} {
+		add(filepath.Join(r.source, "deploy/systemd", unit), "usr/share/doc/warder/examples/"+unit, 0o644)
+	}
 	// The manual keeps its folders, so that its links and the paths in help texts are valid below /usr/share/doc/warder.
 	for _, pattern := range []string{
 		"*.md", "docs/*.md", "docs/*/*.md", "docs/*/*.png", "api/openapi/warder.yaml",

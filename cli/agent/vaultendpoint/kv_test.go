@@ -1,0 +1,307 @@
+package vaultendpoint_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"
+
+	"warder/api/client"
+	warderv1 "warder/api/warder/v1"
+	"warder/internal/testkit/seedtest"
+	"warder/internal/testkit/testnode"
+	"warder/internal/vaultorigin"
+)
+
+const mismatch = "^400 .*check-and-set parameter did not match"
+
+func TestWrites(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		web := f.addRole("web")
+		f.permit("web", "reveal read write rotate delete", "*/app*")
+		r := f.start(mounts + " --vault-mount old=kv-v1 --vault-path old/=shop --vault-path secret/single=shop/single")
+		token := r.logIn(web)
+		for _, step := range [][2]string{
+			{`PATCH secret/data/app/db {"data":{"a":1}}`, "^404"},
+			{`PUT secret/data/app/db {"data":{"a":1},"options":{"cas":1}}`, mismatch},
+			{`PUT secret/data/app/db {"data":{"a b":1,"in":{"x":true}},"options":{"cas":0}}`, `^200 .*"version":1`},
+			{`PUT secret/data/app/db {"data":{"a":1},"options":{"cas":0}}`, mismatch},
+			{`PUT secret/data/app/db {"data":{"a":1},"options":{"cas":2}}`, mismatch},
+			{`PATCH secret/data/app/db {"data":{"a":1},"options":{"cas":2}}`, mismatch},
+			{`PATCH secret/data/app/db {"data":{"in":{"y":"z"},"n":null}}`, `^200 .*"version":2`},
+			{`GET secret/data/app/db`, `"data":\{"a b":1,"in":\{"x":true,"y":"z"\}\}.*"version":2`},
+			{`PUT secret/data/app/db {"data":{"only":""},"options":{"cas":2}}`, `^200 .*"version":3`},
+			{`GET secret/data/app/db`, `"data":\{"only":""\}`},
+			{`GET secret/data/app/db?version=1`, `"data":\{"a b":1,"in":\{"x":true\}\}`},
+			{`GET secret/metadata/app/db`, `"current_version":3.*"versions":\{"1":`},
+
+			// This path has the same usual name in Warder.
+			{`DELETE secret/metadata/app-db`, "^204"},
+			{`PUT secret/data/app-db {"data":{"twin":"1"}}`, `^200 .*"version":1`},
+			{`PUT secret/data/app-db {"data":{"twin":"2"}}`, `^200 .*"version":2`},
+			{`GET secret/data/app/db`, `"data":\{"only":""\}`},
+			{`LIST secret/metadata/app`, `"keys":\["db"\]`},
+
+			{`PUT secret/destroy/app/db {"versions":[1,2]}`, "^405 .*warder secret destroy"},
+			{`PUT secret/destroy/app/db {"versions":[]}`, "^400"},
+			{`PUT secret/destroy/app/db {"versions":["1",2,3]}`, "^204"},
+			{`GET secret/data/app/db`, "^404"},
+			{`PUT secret/undelete/app/db {"versions":[3]}`, "^405 .*warder secret restore"},
+			{`PUT secret/data/app-db {"data":{"twin":"3"}}`, `^200 .*"version":3`},
+			{`DELETE secret/data/app-db`, "^204"},
+			{`GET secret/data/app-db`, "^404"},
+
+			{`PUT old/app-one {"k":"v"}`, "^204"},
+			{`GET old/app-one`, `^200 .*"data":\{"k":"v"\}`},
+			{`DELETE old/app-one`, "^204"},
+			{`GET old/app-one`, "^404"},
+
+			{`PUT secret/data/other {"data":{"a":1}}`, "^403"},
+			{`DELETE secret/data/other`, "^403"},
+			{`PUT secret/data/single {"data":{"a":1}}`, "^405 .*map its folder"},
+			{`PUT secret/data/app//x {"data":{"a":1}}`, "^400 .*invalid path"},
+			{`PUT secret/data/app/x {"a":1}`, "^400 .*no data provided"},
+			{`PUT secret/data/app/x {"data":{"a":"` + strings.Repeat("x", 1<<20+1) + `"}}`, "^400"},
+			{`PUT secret/metadata/app/x {"max_versions":1}`, "^405 .*warder secret annotate"},
+		} {
+			r.expect(token, step[0], step[1])
+		}
+		f.Warder("secret restore shop/app-db")
+		r.expect(token, "GET secret/data/app/db", `"data":\{"only":""\}`)
+
+		var writers sync.WaitGroup
+		for i := range 4 {
+			writers.Go(func() { r.expect(token, fmt.Sprintf(`PATCH secret/data/app/db {"data":{"k%d":1}}`, i), "^200") })
+		}
+		writers.Wait()
+		r.expect(token, "GET secret/data/app/db", `"k0":1,"k1":1,"k2":1,"k3":1`)
+	})
+}
+
+func TestAWriteKeepsVaultsNumbersWithoutTheRightToRead(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		reader, writer := f.newShop(), f.addRole("writer")
+		f.permit("writer", "rotate", "secret/*")
+		f.WriteFile("origin", []byte(`{"mount":"secret","path":"db/old","version":7,"stored_as":1,"custom_metadata":{"team":"a"}}`))
+		f.Pipe("1", "secret put shop/db-old --field k=- --field warder.vault=@$DIR/origin")
+		r := f.start(mounts)
+		token := r.logIn(writer)
+		r.expect(token, `PUT secret/data/db/old {"data":{"k":2},"options":{"cas":1}}`, mismatch)
+		r.expect(token, `PUT secret/data/db/old {"data":{"k":2},"options":{"cas":7}}`, `^200 .*"version":8`)
+		r.expect(token, `PUT secret/data/new {"data":{"k":2}}`, "^403")
+		r.expect(token, "GET secret/data/db/old", "^403")
+		r.expect(r.logIn(reader), "GET secret/data/db/old", `"data":\{"k":2\}.*"team":"a".*"version":8`)
+
+		// The right to create replaces nothing, and stores no second secret at the path.
+		f.permit("writer", "write", "secret/*")
+		r.expect(token, `PUT secret/data/new {"data":{"k":2}}`, "^200")
+		r.expect(token, `PUT secret/data/new {"data":{"k":3}}`, "^403")
+		f.Warder("secret list -n shop", "!new-")
+	})
+}
+
+func TestAWorkloadDeletesOnlyWhatCanBeRestored(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		web, asWeb := f.newShop(), " --yes --context $DIR/web/context.yaml"
+		r := f.start(mounts)
+		token := r.logIn(web)
+		f.Pipe(`permit (principal, action, resource in Namespace::"shop");`, "policy put shop/web -")
+		r.expect(token, "DELETE secret/data/db", "^403 .*names Workload.*0.9.0")
+
+		f.Pipe(`permit (principal is Workload, action in [Action::"credential.delete", Action::"token.issue", Action::"credential.read"],
+			resource);`, "policy put shop/web -")
+		testnode.PutBinanceKey(t, f.Node.Client, "shop", "key", "a-key")
+		f.Fails("credential delete shop/key"+asWeb, "can be undone.*profile binance")
+		f.Fails("credential delete shop/db --destroy"+asWeb, "can be undone")
+		f.Fails("credential destroy shop/db 1"+asWeb, "only operators")
+		f.Warder("secret recovery-window 0s --yes")
+		r.expect(token, "DELETE secret/metadata/db", "^403 .*no recovery window")
+		f.Warder("secret recovery-window 1d --yes")
+		r.expect(token, "DELETE secret/metadata/db", "^204")
+		f.Warder("secret restore shop/db")
+		f.Warder("secret get shop/db password", testnode.CanarySecret)
+	})
+}
+
+func TestAPolicyAboutAFolderCoversEachChange(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		f.newShop()
+		f.Pipe("2", "secret update shop/db --field password=-")
+		f.Pipe("1", "secret put shop/db-late --field password=-")
+		f.Pipe(`forbid (principal, action in [Action::"credential.write", Action::"credential.rotate", Action::"credential.delete"],
+			resource) when { context.vault_path like "secret/db*" };`, "policy put system/frozen -")
+		f.WriteFile("value", []byte("3"))
+		for _, command := range []string{
+			"update shop/db --field password=@$DIR/value", "restore shop/db --version 1", "annotate shop/db --owner x",
+			"delete shop/db --yes", "destroy shop/db 1 --yes", "put shop/db-2 --field password=@$DIR/value --vault-path secret/db/2",
+			"update shop/db-late --vault-path secret/db/late",
+		} {
+			f.Fails("secret "+command, "system/frozen")
+		}
+		f.Warder("secret update shop/db-late --field password=@$DIR/value")
+	})
+}
+
+func TestAStoredSecretCanGetAPath(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		web := f.newShop()
+		f.Pipe("late", "secret put shop/db-late --field password=-")
+		r := f.start(mounts)
+		token := r.logIn(web)
+		r.expect(token, "GET secret/data/db/late", "^404")
+		f.Fails("secret update shop/db-late --vault-path secret/other", "name it shop/other")
+		f.Warder("secret update shop/db-late --vault-path secret/db/late")
+		r.expect(token, "GET secret/data/db/late", `^200 .*"data":\{"password":"late"\}`)
+		f.Fails("secret update shop/db-late --vault-path secret/db-late", "already has a path")
+	})
+}
+
+func TestAWriteCanBeRepeatedAfterItsApproval(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		web := f.addRole("web")
+		f.permit("web", "write rotate delete reveal", "secret/*")
+		r := f.start(mounts)
+		token := r.logIn(web)
+		r.expect(token, `PUT secret/data/a/b {"data":{"k":1}}`, "^200")
+		r.expect(token, `DELETE secret/data/a/b`, "^204")
+		const move = `PUT secret/data/a-b {"data":{"k":2}}` // the name had another path, whose readers may differ
+		refusal := r.expect(token, move, "^403 .*needs an approval")
+		f.Warder("approval approve " + regexp.MustCompile(`approve (\w+)`).FindStringSubmatch(refusal)[1] + " --yes")
+		r.expect(token, move, "^200")
+	})
+}
+
+func TestTransitAndStaticCredentials(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		web, other := f.addRole("web"), f.addRole("other")
+		f.Warder("key create shop/data --purpose encryption")
+		f.WriteFile("value", []byte("ann"))
+		f.Warder("secret put shop/login --field username=@$DIR/value --field password=@$DIR/value")
+		f.Pipe(`permit (principal is Workload, action == Action::"token.issue", resource);
+			permit (principal == Workload::"shop/web",
+				action in [Action::"key.encrypt", Action::"key.decrypt", Action::"credential.reveal"], resource);`,
+			"policy put shop/web -")
+		r := f.start(" --vault-auth approle=shop --vault-key transit/data=shop/data --vault-database database/static-creds/app=shop/login")
+		token, others := r.logIn(web), r.logIn(other)
+		answer := r.expect(token, `POST transit/encrypt/data {"plaintext":"aGk="}`, "^200")
+		decrypt := `POST transit/decrypt/data {` + regexp.MustCompile(`"ciphertext":"[^"]+"`).FindString(answer) + `}`
+		r.expect(token, decrypt, `"plaintext":"aGk="`)
+		r.expect(others, decrypt, "^403")
+		r.expect(token, "GET database/static-creds/app", `"username":"ann"`)
+		r.expect(others, "GET database/static-creds/app", "^403")
+	})
+}
+
+func TestARotationNamesTheClientAndForgetsItAtOnce(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		web := f.newShop()
+		r := f.start(mounts)
+		token := r.logIn(web)
+		r.expect(token, readDB, "^200")
+		f.Pipe("new", "secret update shop/db --field password=-")
+		r.expect(token, readDB, `"password":"new"`)
+		f.Says("rotation status shop/db", "workload:shop/web", "!workload:edge/vault")
+		f.Fails("rotation wait shop/db --timeout 5s", "workload:shop/web")
+		f.Warder("rotation forget shop/db workload:shop/web --yes")
+		f.Warder("rotation wait shop/db")
+	})
+}
+
+// TestEachCallerGetsWhatItGetsAtANode draws policies. Each workload then makes each request with its own certificate, and at the endpoint.
+func TestEachCallerGetsWhatItGetsAtANode(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f, random := newFixture(t), seedtest.Rand(t)
+		r, paths := f.start(mounts), []string{"a/x", "a/y", "b/x", "b/c/z"}
+		tokens, clients := map[string]string{}, map[string]*client.Client{}
+		for _, name := range []string{"one", "two"} {
+			clients[name] = f.Node.Dial(t, f.Node.Workload(t, "shop", name))
+			f.Warder("issuer add " + name + " --preset approle --identity workload:shop/" + name)
+			tokens[name] = r.logIn(f.addSecretID(name, ""))
+		}
+		for _, path := range paths[1:] { // the first is missing
+			f.Pipe(path, "secret put shop/"+nameOf(path)+" --field k=- --vault-path secret/"+path)
+		}
+		seen := map[string]int{}
+		for range seedtest.Size(12, 300) {
+			policy := randomPolicy(random, paths)
+			f.Pipe(policy, "policy put shop/random -")
+			for _, name := range []string{"one", "two"} {
+				path, c := paths[random.IntN(len(paths))], clients[name]
+				compare := func(line, want string) {
+					method, _, _ := strings.Cut(line, " ")
+					seen[method+" "+want[:3]]++
+					if got := r.ask(tokens[name], line); !strings.HasPrefix(got, want[:3]) || !strings.Contains(got, want[3:]) {
+						t.Fatalf("%s, %s: got %s, but a node gives %s, under\n%s", name, line, got, want, policy)
+					}
+				}
+				secret, err := c.ReadCredentialAt(t.Context(), "shop/"+nameOf(path), "secret/"+path)
+				compare("GET secret/data/"+path, statusAtNode(err, secret.Fields["k"]))
+				compare("LIST secret/metadata/b", statusAtNode(listAtNode(t, c), `"keys":["c/","x"]`))
+				if path != paths[0] {
+					compare(fmt.Sprintf(`PUT secret/data/%s {"data":{"k":%[1]q}}`, path), statusAtNode(rotateAtNode(t, c, path), ""))
+				}
+			}
+		}
+		if seen["GET 200"] == 0 || seen["GET 403"] == 0 || seen["PUT 403"] == 0 {
+			t.Errorf("the policies are too alike: %v", seen)
+		}
+	})
+}
+
+func nameOf(path string) string { return vaultorigin.Names("secret", path)[0] }
+
+func randomPolicy(random *rand.Rand, paths []string) string {
+	pick := func(choices ...string) string { return choices[random.IntN(len(choices))] }
+	withTokens := pick("principal is Workload", "principal", `principal == Workload::"shop/one"`)
+	text := `permit (` + withTokens + `, action == Action::"token.issue", resource);`
+	for range 6 {
+		text += fmt.Sprintf("\n%s (%s, action in [Action::\"credential.%s\", Action::\"credential.%s\"], resource) when { %s };",
+			pick("permit", "permit", "permit", "permit", "forbid"),
+			pick("principal is Workload", `principal == Workload::"shop/one"`, `principal == Workload::"shop/two"`),
+			pick("reveal", "rotate"), pick("reveal", "read", "write"),
+			pick("true", `context.vault_path like "secret/`+pick("a/*", "b/*", "*/x")+`"`,
+				`resource == Credential::"shop/`+nameOf(pick(paths[1:]...))+`"`))
+	}
+	return text
+}
+
+// statusAtNode returns Vault's status for a node's answer, followed by a text that the body must have.
+func statusAtNode(err error, content string) string {
+	switch client.Reason(err) {
+	case warderv1.Reason_REASON_NOT_FOUND:
+		return "404"
+	case warderv1.Reason_REASON_PERMISSION_DENIED:
+		return "403"
+	}
+	if err != nil {
+		return "500" + err.Error()
+	}
+	return "200" + content
+}
+
+func listAtNode(t *testing.T, c *client.Client) error {
+	grant := &warderv1.Grant{Actions: []string{"credential.read"}, Resource: &warderv1.Resource{Type: "namespace", Namespace: "shop"}}
+	token, err := client.NewTokenSource(c, []*warderv1.Grant{grant}, testnode.Timeout).Token(t.Context())
+	if err == nil {
+		request := &warderv1.ListVaultFolderRequest{Namespace: "shop", Mount: "secret", Folder: "b/"}
+		_, err = c.Credentials.ListVaultFolder(client.WithToken(t.Context(), token), request)
+	}
+	return err
+}
+
+func rotateAtNode(t *testing.T, c *client.Client, path string) error {
+	_, err := c.Credentials.RotateCredential(t.Context(), &warderv1.RotateCredentialRequest{
+		Namespace: "shop", Name: nameOf(path), Fields: []*warderv1.SecretField{{Name: "k", Value: []byte(path)}},
+	})
+	return err
+}

@@ -1,0 +1,147 @@
+package agent
+
+import (
+	"context"
+	"net/netip"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"warder/cli/agent/vault"
+	"warder/cli/agent/vaultendpoint"
+	"warder/cli/internal/command"
+	"warder/cli/internal/failure"
+	"warder/cli/internal/session"
+	"warder/cli/internal/settings"
+)
+
+// endpointOptions are the flags of "warder agent vault".
+type endpointOptions struct {
+	config                          vaultendpoint.Config
+	engines                         engineOptions
+	logins, anyRoleLogins, networks []string
+	tlsContext                      string
+}
+
+func newAgentVaultCmd(sess *session.Session) *cobra.Command {
+	var o endpointOptions
+	cmd := &cobra.Command{
+		Use:   "vault",
+		Short: "Serve Vault's API on the network, where each program logs in as itself",
+		Long: `Serve Vault's API to many programs. Each logs in with Kubernetes, a JWT or an AppRole, and policies and the audit log see its
+workload. The endpoint needs a workload of its own, without any permit. Its replicas share that workload, and accept each other's tokens.
+Whoever controls the endpoint can act as every program that logs in there.
+
+--vault-auth MOUNT=NAMESPACE serves that namespace's AppRoles and issuers: a login's role names the issuer. MOUNT=NAMESPACE/ISSUER serves
+one issuer, and the role names it or the linked workload. --vault-auth-any-role does the same, and ignores the role.
+
+The endpoint serves KV reads and writes, transit, and static-creds. It keeps no value, so clients get status 503 during an outage.
+Beyond a loopback address, it needs TLS. See docs/guides/serve-vault.md.`,
+		Example: `  warder agent vault --listen :8200 --tls-cert tls.crt --tls-key tls.key \
+      --vault-auth approle=shop --vault-auth kubernetes=shop/k8s --vault-path secret/=shop`,
+		RunE: sess.Call(func(c *session.Client) error {
+			if err := o.parse(c); err != nil {
+				return err
+			}
+			lockStderr(sess)
+			defer ignoreHangups(sess)()
+			cluster, err := dialLasting(c)
+			if err != nil {
+				return err
+			}
+			defer cluster.Close()
+			o.config.Host, o.config.Cluster = c.Host(), cluster
+			return vaultendpoint.Run(c.Context(), o.config)
+		}),
+	}
+	f := cmd.Flags()
+	f.StringVar(&o.config.Address, "listen", "127.0.0.1:8200", "`address` for Vault's clients")
+	f.StringVar(&o.config.Certificate, "tls-cert", "", "PEM `file` with the server's certificate and chain; read again when it changes")
+	f.StringVar(&o.config.Key, "tls-key", "", "PEM `file` with its key")
+	f.StringVar(&o.tlsContext, "tls-context", "", "context `file` of an enrolled server, whose certificate the endpoint serves and renews")
+	f.StringSliceVar(&o.networks, "proxy-from", nil, "`network` of load balancers, which must send the PROXY protocol; may be repeated")
+	f.StringVar(&o.config.MetricsAddress, "metrics-listen", "", "`address` for /metrics, /healthz and /readyz, without TLS")
+	command.DurationVar(f, &o.config.Drain, "drain", 5*time.Second, "how long to go on serving after a signal, while health checks fail")
+	f.StringArrayVar(&o.logins, "vault-auth", nil, "auth mount, as `MOUNT=NAMESPACE` or MOUNT=NAMESPACE/ISSUER; may be repeated")
+	f.StringArrayVar(&o.anyRoleLogins, "vault-auth-any-role", nil,
+		"auth mount that ignores the role, as `MOUNT=NAMESPACE/ISSUER`; may be repeated")
+	o.engines.addFlags(cmd)
+	f.Lookup("vault-database").Usage = "path in Vault and the secret behind it, as `MOUNT/static-creds/NAME=SECRET`; may be repeated"
+	command.NotList(cmd, "vault-auth", "vault-auth-any-role")
+	cmd.MarkFlagsRequiredTogether("tls-cert", "tls-key")
+	cmd.MarkFlagsMutuallyExclusive("tls-cert", "tls-context")
+	command.GroupFlags(cmd, "the network", "listen tls-cert tls-key tls-context proxy-from metrics-listen drain")
+	command.GroupFlags(cmd, "Vault's mounts",
+		"vault-auth vault-auth-any-role vault-path vault-mount vault-key vault-signing-key vault-database")
+	return cmd
+}
+
+func (o *endpointOptions) parse(c *session.Client) (err error) {
+	if len(o.logins)+len(o.anyRoleLogins) == 0 || !o.engines.isUsed() {
+		return failure.New("add them, as in --vault-auth approle=shop --vault-path secret/=shop",
+			"the endpoint needs --vault-auth, and a flag such as --vault-path")
+	}
+	if o.config.Engines, _, err = o.engines.parse(c.Settings.Namespace); err != nil {
+		return err
+	}
+	for path := range o.config.Engines.Databases {
+		if _, _, isStatic := vault.CutDatabasePath(path); !isStatic {
+			return failure.New("serve it with warder agent secrets, beside the program",
+				"the endpoint serves only static-creds, and not %s", path)
+		}
+	}
+	o.config.Logins = map[string]vaultendpoint.AuthMount{}
+	if err := o.addLogins("--vault-auth", o.logins, false); err != nil {
+		return err
+	}
+	if err := o.addLogins("--vault-auth-any-role", o.anyRoleLogins, true); err != nil {
+		return err
+	}
+	for _, text := range o.networks {
+		network, err := parseNetwork(text)
+		if err != nil {
+			return failure.New("write it as 10.0.3.0/24, or as one address", "invalid --proxy-from %q", text)
+		}
+		o.config.Balancers = append(o.config.Balancers, network)
+	}
+	return o.readTLSContext(c.Session)
+}
+
+func (o *endpointOptions) addLogins(flag string, values []string, ignoresRole bool) error {
+	for _, text := range values {
+		path, target := cutAtLastEquals(text)
+		path = strings.TrimSuffix(strings.TrimPrefix(path, "auth/"), "/")
+		namespace, issuer, hasIssuer := strings.Cut(target, "/")
+		_, isRepeated := o.config.Logins[path]
+		switch {
+		case !vaultPath().MatchString(path), isRepeated, !namespaceName().MatchString(namespace):
+			return failure.New("name each mount once, as in "+flag+" kubernetes=shop/k8s", "invalid %s %q", flag, text)
+		case (hasIssuer || ignoresRole) && !namespaceName().MatchString(issuer):
+			return failure.New("name the issuer, as in "+flag+" kubernetes=shop/k8s", "invalid %s %q", flag, text)
+		}
+		o.config.Logins[path] = vaultendpoint.AuthMount{Namespace: namespace, Issuer: issuer, IgnoresRole: ignoresRole}
+	}
+	return nil
+}
+
+func parseNetwork(text string) (netip.Prefix, error) {
+	if address, err := netip.ParseAddr(text); err == nil {
+		return address.Prefix(address.BitLen())
+	}
+	return netip.ParsePrefix(text)
+}
+
+// readTLSContext takes the certificate of an enrolled server, and renews it as that server would.
+func (o *endpointOptions) readTLSContext(sess *session.Session) error {
+	if o.tlsContext == "" {
+		return nil
+	}
+	server, err := settings.Read(o.tlsContext)
+	if err != nil {
+		return err
+	}
+	o.config.Certificate, o.config.Key = server.Certificate, server.Key
+	o.config.RenewCertificate = func(ctx context.Context) error { return sess.KeepRenewingAfterExpiry(ctx, server) }
+	return nil
+}
