@@ -25,6 +25,8 @@ const (
 	maxWait = 25 * time.Second
 	// rereadEvery is how often the store reads unchanged secrets, so that the audit log shows that they are in use.
 	rereadEvery = 6 * time.Hour
+	// addPause lets the names that a program adds in a row share one new waiting request.
+	addPause = 200 * time.Millisecond
 )
 
 // Run keeps the credentials up to date and reports their use, until ctx ends. It calls refreshed after each change, at least once in each
@@ -129,6 +131,8 @@ func (r *refresher) reportWhenDue(ctx context.Context) {
 // round waits for a change or a poll, reads what is due, and returns the errors.
 func (r *refresher) round(ctx context.Context) []error {
 	r.reportWhenDue(ctx)
+	waiting, endWait := r.beginWait(ctx)
+	defer endWait()
 	watched, toPoll := r.split()
 	timeout := min(maxWait, r.config.Refresh)
 	if len(toPoll) > 0 {
@@ -137,7 +141,10 @@ func (r *refresher) round(ctx context.Context) []error {
 	if r.backoff > 0 || slices.ContainsFunc(watched, func(h *warderv1.HeldSecret) bool { return r.states[h.GetName()] == unconfirmed }) {
 		timeout = 0
 	}
-	due, isConfirmed := r.await(ctx, watched, timeout)
+	due, isConfirmed := r.await(waiting, watched, timeout)
+	if waiting.Err() != nil {
+		_ = wait.Sleep(ctx, addPause) // the next line checks ctx
+	}
 	if ctx.Err() != nil {
 		return nil
 	}
@@ -201,6 +208,9 @@ func (r *refresher) await(ctx context.Context, watched []*warderv1.HeldSecret, t
 		return nil, false
 	}
 	response, confirmedAt, err := r.waitAtNode(ctx, watched, timeout)
+	if err != nil && ctx.Err() != nil {
+		return nil, false
+	}
 	r.waitErr = err
 	if err != nil && (!isRevocation(err) || len(watched) == 0) {
 		r.backoff = wait.Backoff{First: time.Second / 2, Max: r.config.Refresh}.Next(r.backoff)
@@ -231,15 +241,18 @@ func (r *refresher) await(ctx context.Context, watched []*warderv1.HeldSecret, t
 	return due, true
 }
 
-// waitAtNode sends the store's waiting request, which [SecretStore.Add] can end.
+// beginWait returns a context that [SecretStore.Add] ends, so that the next round watches the new name.
+func (r *refresher) beginWait(ctx context.Context) (context.Context, context.CancelFunc) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	ctx, r.endWait = context.WithCancel(ctx)
+	return ctx, r.endWait
+}
+
+// waitAtNode sends the store's waiting request.
 func (r *refresher) waitAtNode(
 	ctx context.Context, watched []*warderv1.HeldSecret, timeout time.Duration,
 ) (response *warderv1.WaitForSecretsResponse, confirmedAt time.Time, err error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	r.mu.Lock()
-	r.endWait = cancel
-	r.mu.Unlock()
 	request := &warderv1.WaitForSecretsRequest{Secrets: watched, Consumer: r.usage.id, Sequence: r.usage.acknowledged.Load()}
 	request.LastQuestion = r.lastQuestion // it is empty until all nodes know the field
 	return r.WaitAtNode(context.WithValue(ctx, reportDelayKey{}, &r.reportDelay), request, timeout)

@@ -2,6 +2,7 @@ package alerts
 
 import (
 	"cmp"
+	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -17,6 +18,7 @@ import (
 	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/storage/kvread"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
@@ -98,9 +100,28 @@ func (w *Observer) SawCredentialRequest(r access.CredentialRequest) {
 			Evidence: []detect.Evidence{{Node: w.nodeName, Request: r.ID, Time: request.Time}},
 		})
 	}
+	if r.Refusal == nil && w.readsBackOwnSecret(r) {
+		request.Outcome = detect.Other
+	}
 	if isOwnKind {
 		w.collector.Add(&request)
 	}
+}
+
+// readsBackOwnSecret reports whether an operator reads a secret that holds only what they have just stored, as an import does to compare.
+func (w *Observer) readsBackOwnSecret(r access.CredentialRequest) bool {
+	if r.Action != policy.CredentialReveal || r.Principal.Kind != identity.Operator {
+		return false
+	}
+	stored, err := kvread.View(context.Background(), w.db, func(tx *kv.Tx) (credential.Credential, error) {
+		return credential.Read(tx, credential.Handle{Namespace: r.Resource.Namespace, Name: r.Resource.Name})
+	})
+	if err != nil || len(stored.Versions) != 1 {
+		return false
+	}
+	only := stored.Versions[0]
+	isNew := only.IsFirst && only.RestoredFrom == ""
+	return isNew && only.By == r.Principal.String() && w.clock().Sub(only.Created) < time.Hour
 }
 
 // SawRequest implements [trading.Watcher].

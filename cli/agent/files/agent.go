@@ -42,6 +42,9 @@ type Config struct {
 
 // Run keeps the files up to date until ctx ends.
 func Run(ctx context.Context, config Config) error {
+	if config.Copy != nil {
+		config.Copy.AlsoResumes = config.Vault.Resume
+	}
 	source, err := delivery.Open(ctx, config.Secrets, client.SecretStoreConfig{
 		Names: config.names(), Consumer: config.consumer(),
 		CADirectory: func(name string) (string, error) { return DirectoryFor(config.Files, name) },
@@ -64,7 +67,9 @@ func (c Config) consumer() *client.ConsumerConfig {
 	seesSwitch := c.Reload != "" || c.IsEphemeral
 	consumer := &client.ConsumerConfig{
 		Program: c.Program, Confirms: true,
-		HandsOn: func(name string) bool { return !seesSwitch || slices.Contains(c.Vault.Secrets, name) },
+		HandsOn: func(name string) bool {
+			return !seesSwitch || slices.Contains(c.Vault.Secrets, name) || c.Vault.HasServed(name)
+		},
 	}
 	if seesSwitch {
 		consumer.Destination = DestinationOf(c.Files)

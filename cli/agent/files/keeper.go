@@ -13,6 +13,9 @@ import (
 	"warder/internal/slicesx"
 )
 
+// maxSecrets is how many secrets a program can report to the cluster.
+const maxSecrets = 256
+
 // Keeper is the [delivery.Target] for a set of files.
 type Keeper struct {
 	Config
@@ -53,11 +56,17 @@ func newKeeper(source *delivery.Source, config Config, onWritten func() error) (
 // Found returns the versions in the files that an earlier run has proven.
 func (k *Keeper) Found() rollout.Values { return k.found.versions }
 
-// Secrets implements [delivery.Target].
+// Secrets implements [delivery.Target]. A secret of a mapped folder counts from its first read until it is withdrawn.
 func (k *Keeper) Secrets() map[string][]string {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return maps.Clone(k.fields)
+	secrets := maps.Clone(k.fields)
+	for _, name := range k.Vault.Served() {
+		if _, err := k.Store.Get(name); err == nil && len(secrets) < maxSecrets {
+			secrets[name] = k.fields[name]
+		}
+	}
+	return secrets
 }
 
 // Compare implements [delivery.Target].

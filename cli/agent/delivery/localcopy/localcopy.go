@@ -46,6 +46,8 @@ type File struct {
 
 	// SignInErr is why the workload has not signed in, or nil.
 	SignInErr error
+	// AlsoResumes, if set, reports whether the store should get a secret of the copy that it was not asked for.
+	AlsoResumes func(name string, secret client.Secret) bool
 
 	host    *host.Host
 	caller  Caller

@@ -34,7 +34,17 @@ func (f *File) NewStore(ctx context.Context, c *client.Client, config client.Sec
 	}
 	f.host.Noticef("the cluster does not respond (%s); using the copy %s, %s",
 		failure.Summary(err), f.Path, describeLife(saved, f.maxAge))
+	config.Names = slices.Concat(config.Names, f.furtherNames(saved, config.Names))
 	return client.ResumeSecretStore(c, config, saved)
+}
+
+func (f *File) furtherNames(saved client.SavedSecrets, names []string) (further []string) {
+	for name, secret := range saved.Secrets {
+		if f.AlsoResumes != nil && !slices.Contains(names, name) && f.AlsoResumes(name, secret.Secret) {
+			further = append(further, name)
+		}
+	}
+	return further
 }
 
 // readCluster takes at most --timeout for all secrets together, if the copy could be used instead.
@@ -42,12 +52,23 @@ func (f *File) readCluster(ctx context.Context, c *client.Client, config client.
 	if f.SignInErr != nil {
 		return nil, f.SignInErr
 	}
-	if _, err := f.Load(config.Names); err == nil {
+	saved, err := f.Load(config.Names)
+	if err == nil {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, f.timeout)
 		defer cancel()
 	}
-	return client.NewSecretStore(ctx, c, config)
+	store, err := client.NewSecretStore(ctx, c, config)
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range f.furtherNames(saved, config.Names) {
+		if err := store.Add(ctx, name); err != nil && !client.IsRefusal(err) {
+			store.Close()
+			return nil, err
+		}
+	}
+	return store, nil
 }
 
 func describeLife(saved client.SavedSecrets, maxAge time.Duration) string {
