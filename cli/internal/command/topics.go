@@ -90,11 +90,14 @@ func similarTopics(word string) (similar []string) {
 	return similar
 }
 
-// topicsAbout returns the three pages that mention some words most often. A heading counts like ten other lines.
+// topicsAbout returns the three pages that mention some words most often. A heading counts like ten other lines, and a name comes first.
 func topicsAbout(words string) []string {
 	scores := map[string]int{}
 	for _, topic := range topics() {
 		page, _ := readTopic(topic)
+		if strings.Contains(topic, strings.ToLower(words)) {
+			scores[topic] += 1000
+		}
 		for line := range strings.Lines(strings.ToLower(page)) {
 			switch {
 			case !strings.Contains(line, strings.ToLower(words)):
