@@ -211,7 +211,7 @@ func (k *KV) version(ctx context.Context, active kvSecret, text string) (kvSecre
 	case stored < 1 || stored > int64(active.Version):
 		return kvSecret{}, ErrMissing
 	}
-	older, err := k.source().named(ctx, active.name, uint32(stored))
+	older, err := k.source().named(ctx, active.name, uint32(stored)) //nolint:gosec // it is between 1 and the active version
 	if err == nil && older.number() != number {
 		return kvSecret{}, ErrMissing
 	}

@@ -174,7 +174,9 @@ func (e *endpoint) serve(ctx context.Context, listener net.Listener, handler htt
 	if server.Shutdown(ctx) != nil {
 		_ = server.Close() // the listener is closed already
 	}
-	<-failed
+	if err := <-failed; !errors.Is(err, http.ErrServerClosed) {
+		return err
+	}
 	return nil
 }
 
