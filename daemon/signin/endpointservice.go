@@ -16,7 +16,7 @@ import (
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/core/requests/rpc"
-	"warder/daemon/signin/authn/federated"
+	"warder/daemon/signin/authn/endpointlogin"
 	"warder/daemon/signin/issuer"
 	"warder/daemon/signin/session"
 	"warder/internal/version"
@@ -44,7 +44,7 @@ func newEndpointService(sessions *session.Store, derive keyring.DeriveFunc, cloc
 
 func loginEvidence(message any) access.Evidence {
 	request := message.(*warderv1.SignInThroughEndpointRequest)
-	return federated.Login{
+	return endpointlogin.Login{
 		Namespace: request.GetNamespace(), Proof: request.GetProof(), RoleID: request.GetRoleId(),
 		Issuer: request.GetIssuer(), Role: request.GetRole(), CSR: request.GetCsr(),
 	}

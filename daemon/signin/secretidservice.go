@@ -20,7 +20,7 @@ import (
 	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/core/storage/kvread"
-	"warder/daemon/signin/authn/federated"
+	"warder/daemon/signin/authn/endpointlogin"
 	"warder/daemon/signin/issuer"
 	"warder/daemon/signin/session"
 	"warder/keystore/kv"
@@ -63,7 +63,7 @@ func endpointParts(n *feature.Node, sessions *session.Store, issuers *issuer.Sto
 			rpc.NewService[warderv1connect.SecretIDServiceHandler](warderv1connect.NewSecretIDServiceHandler, s, rows).
 				ForWorkloads("ListSecretIDs"),
 		},
-		Authenticators: []access.Authenticator{federated.NewForLogins(issuers)},
+		Authenticators: []access.Authenticator{endpointlogin.New(issuers)},
 		Attention:      attention.Sources{{For: attention.Status | attention.Messages, Most: 10, Find: s.expiring}},
 		Review:         review.Source{Exposure: s.exposure},
 		Jobs: []feature.Job{

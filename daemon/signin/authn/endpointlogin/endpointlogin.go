@@ -1,4 +1,5 @@
-package federated
+// Package endpointlogin authenticates the workloads whose proofs an endpoint passes on.
+package endpointlogin
 
 import (
 	"context"
@@ -23,8 +24,8 @@ func (Login) Method() string { return loginMethod }
 // Verified implements access.Evidence.
 func (Login) Verified() bool { return false }
 
-// NewForLogins returns an authenticator that verifies a [Login] without using it up. The caller's Proof is an [*issuer.Login].
-func NewForLogins(issuers *issuer.Store) access.Authenticator {
+// New returns an authenticator that verifies a [Login] without using it up. The caller's Proof is an [*issuer.Login].
+func New(issuers *issuer.Store) access.Authenticator {
 	return access.NewAuthenticator(loginMethod, access.Admitted, func(ctx context.Context, presented Login) (access.Caller, error) {
 		login, err := presented.verify(ctx, issuers)
 		if err != nil {
