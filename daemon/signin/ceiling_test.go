@@ -162,7 +162,7 @@ var (
 		"IdentityService/CreateIdentity", "IdentityService/IssueCertificate", "IdentityService/RenewCertificate",
 		"DeviceService/CreateEnrolmentToken", "DeviceService/EnrolDevice", "ACMEService/CreateACMEKey",
 		"ClusterService/CreateJoinToken", "FactorService/CreateInvitation", "FactorService/SignInWithFactor",
-		"IssuerService/ExchangeProof", "SystemService/IssueOperatorCertificate",
+		"IssuerService/ExchangeProof", "EndpointService/SignInThroughEndpoint", "SystemService/IssueOperatorCertificate",
 		"TokenService/InspectToken", // it issues nothing, and the sample is no token
 	}
 )
