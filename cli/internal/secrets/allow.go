@@ -88,7 +88,8 @@ func allow(c *session.Client, namespace, name string, ends *grant.EndFlags) erro
 func refuseOverridden(c *session.Client, p secretpermit.Permit, isNew bool) error {
 	if isNew {
 		if _, err := c.Policies.DeletePolicy(c.Context(), &warderv1.DeletePolicyRequest{Namespace: p.Namespace, Name: p.Name}); err == nil {
-			return failure.Refusal("find the forbid with warder policy test", "not done: a forbid keeps %s from reading %s", p.Reader, p.Secret)
+			return failure.Refusal("find the forbid with warder policy test",
+				"not done: a forbid keeps %s from reading %s", p.Reader, p.Secret)
 		}
 	}
 	return failure.Refusal("find the forbid with warder policy test, or delete the permit with warder secret disallow",
