@@ -18,8 +18,8 @@ func TestAColleagueReadsASecretForTwoHours(t *testing.T) {
 		f.Warder("secret allow shop/db operator:mail/ann --for 2h", `until +\d+-\d+-\d+T`)
 		f.Warder("secret allow shop/db operator:shop/bob")
 		f.Warder("secret allow shop/db operator:shop/bob --for 1h")
-		f.Warder("secret readers shop/db", `operator:mail/ann +yes +\S+ +\d+-`, `!operator:shop/bob.*Z`)
-		f.Warder("policy list --namespace system", `timed-db-ann\S+ +\d+ +\S+Z +\S+Z\n`)
+		f.Warder("secret readers shop/db", `operator:mail/ann +yes, until \d+-`, `!operator:shop/bob.*Z`)
+		f.Warder("policy list --namespace system", `timed-db-ann\S+ +\d+ +\S+Z, valid until \S+Z\n`)
 		f.Warder("secret get shop/db"+ann, testnode.CanarySecret)
 
 		f.ClockOffset.Store(int64(119 * time.Minute))

@@ -124,10 +124,14 @@ func newPolicyListCmd(sess *session.Session) *cobra.Command {
 				return pages.FetchAll(c.Context(), c.Policies.ListPolicies, request)
 			})
 			return c.ShowResponse(reply, err, func(t *output.Table) {
-				t.Row("POLICY", "REVISION", "UPDATED", "UNTIL")
+				t.Row("POLICY", "REVISION", "UPDATED")
 				for _, p := range reply.GetPolicies() {
 					name := output.FullName(p.GetNamespace(), p.GetName())
-					t.Row(name, p.GetRevision(), output.Time(p.GetUpdatedAt()), describeEnd(p.GetEndsAt()))
+					updated := output.Time(p.GetUpdatedAt())
+					if p.GetEndsAt() != nil {
+						updated += ", valid until " + describeEnd(p.GetEndsAt())
+					}
+					t.Row(name, p.GetRevision(), updated)
 				}
 			})
 		}),

@@ -167,10 +167,13 @@ shows who did. A workload whose permit applies, but that may not get a token for
 				c.Notice(review.LastSeenNotice)
 			}
 			return c.ShowResponse(reply, err, func(t *output.Table) {
-				t.Row("IDENTITY", "MAY", "PERMITS", "UNTIL")
+				t.Row("IDENTITY", "MAY", "PERMITS")
 				for _, r := range reply.GetReaders() {
 					may := review.DescribeAccess(output.Enum(r.GetMay()), r.GetLacksToken())
-					t.Row(r.GetIdentity(), may, strings.Join(r.GetPermits(), " "), output.Time(r.GetEndsAt()))
+					if r.GetEndsAt() != nil {
+						may += ", until " + output.Time(r.GetEndsAt())
+					}
+					t.Row(r.GetIdentity(), may, strings.Join(r.GetPermits(), " "))
 				}
 			})
 		}),

@@ -27,7 +27,7 @@ The cluster keeps a secret for its recovery window, and "warder secret restore" 
 			}
 			reply, err := c.Credentials.DeleteCredential(c.Context(), request)
 			c.LogWarnings(reply.GetWarnings())
-			noteWhoRestores(c, reply.GetRestorableUntil())
+			defer noteWhoRestores(c, reply.GetRestorableUntil())
 			return c.ShowResponse(reply, err, func(t *output.Table) {
 				t.Row(string(of) + " " + output.FullName(namespace, name) + " is deleted")
 				t.Row("undo: " + undoText(reply.GetRestorableUntil(), output.FullName(namespace, name)))

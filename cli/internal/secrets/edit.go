@@ -209,7 +209,7 @@ func (e *secretEdit) store(values map[string]string) error {
 	}
 	result.Version = reply.GetCredential().GetActiveVersion()
 	e.LogWarnings(reply.GetWarnings())
-	noteWhoRestores(e.Client, reply.GetRestorableUntil())
+	defer noteWhoRestores(e.Client, reply.GetRestorableUntil())
 	return e.Show(result, func(t *output.Table) {
 		t.RowIfSet("changed", strings.Join(result.Changed, " "))
 		t.RowIfSet("added", strings.Join(result.Added, " "))

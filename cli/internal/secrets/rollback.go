@@ -40,7 +40,7 @@ first, as with "warder credential rotate".`,
 			err = failure.WithHint(err, client.ReasonError(warderv1.Reason_REASON_KEY_DESTROYED),
 				"if warder secret history lists it as kept, use warder secret restore")
 			c.LogWarnings(reply.GetWarnings())
-			noteWhoRestores(c, reply.GetRestorableUntil())
+			defer noteWhoRestores(c, reply.GetRestorableUntil())
 			return c.ShowResponse(reply, err, func(t *output.Table) {
 				addReplacementRows(t, reply.GetCredential(), reply.GetRestorableUntil())
 			})

@@ -99,7 +99,7 @@ func withNewVersion(sess *session.Session, of noun, request *warderv1.RotateCred
 				}
 			}
 			c.LogWarnings(reply.GetWarnings())
-			noteWhoRestores(c, reply.GetRestorableUntil())
+			defer noteWhoRestores(c, reply.GetRestorableUntil())
 			return c.ShowResponse(reply, err, func(t *output.Table) {
 				addReplacementRows(t, reply.GetCredential(), reply.GetRestorableUntil())
 				if !isUpdate {
