@@ -100,7 +100,7 @@ func TestApplyDoesNotUndoDisallow(t *testing.T) {
 		f.Warder(allow)
 		f.Warder("export $DIR/files shop")
 		f.Warder("secret disallow shop/db workload:shop/job")
-		f.WantExit(2, "apply $DIR/files --yes --accept-risks", "disallow has ended this access", "delete the policy's file")
+		f.WantExit(2, "apply $DIR/files --yes --accept-risks", "disallow or .* has ended this access", "delete the policy's file")
 		f.Warder("secret readers shop/db", "!shop/job")
 
 		rebuilt := testnode.NewOperatorFixture(t)

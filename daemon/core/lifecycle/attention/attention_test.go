@@ -20,7 +20,9 @@ func TestEachOutputRendersTheSameCondition(t *testing.T) {
 		}),
 		{For: attention.Messages}, // asking it would panic
 	}
-	if got, want := sources.Warnings(t.Context()), []string{c.Problem + ": " + c.Remedy, "no remedy", "a: b: c"}; !slices.Equal(got, want) {
+	var status warderv1.GetStatusResponse
+	sources.AddWarnings(t.Context(), &status)
+	if got, want := status.GetWarnings(), []string{c.Problem + ": " + c.Remedy, "no remedy", "a: b: c"}; !slices.Equal(got, want) {
 		t.Errorf("the warnings are %q, want %q", got, want)
 	}
 	got := sources.Findings(t.Context())
