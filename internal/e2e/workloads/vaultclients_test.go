@@ -123,7 +123,7 @@ func startVaultAgent(t *testing.T, cluster *testcluster.Cluster, flags ...string
 }
 
 // runVaultScript returns what a part of the script prints. It runs in an empty folder, and fails at its first failed command.
-func runVaultScript(t *testing.T, name, address, token string) string {
+func runVaultScript(t *testing.T, name, address, token string, env ...string) string {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join("testdata", "vault", name))
 	if err != nil {
@@ -133,6 +133,7 @@ func runVaultScript(t *testing.T, name, address, token string) string {
 	script, stderr := exec.CommandContext(t.Context(), "bash", "-euxo", "pipefail", "-c", prelude+string(text)), &bytes.Buffer{}
 	script.Dir, script.Stderr = t.TempDir(), stderr
 	script.Env = append(programs.VaultEnv(script.Dir, address, token), "LANG=C.UTF-8", "PATH="+filepath.Dir(programs.Path(t, "vault"))+":"+os.Getenv("PATH"))
+	script.Env = append(script.Env, env...)
 	out, err := script.Output()
 	if err != nil || bytes.Contains(out, []byte("no failure")) {
 		t.Fatalf("%s at %s: %v\n%s\n%s", name, address, err, out, stderr)
