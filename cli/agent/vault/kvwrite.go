@@ -81,11 +81,25 @@ func (d Direct) writeHandler(operation Operation, endpoint string, isVersion1 bo
 	case "data":
 		return map[Operation]writeHandler{Write: d.put, Patch: d.patch, Delete: d.deleteAll}[operation]
 	case "metadata":
-		return map[Operation]writeHandler{Delete: d.deleteAll}[operation]
+		return map[Operation]writeHandler{Write: keepDefaultMetadata, Delete: d.deleteAll}[operation]
 	case "delete", "destroy":
 		return map[Operation]writeHandler{Write: d.deleteVersions}[operation]
 	}
 	return nil
+}
+
+// keepDefaultMetadata accepts a write of metadata that sets nothing. OpenTofu's provider sends one after each write of a secret.
+func keepDefaultMetadata(_ context.Context, _ kvPath, r *Request) (*Response, error) {
+	var settings map[string]json.RawMessage
+	if err := r.Decode(&settings); err != nil {
+		return nil, err
+	}
+	for _, value := range settings {
+		if !slices.Contains([]string{`null`, `false`, `0`, `""`, `"0s"`, `{}`}, string(value)) {
+			return nil, unsupportedWrite("metadata")
+		}
+	}
+	return nil, nil
 }
 
 func unsupportedWrite(endpoint string) error {

@@ -65,6 +65,7 @@ func TestWrites(t *testing.T) {
 			{`PUT secret/data/app//x {"data":{"a":1}}`, "^400 .*invalid path"},
 			{`PUT secret/data/app/x {"a":1}`, "^400 .*no data provided"},
 			{`PUT secret/data/app/x {"data":{"a":"` + strings.Repeat("x", 1<<20+1) + `"}}`, "^400"},
+			{`PUT secret/metadata/app/x {"max_versions":0,"custom_metadata":{}}`, "^204"},
 			{`PUT secret/metadata/app/x {"max_versions":1}`, "^405 .*warder secret annotate"},
 		} {
 			r.expect(token, step[0], step[1])
