@@ -10351,6 +10351,13 @@ components:
             type: string
           title: warnings
           description: For people. One warning is that another credential has the same API key, so that its limits and halts can be avoided.
+        vaultOffset:
+          type:
+            - integer
+            - string
+          title: vault_offset
+          format: int64
+          description: What Vault's clients see added to the numbers of its versions.
       title: PutCredentialResponse
       additionalProperties: false
     warder.v1.PutDatabaseRequest:

@@ -61,6 +61,7 @@ var askingCalls = []askingCall{
 	{call: "identity disable workload:shop/build"},
 	{call: "identity revoke workload:shop/build"},
 	{call: "issuer remove shop/none", then: "NOT_FOUND"},
+	{call: "issuer secret-id revoke shop/none aaaaaaaaaaaaaaaa", then: "NOT_FOUND"},
 	{call: "issuer unlink system/none operator:system/admin", then: "reason"},
 	{call: "factor remove operator:system/admin none", then: "reason"},
 	{call: "factor reset operator:system/admin"},

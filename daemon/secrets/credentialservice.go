@@ -125,6 +125,10 @@ func (s credentialService) PutCredential(ctx context.Context, request *warderv1.
 		return nil, err
 	}
 	defer values.Wipe()
+	offset, err := s.succeedOrigin(ctx, values)
+	if err != nil {
+		return nil, err
+	}
 	h := AuthorizedCredential(ctx)
 	first := credential.Change{Values: values, By: rpc.CallerOf(ctx).Principal, Metadata: toMetadata(request.GetMetadata())}
 	stored, err := s.credentials.CreateIn(rpc.Rejudging(ctx), h, request.GetProfile(), request.GetEnvironment(), first, s.clock())
@@ -136,7 +140,7 @@ func (s credentialService) PutCredential(ctx context.Context, request *warderv1.
 		warnings = append(warnings, s.checks.CheckNew(ctx, stored.Handle)...)
 	}
 	warnings = append(warnings, s.LoginWarnings(ctx, stored)...)
-	return &warderv1.PutCredentialResponse{Credential: s.fromCredential(ctx, stored), Warnings: warnings}, nil
+	return &warderv1.PutCredentialResponse{Credential: s.fromCredential(ctx, stored), Warnings: warnings, VaultOffset: offset}, nil
 }
 
 func (s credentialService) duplicateWarnings(ctx context.Context, stored credential.Credential, values credential.Values) []string {

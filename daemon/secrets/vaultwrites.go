@@ -72,3 +72,18 @@ func (s credentialService) continueOrigin(ctx context.Context, values credential
 	values[vaultorigin.Field] = keystore.NewSecret(record)
 	return origin.Offset(), err
 }
+
+// succeedOrigin lets a new secret continue the numbers of a deleted one, and returns what Vault's clients see added to a version's number.
+func (s credentialService) succeedOrigin(ctx context.Context, values credential.Values) (offset int64, _ error) {
+	given := values.Origin()
+	if given.Mount == "" {
+		return 0, nil
+	}
+	origin, err := s.credentials.FirstOrigin(ctx, AuthorizedCredential(ctx), given)
+	if err != nil || origin.Offset() == given.Offset() {
+		return given.Offset(), err
+	}
+	record, err := json.Marshal(origin)
+	values[vaultorigin.Field] = keystore.NewSecret(record)
+	return origin.Offset(), err
+}

@@ -648,7 +648,9 @@ type PutCredentialResponse struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	Credential *Credential            `protobuf:"bytes,1,opt,name=credential,proto3" json:"credential,omitempty"`
 	// For people. One warning is that another credential has the same API key, so that its limits and halts can be avoided.
-	Warnings      []string `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	Warnings []string `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// What Vault's clients see added to the numbers of its versions.
+	VaultOffset   int64 `protobuf:"varint,3,opt,name=vault_offset,json=vaultOffset,proto3" json:"vault_offset,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -695,6 +697,13 @@ func (x *PutCredentialResponse) GetWarnings() []string {
 		return x.Warnings
 	}
 	return nil
+}
+
+func (x *PutCredentialResponse) GetVaultOffset() int64 {
+	if x != nil {
+		return x.VaultOffset
+	}
+	return 0
 }
 
 type ListCredentialsRequest struct {
@@ -2157,12 +2166,13 @@ const file_warder_v1_credential_proto_rawDesc = "" +
 	"\x06fields\x18\x04 \x03(\v2\x16.warder.v1.SecretFieldB\v\xbaH\b\x92\x01\x05\b\x01\x10\xf4\x03R\x06fields\x12)\n" +
 	"\venvironment\x18\x05 \x01(\tB\a\xbaH\x04r\x02\x18?R\venvironment\x12\x1b\n" +
 	"\tcheck_key\x18\x0f \x01(\bR\bcheckKey\x125\n" +
-	"\bmetadata\x18\x06 \x01(\v2\x19.warder.v1.SecretMetadataR\bmetadata\"j\n" +
+	"\bmetadata\x18\x06 \x01(\v2\x19.warder.v1.SecretMetadataR\bmetadata\"\x8d\x01\n" +
 	"\x15PutCredentialResponse\x125\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x15.warder.v1.CredentialR\n" +
 	"credential\x12\x1a\n" +
-	"\bwarnings\x18\x02 \x03(\tR\bwarnings\"\xdd\x01\n" +
+	"\bwarnings\x18\x02 \x03(\tR\bwarnings\x12!\n" +
+	"\fvault_offset\x18\x03 \x01(\x03R\vvaultOffset\"\xdd\x01\n" +
 	"\x16ListCredentialsRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x12%\n" +
 	"\tpage_size\x18\x02 \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\bpageSize\x12'\n" +

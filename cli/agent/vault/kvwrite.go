@@ -352,7 +352,8 @@ func (d Direct) create(ctx context.Context, at kvPath, fields []*warderv1.Secret
 		request := &warderv1.PutCredentialRequest{Namespace: at.namespace, Name: name, Profile: "static", Fields: fields}
 		reply, err := d.Credentials.PutCredential(ctx, request)
 		if client.Cause(err) != warderv1.ErrorCause_ERROR_CAUSE_OTHER_VAULT_PATH {
-			return written{int64(reply.GetCredential().GetActiveVersion()), newestTime(reply.GetCredential())}, err
+			number := int64(reply.GetCredential().GetActiveVersion()) + reply.GetVaultOffset()
+			return written{number, newestTime(reply.GetCredential())}, err
 		}
 	}
 	return written{}, Errorf(http.StatusBadRequest, "other secrets have the names that this path would get in Warder; choose another path")

@@ -102,6 +102,11 @@ func TestAWriteKeepsVaultsNumbersWithoutTheRightToRead(t *testing.T) {
 		r.expect(token, `PUT secret/data/new {"data":{"k":2}}`, "^200")
 		r.expect(token, `PUT secret/data/new {"data":{"k":3}}`, "^403")
 		f.Warder("secret list -n shop", "!new-")
+
+		// After a deletion, no number comes to mean another value.
+		f.Warder("secret delete shop/db-old --yes")
+		r.expect(token, `PUT secret/data/db/old {"data":{"k":3}}`, `^200 .*"version":9`)
+		r.expect(r.logIn(reader), "GET secret/data/db/old", `"data":\{"k":3\}.*"version":9`)
 	})
 }
 

@@ -24,6 +24,8 @@ const deletedPrefix = "credential-deleted"
 type deletedSecret struct {
 	Mount string `json:"mount"`
 	Path  string `json:"path"`
+	// Offset is that of its origin, so that a successor repeats none of the numbers that Vault's clients have seen.
+	Offset int64 `json:"offset,omitempty"`
 }
 
 func deletedKey(h Handle) kv.Key { return kv.K(deletedPrefix, h.Namespace.String(), h.Name.String()) }
@@ -121,7 +123,7 @@ func rememberVaultPath(tx *kv.Tx, h Handle, number uint32) error {
 		return nil
 	}
 	origin, _ := readOrigin(tx, h, 0)
-	return kvjson.Put(tx, deletedKey(h), deletedSecret{origin.Mount, origin.Path})
+	return kvjson.Put(tx, deletedKey(h), deletedSecret{origin.Mount, origin.Path, max(0, origin.Offset())})
 }
 
 // checkSameVaultPath refuses a version that moves kept secrets to another path, where the user may have the right to reveal them.

@@ -11,6 +11,7 @@ import (
 	"warder/internal/vaultorigin"
 	"warder/keystore"
 	"warder/keystore/kv"
+	"warder/keystore/kvjson"
 )
 
 var (
@@ -62,6 +63,19 @@ func (s *Store) OriginFor(ctx context.Context, h Handle, values Values) (vaultor
 	given := values.Origin()
 	origin.Keys, origin.Types = given.Keys, given.Types
 	return origin, h.wrapError(err)
+}
+
+// FirstOrigin returns the origin for a new credential. Without numbers of its own, it continues those of a deleted secret with its path.
+func (s *Store) FirstOrigin(ctx context.Context, h Handle, given vaultorigin.Origin) (vaultorigin.Origin, error) {
+	deleted, err := kvread.View(ctx, s.db, func(tx *kv.Tx) (deleted deletedSecret, err error) {
+		_, err = kvjson.Find(tx, deletedKey(h), &deleted)
+		return deleted, err
+	})
+	isSuccessor := deleted.Mount == given.Mount && deleted.Path == given.Path
+	if isSuccessor && given.Version == 0 && deleted.Offset > 0 {
+		given.Version, given.StoredAs = uint32(deleted.Offset)+1, 1 //nolint:gosec // Vault's numbers have 32 bits
+	}
+	return given, err
 }
 
 // VaultPathOf is [VaultPathIn] for the active version of a resource.

@@ -7,13 +7,11 @@
 package warderv1connect
 
 import (
+	connect "connectrpc.com/connect"
 	context "context"
 	errors "errors"
 	http "net/http"
 	strings "strings"
-
-	connect "connectrpc.com/connect"
-
 	v1 "warder/api/warder/v1"
 )
 
