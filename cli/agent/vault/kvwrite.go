@@ -366,8 +366,12 @@ func newestTime(credential *warderv1.Credential) (created time.Time) {
 	return created
 }
 
+// deleteAll succeeds for a missing secret, as in Vault.
 func (d Direct) deleteAll(ctx context.Context, at kvPath, _ *Request) (*Response, error) {
-	return nil, d.delete(ctx, at)
+	if err := d.delete(ctx, at); !errors.Is(err, ErrMissing) {
+		return nil, err
+	}
+	return nil, nil
 }
 
 // deleteVersions deletes the whole secret if the client names its active version.
@@ -388,21 +392,19 @@ func (d Direct) deleteVersions(ctx context.Context, at kvPath, r *Request) (*Res
 		return nil, Errorf(http.StatusBadRequest, "No version number provided")
 	}
 	err := d.delete(ctx, at, versions...)
+	if errors.Is(err, ErrMissing) { // its versions can still be restored
+		return nil, Unsupported(`delete or destroy the versions of a deleted secret; use "warder secret destroy"`)
+	}
 	if client.Cause(err) == warderv1.ErrorCause_ERROR_CAUSE_OTHER_VAULT_VERSION {
 		return nil, Unsupported(`delete or destroy only older versions; use "warder secret destroy"`)
 	}
 	return nil, err
 }
 
-// delete succeeds for a missing secret, as in Vault.
 func (d Direct) delete(ctx context.Context, at kvPath, versions ...uint32) error {
-	err := d.changeNamed(ctx, at, func(name string) error {
+	return d.changeNamed(ctx, at, func(name string) error {
 		request := &warderv1.DeleteCredentialRequest{Namespace: at.namespace, Name: name, IfVault: at.condition(versions...)}
 		_, err := d.Credentials.DeleteCredential(ctx, request)
 		return err
 	})
-	if errors.Is(err, ErrMissing) {
-		return nil
-	}
-	return err
 }

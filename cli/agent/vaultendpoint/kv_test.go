@@ -49,6 +49,7 @@ func TestWrites(t *testing.T) {
 			{`PUT secret/destroy/app/db {"versions":[]}`, "^400"},
 			{`PUT secret/destroy/app/db {"versions":["1",2,3]}`, "^204"},
 			{`GET secret/data/app/db`, "^404"},
+			{`PUT secret/destroy/app/db {"versions":[1]}`, "^405 .*warder secret destroy"},
 			{`PUT secret/undelete/app/db {"versions":[3]}`, "^405 .*warder secret restore"},
 			{`PUT secret/data/app-db {"data":{"twin":"3"}}`, `^200 .*"version":3`},
 			{`DELETE secret/data/app-db`, "^204"},
