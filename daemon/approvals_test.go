@@ -32,6 +32,10 @@ func TestEveryRPCCanNeedApproval(t *testing.T) {
 		bodies["CloseService/ClosePositions"] = strings.Replace(bodies["CloseService/ClosePositions"], "true", "false", 1) // no dry run
 		bodies["KeyService/CreateKey"] = strings.Replace(bodies["KeyService/CreateKey"], "TELEMETRY", "FIRMWARE", 1)
 		addSigners(t, n, bodies)
+		n.WantOutput(t, 0, strings.Fields("identity create workload:default/role"))
+		n.WantOutput(t, 0, strings.Fields("issuer add default/role --preset approle --identity workload:default/role"))
+		bodies["SecretIDService/AddSecretID"] = `{"namespace":"default","name":"role"}`
+		bodies["SecretIDService/RevokeSecretID"] = `{"namespace":"default","name":"role","accessor":"none"}`
 		// A lease permits nothing by itself: policies decide about each request that uses it.
 		// SignWithGrant runs under its grant's approval: see TestApprovalsOfBothLevels. A dry run needs no approval.
 		all := slices.DeleteFunc(testnode.Procedures(t, bodies), func(procedure string) bool {

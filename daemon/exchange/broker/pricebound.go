@@ -41,7 +41,7 @@ func (p *Profile) UsesKeysOf090() bool {
 			return true
 		}
 	}
-	return false
+	return p.Account.OmitsWithdrawals
 }
 
 // CanBoundPrice reports whether an order of the request is a market order, with or without a trigger, to which the profile may be able

@@ -41,7 +41,8 @@ func (s *Store) Put(ctx context.Context, file, by string, now time.Time) (pin Pi
 	digest := Digest(file)
 	err = s.db.Update(ctx, func(tx *kv.Tx) error {
 		if p.UsesKeysOf090() && !p.ExtendsBuiltin() { // each node applies an addition to its own built-in profile
-			if err := upgrade.Require(tx, version.Release090, "a profile with bounds_entries, adjusts_to_band or several edits"); err != nil {
+			const what = "a profile with bounds_entries, adjusts_to_band, omits_withdrawals or several edits"
+			if err := upgrade.Require(tx, version.Release090, what); err != nil {
 				return err
 			}
 		}
