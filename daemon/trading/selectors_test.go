@@ -159,7 +159,8 @@ func TestReduceOnlyHaltNamesCredentialsWithoutExits(t *testing.T) {
 	s, operator := newTradingServer(t, "binance", "bitstamp")
 	s.checkCalls(t, operator, []riskCall{
 		{"HaltTrading", `{"reason":"test","reduceOnly":true,"scope":{"namespace":"trading"}}`, []string{"a position at trading/bitstamp, so it refuses"}},
-		haltCall(`"namespace":"trading"`, `"warnings":[]`),
+		haltCall(`"namespace":"trading"`, `"warnings":["Warder reads no orders at trading/bitstamp, so`),
+		haltCall(`"namespace":"trading","credential":"binance"`, `"warnings":[]`),
 	})
 }
 
