@@ -54,6 +54,7 @@ type authenticator struct {
 	sealer      atomic.Pointer[vaulttoken.Sealer] // nil until the cluster has answered
 	isConnected atomic.Bool                       // the last request for the key has succeeded
 	loggedAt    atomic.Int64                      // the minute of the last line about a failed call
+	hasFailed   atomic.Bool                       // a call has failed since the last request for the key
 }
 
 func newAuthenticator(config Config, metrics *metrics) (*authenticator, error) {
@@ -88,31 +89,31 @@ func (a *authenticator) refreshKey(ctx context.Context) error {
 		a.sealer.Store(next)
 	}
 	a.isConnected.Store(err == nil)
+	a.hasFailed.Store(err != nil)
 	return err
 }
 
-// keepKey calls refreshKey until ctx ends.
+// keepKey calls refreshKey until ctx ends. It does so sooner after a failed call, so that health checks follow an outage quickly.
 func (a *authenticator) keepKey(ctx context.Context) {
-	for {
-		wasConnected, pause := a.isConnected.Load(), keyRetry
-		if wasConnected {
-			pause = keyInterval
+	for askedAt := time.Now(); wait.Sleep(ctx, keyRetry) == nil; {
+		if !a.hasFailed.Load() && time.Since(askedAt) < keyInterval {
+			continue
 		}
-		if wait.Sleep(ctx, pause) != nil {
-			return
-		}
+		wasConnected := a.isConnected.Load()
+		askedAt = time.Now()
 		switch err := a.refreshKey(ctx); {
 		case ctx.Err() != nil:
 		case err != nil:
-			a.logFailure(err)
+			a.noteFailure(err)
 		case !wasConnected:
 			a.noticef("the endpoint can use the cluster again")
 		}
 	}
 }
 
-// logFailure writes at most one line in a minute.
-func (a *authenticator) logFailure(err error) {
+// noteFailure writes at most one line in a minute.
+func (a *authenticator) noteFailure(err error) {
+	a.hasFailed.Store(true)
 	if minute := time.Now().Unix() / 60; a.loggedAt.Swap(minute) != minute {
 		a.noticef("the endpoint cannot use the cluster: %s", failure.Summary(err))
 	}
@@ -197,7 +198,7 @@ func (a *authenticator) explain(err error) error {
 	isAboutEndpoint := reason.Lookup(remote.Reason).Code == connect.CodeUnauthenticated
 	switch {
 	case isAboutEndpoint, status == http.StatusServiceUnavailable:
-		a.logFailure(err)
+		a.noteFailure(err)
 		return errOutage
 	case status == http.StatusForbidden:
 		return vault.Errorf(status, "permission denied: %s", remote.Message)

@@ -124,9 +124,12 @@ func TestEachRevocationEndsTheSessionsOfItsSecretIDs(t *testing.T) {
 		f.Warder("identity disable workload:edge/vault --yes")
 		r.expect(token, lookUpSelf, "^503")
 		r.expect("", "POST auth/approle/login "+bystander.body(), "^503")
+		time.Sleep(3 * time.Second)
+		r.expect("", "GET sys/health", "^503")
 		f.Warder("identity enable workload:edge/vault")
-		time.Sleep(time.Minute)
 		r.expect(token, lookUpSelf, badToken)
+		time.Sleep(3 * time.Second)
+		r.expect("", "GET sys/health", "^200")
 		r.expect(r.logIn(bystander), lookUpSelf, "^200")
 	})
 }

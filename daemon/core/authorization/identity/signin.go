@@ -33,6 +33,8 @@ type SignIn struct {
 	IsCreated bool `json:"created,omitempty"`
 	// Endpoint is the workload that has got the proof from the caller, and that alone can use the session. It is zero for all others.
 	Endpoint Principal `json:"endpoint,omitzero"`
+	// EndpointEpoch is that workload's epoch at the sign-in, so that disabling or revoking it ends the session for good.
+	EndpointEpoch uint64 `json:"endpoint_epoch,omitempty"`
 }
 
 // IsThroughEndpoint reports whether an endpoint makes the caller's requests.

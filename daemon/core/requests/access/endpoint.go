@@ -43,6 +43,6 @@ func (p *Pipeline) authenticateThroughEndpoint(ctx context.Context, g *Grant) er
 	if err := p.identifyCaller(ctx, g, g.operation.EvidenceInMessage(g.request.Message)); err != nil {
 		return err // it is only counted, so that an endpoint's strangers cannot fill the audit log
 	}
-	g.caller.SignIn.Endpoint = endpoint.Principal
+	g.caller.SignIn.Endpoint, g.caller.SignIn.EndpointEpoch = endpoint.Principal, endpoint.Epoch
 	return nil
 }

@@ -85,7 +85,7 @@ func (a *Authenticator) authenticateForwarded(ctx context.Context, presented for
 	switch {
 	case err != nil && !isRefusal(err):
 		return access.Caller{}, err
-	case err != nil, caller.SignIn.Endpoint != endpoint.Principal:
+	case err != nil, caller.SignIn.Endpoint != endpoint.Principal, caller.SignIn.EndpointEpoch != endpoint.Epoch:
 		return access.Caller{}, access.ErrSessionOfEndpoint
 	}
 	return caller, nil
