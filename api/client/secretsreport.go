@@ -42,6 +42,8 @@ type ConsumerConfig struct {
 	// HandsOn, if set, reports whether the program gives a secret to others without seeing when they switch. Each earlier version of
 	// such a secret counts as used until an operator says otherwise.
 	HandsOn func(name string) bool
+	// OnlyServes, if set, reports whether the program hands such a secret on only in its responses: see [ForResponse].
+	OnlyServes func(name string) bool
 	// Destination identifies where the values stay after [SecretStore.Detach], in at most 64 bytes. A later store with the same identity
 	// and destination takes them over.
 	Destination string
@@ -125,6 +127,15 @@ func ForProgram(ctx context.Context) context.Context {
 	return context.WithValue(ctx, consumerKey{}, "none")
 }
 
+// servedKey is the key of the header Warder-Served in the context of a read.
+type servedKey struct{}
+
+// ForResponse is [ForProgram] for a value that goes into a response to another program, and into no file. A source that ignores silent
+// readers also ignores such a read by a workload.
+func ForResponse(ctx context.Context) context.Context {
+	return context.WithValue(ForProgram(ctx), servedKey{}, true)
+}
+
 // usage tells the cluster which versions a store's program uses.
 type usage struct {
 	ConsumerConfig
@@ -191,6 +202,9 @@ func (u *usage) beginRead(ctx context.Context, name string) (_ context.Context, 
 	header := fmt.Sprintf("%s/%d", u.id, used.acquired)
 	if u.handsOn(name) {
 		header = "none"
+	}
+	if u.OnlyServes != nil && u.OnlyServes(name) {
+		ctx = ForResponse(ctx)
 	}
 	return context.WithValue(ctx, consumerKey{}, header), func(held []byte) {
 		u.mu.Lock()

@@ -190,6 +190,9 @@ func (t *transport) send(request *http.Request, network http.RoundTripper) (*htt
 	if consumer, ok := request.Context().Value(consumerKey{}).(string); ok {
 		request.Header.Set("Warder-Consumer", consumer)
 	}
+	if request.Context().Value(servedKey{}) != nil {
+		request.Header.Set("Warder-Served", "true")
+	}
 	if session, ok := request.Context().Value(sessionKey{}).(string); ok {
 		request.Header.Set("Warder-Session", session)
 	}

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/rpc"
@@ -18,7 +19,11 @@ import (
 
 // This file has the part of CredentialService that returns values.
 
-const consumerHeader = "Warder-Consumer"
+const (
+	consumerHeader = "Warder-Consumer"
+	// servedHeader says that an agent hands the value on in a response, and leaves it in no file.
+	servedHeader = "Warder-Served"
+)
 
 // authorizedRead is the object of a request for a value.
 type authorizedRead struct {
@@ -41,6 +46,9 @@ func (s credentialService) revealTarget(ctx context.Context, caller access.Calle
 	header := rpc.HeaderOf(ctx, consumerHeader)
 	read.Read, err = consumer.NewRead(caller.Principal, h, header)
 	read.getsTag = header != ""
+	if rpc.HeaderOf(ctx, servedHeader) != "" && caller.Principal.Kind != identity.Operator { // a person's read would block no rotation
+		read.IsByProgram = false
+	}
 	target.Object, target.Notes, target.MayKnowError = read, notes, func(access.Caller) bool { return true }
 	target.Check = func(access.Caller) error {
 		read.end = s.consumers.BeginRead(ctx) // the node may still refuse the request, and then calls no handler

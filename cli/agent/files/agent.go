@@ -70,6 +70,7 @@ func (c Config) consumer() *client.ConsumerConfig {
 		HandsOn: func(name string) bool {
 			return !seesSwitch || slices.Contains(c.Vault.Secrets, name) || c.Vault.HasServed(name)
 		},
+		OnlyServes: func(name string) bool { return !slices.Contains(Credentials(c.Files), name) },
 	}
 	if seesSwitch {
 		consumer.Destination = DestinationOf(c.Files)

@@ -31,7 +31,7 @@ func (d Direct) withToken(ctx context.Context, action string, resource *warderv1
 func (d Direct) reveal(ctx context.Context, fullName, path string, version uint32) (kvSecret, error) {
 	namespace, name := input.SplitName(fullName, "")
 	request := &warderv1.RevealCredentialRequest{Namespace: namespace, Name: name, VaultPath: path, Version: version}
-	reply, err := d.Credentials.RevealCredential(client.Linearizable(client.ForProgram(client.WithInlineToken(ctx))), request)
+	reply, err := d.Credentials.RevealCredential(client.Linearizable(client.ForResponse(client.WithInlineToken(ctx))), request)
 	if err != nil {
 		return kvSecret{}, err
 	}

@@ -18,7 +18,7 @@ type kvCredentials struct {
 }
 
 func (k kvCredentials) RevealAt(ctx context.Context, fullName, path string) (client.Secret, error) {
-	ctx = client.ForProgram(ctx)
+	ctx = client.ForResponse(ctx)
 	secret, err := k.cluster.ReadCredentialAt(client.Linearizable(ctx), fullName, path)
 	if errors.Is(err, client.ErrInvalidArgument) { // the path may be too long
 		return k.cluster.ReadCredential(client.Linearizable(ctx), fullName)
@@ -34,7 +34,7 @@ func (k kvCredentials) Reveal(ctx context.Context, fullName string, version uint
 	}
 	defer c.Close()
 	request := &warderv1.RevealCredentialRequest{Namespace: namespace, Name: name, Version: version}
-	reply, err := c.Credentials.RevealCredential(client.Linearizable(client.ForProgram(ctx)), request)
+	reply, err := c.Credentials.RevealCredential(client.Linearizable(client.ForResponse(ctx)), request)
 	return secretOf(reply), err
 }
 

@@ -30,7 +30,7 @@ var errHeader = problem.Public(problem.InvalidArgument, "invalid header Warder-C
 type Read struct {
 	Key         // without an ID if no consumer will report this use
 	Sequence    uint64
-	IsByProgram bool // the request has the header, so it is no person's
+	IsByProgram bool // an agent or a store hands it on, so it is no person's, and may stay in a file
 	Secret      credential.Handle
 	Version     Version
 	Time        time.Time
