@@ -207,7 +207,7 @@ func (s credentialService) RotateCredential(ctx context.Context, request *warder
 	}
 	var offset int64
 	if request.GetIfVault() != nil {
-		if offset, err = s.continueOrigin(ctx, values); err != nil {
+		if offset, err = s.continueOrigin(ctx, values, conditionOf(request)); err != nil {
 			return nil, err
 		}
 	}

@@ -61,6 +61,42 @@ func TestACopyHasWhatClientsHaveReadFromAFolder(t *testing.T) {
 	})
 }
 
+func TestASourceCanIgnoreAStoppedAgentForVaultsClients(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newSourceFixture(testnode.NewOperatorFixture(t)).serve()
+		f.Pipe("1", "secret update shop/app --field k=- --vault-mount teams/kv --vault-path teams/kv/app")
+		ask, stop := f.startVaultAgentWith("teams/kv/", "")
+		ask("data/app", "^200")
+		time.Sleep(5 * time.Second)
+		stop()
+		f.Warder("rotation source shop/app --ignore-silent-after 1h")
+		f.Warder("rotation start shop/app --no-wait")
+		time.Sleep(time.Minute)
+		f.Warder(showRotation, "waits for +workload:shop/web: unknown")
+		f.passTime(time.Hour)
+		f.Await(showRotation, "rotation +done")
+	})
+}
+
+func TestAnImportKeepsTheDemandForCheckAndSet(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newProgramFixture(t)
+		const required, optional = `{"cas_required":true}`, `{"cas_required":false}`
+		vault := &fakeVault{secrets: map[string]string{"a": `{"k":1}`, "b": `{"k":1}`}, others: map[string]string{
+			"/v1/teams/kv/config": optional, "/v1/teams/kv/metadata/a": required, "/v1/teams/kv/metadata/b": optional,
+		}}
+		run := f.startFakeVault(vault)
+		run("teams/kv", 0, "2 new")
+		ask := f.startVaultAgent("teams/kv/")
+		ask("metadata/a", `"cas_required":true`)
+		ask("metadata/b", `"cas_required":false`)
+		vault.others["/v1/teams/kv/config"] = required
+		run("teams/kv", 0, "1 updated, 1 unchanged")
+		time.Sleep(2 * time.Second)
+		ask("metadata/b", `"cas_required":true`)
+	})
+}
+
 func TestAnImportRaisesNoAlertAgainstItself(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, secrets := newProgramFixture(t), map[string]string{}

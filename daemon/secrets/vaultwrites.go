@@ -63,10 +63,15 @@ func rejudgingIf(ctx context.Context, message any) context.Context {
 }
 
 // continueOrigin gives the values the active version's origin, and returns what Vault's clients see added to a version's number.
-func (s credentialService) continueOrigin(ctx context.Context, values credential.Values) (offset int64, _ error) {
+func (s credentialService) continueOrigin(
+	ctx context.Context, values credential.Values, condition credential.VaultCondition,
+) (offset int64, _ error) {
 	origin, err := s.credentials.OriginFor(ctx, AuthorizedCredential(ctx), values)
 	if err != nil {
 		return 0, err
+	}
+	if origin.RequiresCAS && len(condition.Versions) == 0 {
+		return 0, credential.ErrNoVaultVersion
 	}
 	record, err := json.Marshal(origin)
 	values[vaultorigin.Field] = keystore.NewSecret(record)

@@ -28,8 +28,10 @@ type Origin struct {
 	StoredAs       uint32            `json:"stored_as"`
 	Created        time.Time         `json:"created,omitzero"`
 	CustomMetadata map[string]string `json:"custom_metadata,omitempty"`
-	Keys           map[string]string `json:"keys,omitempty"`  // field -> key, if they differ
-	Types          map[string]string `json:"types,omitempty"` // field -> JSON type, unless it is a string
+	// RequiresCAS means that Vault's clients must name the version that they replace.
+	RequiresCAS bool              `json:"cas_required,omitempty"`
+	Keys        map[string]string `json:"keys,omitempty"`  // field -> key, if they differ
+	Types       map[string]string `json:"types,omitempty"` // field -> JSON type, unless it is a string
 }
 
 // Of returns the origin that a credential's fields record, or the zero value.

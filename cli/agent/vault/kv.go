@@ -278,7 +278,7 @@ func (k *KV) metadata(ctx context.Context, active kvSecret) *Response {
 	response.Data = map[string]any{
 		"versions": versions, "current_version": active.number(), "oldest_version": oldest, "custom_metadata": active.origin.CustomMetadata,
 		"created_time": versions[first].Created, "updated_time": versions[active.number()].Created,
-		"cas_required": false, "delete_version_after": "0s", "max_versions": 0,
+		"cas_required": active.origin.RequiresCAS, "delete_version_after": "0s", "max_versions": 0,
 	}
 	return response
 }

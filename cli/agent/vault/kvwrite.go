@@ -28,8 +28,9 @@ const maxWriteAttempts = 5
 const maxDepth = 64
 
 var (
-	errCheckAndSet = Errorf(http.StatusBadRequest, "check-and-set parameter did not match the current version")
-	errOvertaken   = Errorf(http.StatusConflict, "other clients are changing the secret at the same time; try again")
+	errCheckAndSet   = Errorf(http.StatusBadRequest, "check-and-set parameter did not match the current version")
+	errNoCheckAndSet = Errorf(http.StatusBadRequest, "check-and-set parameter required for this call")
+	errOvertaken     = Errorf(http.StatusConflict, "other clients are changing the secret at the same time; try again")
 )
 
 // kvPath is a secret's place in Vault, and the namespace that has it.
@@ -219,6 +220,9 @@ func (d Direct) patch(ctx context.Context, at kvPath, r *Request) (*Response, er
 		active, err := d.at(ctx, at.namespace, at.mount, at.path)
 		if err != nil {
 			return nil, err
+		}
+		if expected == nil && active.origin.RequiresCAS {
+			return nil, errNoCheckAndSet
 		}
 		if expected != nil && int64(*expected) != active.number() {
 			return nil, errCheckAndSet

@@ -93,14 +93,17 @@ func (r *Request) ReadBody(limit int64) error {
 
 // Decode parses the JSON body into a value. An empty body leaves the value as it is. The error quotes nothing of the body.
 func (r *Request) Decode(into any) error {
-	err := json.NewDecoder(http.MaxBytesReader(nil, r.body, maxBody)).Decode(into)
+	body, err := io.ReadAll(http.MaxBytesReader(nil, r.body, maxBody))
+	if err == nil && len(bytes.TrimSpace(body)) > 0 {
+		err = json.Unmarshal(body, into)
+	}
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && wrong.Field != "" {
 		return Errorf(http.StatusBadRequest, "failed to parse JSON input: field %q has the wrong type", wrong.Field)
 	}
 	if _, isTooLong := errors.AsType[*http.MaxBytesError](err); isTooLong {
 		return Errorf(http.StatusRequestEntityTooLarge, "the body is longer than 32 MiB")
 	}
-	if err != nil && !errors.Is(err, io.EOF) {
+	if err != nil {
 		return Errorf(http.StatusBadRequest, "failed to parse JSON input")
 	}
 	return nil

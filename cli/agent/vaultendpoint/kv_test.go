@@ -65,6 +65,7 @@ func TestWrites(t *testing.T) {
 			{`PUT secret/data/single {"data":{"a":1}}`, "^405 .*map its folder"},
 			{`PUT secret/data/app//x {"data":{"a":1}}`, "^400 .*invalid path"},
 			{`PUT secret/data/app/x {"a":1}`, "^400 .*no data provided"},
+			{`PUT secret/data/app/x {"data":{"a":1}}{"data":{"b":2}}`, "^400 .*failed to parse JSON"},
 			{`PUT secret/data/app/x {"data":{"a":"` + strings.Repeat("x", 1<<20+1) + `"}}`, "^400"},
 			{`PUT secret/metadata/app/x {"max_versions":0,"custom_metadata":{}}`, "^204"},
 			{`PUT secret/metadata/app/x {"max_versions":1}`, "^405 .*warder secret annotate"},
@@ -108,6 +109,26 @@ func TestAWriteKeepsVaultsNumbersWithoutTheRightToRead(t *testing.T) {
 		f.Warder("secret delete shop/db-old --yes")
 		r.expect(token, `PUT secret/data/db/old {"data":{"k":3}}`, `^200 .*"version":9`)
 		r.expect(r.logIn(reader), "GET secret/data/db/old", `"data":\{"k":3\}.*"version":9`)
+	})
+}
+
+func TestAnImportedSecretStillRequiresCheckAndSet(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		web := f.addRole("web")
+		f.permit("web", "reveal read write rotate", "secret/*")
+		f.WriteFile("origin", []byte(`{"mount":"secret","path":"db","version":7,"stored_as":1,"cas_required":true}`))
+		f.Pipe("1", "secret put shop/db --field k=- --field warder.vault=@$DIR/origin")
+		r := f.start(mounts)
+		token := r.logIn(web)
+		const required = "^400 .*check-and-set parameter required for this call"
+		r.expect(token, `PUT secret/data/db {"data":{"k":2}}`, required)
+		r.expect(token, `PUT secret/data/db {"data":{"k":2},"options":{"cas":7}}`, `^200 .*"version":8`)
+		r.expect(token, `PATCH secret/data/db {"data":{"k":3}}`, required)
+		r.expect(token, `PATCH secret/data/db {"data":{"k":3},"options":{"cas":8}}`, `^200 .*"version":9`)
+		r.expect(token, "GET secret/metadata/db", `"cas_required":true`)
+		f.Pipe("4", "secret update shop/db --field k=-")
+		r.expect(token, `PUT secret/data/db {"data":{"k":5}}`, required)
 	})
 }
 

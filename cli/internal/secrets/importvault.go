@@ -82,6 +82,9 @@ func (v *vaultImport) run(report output.ReportFunc) error {
 	if len(secrets) == 0 {
 		return failure.New("check the path; leave out the data/ of Vault's API", "%s has no secret at %s/%s", v.Source, v.tree.Mount, v.tree.Root)
 	}
+	if err := v.readSettings(secrets); err != nil {
+		return err
+	}
 	if err := v.plan(secrets); err != nil {
 		return err
 	}
@@ -100,6 +103,21 @@ func (v *vaultImport) run(report output.ReportFunc) error {
 
 func (v *vaultImport) readTree(step string) ([]vaultsource.Secret, error) {
 	return v.tree.Read(v.cluster.Context(), func(done int) { v.report(&warderv1.Progress{Step: step, Done: uint64(done), Unit: "secrets"}) })
+}
+
+// readSettings finds the secrets whose writes need check-and-set.
+func (v *vaultImport) readSettings(secrets []vaultsource.Secret) error {
+	isForAll, err := v.tree.MountRequiresCAS(v.cluster.Context())
+	if err != nil {
+		return err
+	}
+	return v.forEach("reading settings", len(secrets), func(ctx context.Context, i int) (err error) {
+		secrets[i].RequiresCAS = isForAll
+		if !isForAll && secrets[i].Data != nil {
+			secrets[i].RequiresCAS, err = v.tree.RequiresCAS(ctx, secrets[i].Path)
+		}
+		return err
+	})
 }
 
 // forEach calls do for the numbers below count, and stops at the first error. Concurrent writes share a sync of the nodes' disks.

@@ -260,7 +260,7 @@ func (v *vaultImport) findCollisions(secrets []*vaultSecret, stored map[string]*
 func (v *vaultImport) chooseAction(s *vaultSecret, stored *storedCredential) error {
 	origin := vaultorigin.Origin{
 		Source: v.Source, Mount: v.tree.Mount, Path: s.source.Path, StoredAs: 1,
-		Version: s.source.Version, Created: s.source.Created, CustomMetadata: s.source.CustomMetadata,
+		Version: s.source.Version, Created: s.source.Created, CustomMetadata: s.source.CustomMetadata, RequiresCAS: s.source.RequiresCAS,
 	}
 	s.Action, s.stored = creates, stored
 	if stored != nil {
@@ -304,7 +304,8 @@ func (v *vaultImport) compareWithStored(s *vaultSecret, stored *storedCredential
 	case stored.wasChanged():
 		cause = "it was changed in Warder"
 	}
-	hasSameMetadata := origin.Version == s.source.Version && maps.Equal(origin.CustomMetadata, s.source.CustomMetadata)
+	hasSameSettings := origin.RequiresCAS == s.source.RequiresCAS && maps.Equal(origin.CustomMetadata, s.source.CustomMetadata)
+	hasSameMetadata := hasSameSettings && origin.Version == s.source.Version
 	hasSameData := origin.Mount != "" && hasData(stored.secret, stored.withSourceFields(s.source.Data))
 	switch {
 	case hasSameData && (hasSameMetadata || cause != ""):

@@ -39,6 +39,7 @@ type Secret struct {
 	Created        time.Time
 	Expires        string // when Vault will delete the version, or ""
 	CustomMetadata map[string]string
+	RequiresCAS    bool // [Tree.Read] does not set it, because that takes a second request
 }
 
 // Open asks for the mount of a path such as secret/prod. That request needs no right beyond those on the path, unlike sys/mounts.
@@ -156,6 +157,29 @@ func (t *Tree) readSecret(ctx context.Context, path string) (Secret, error) {
 		secret.Data, secret.Created, secret.Expires, secret.CustomMetadata = answer.Data, metadata.Created, metadata.Deleted, metadata.Custom
 	}
 	return secret, nil
+}
+
+// MountRequiresCAS reports whether each write below the mount needs check-and-set. It is false if the token may not read that.
+func (t *Tree) MountRequiresCAS(ctx context.Context) (bool, error) {
+	return t.requiresCAS(ctx, t.Mount+"/config")
+}
+
+// RequiresCAS is [Tree.MountRequiresCAS] for the setting of one secret.
+func (t *Tree) RequiresCAS(ctx context.Context, path string) (bool, error) {
+	return t.requiresCAS(ctx, t.apiPath("metadata", path))
+}
+
+func (t *Tree) requiresCAS(ctx context.Context, settingsPath string) (bool, error) {
+	if t.Version == 1 {
+		return false, nil
+	}
+	var settings struct {
+		RequiresCAS bool `json:"cas_required"`
+	}
+	if err := t.client.get(ctx, settingsPath, "", &settings); statusOf(err) == 0 {
+		return settings.RequiresCAS, err
+	}
+	return false, nil
 }
 
 func (t *Tree) apiPath(endpoint, path string) string {

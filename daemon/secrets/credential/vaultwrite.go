@@ -18,6 +18,8 @@ var (
 	// ErrVaultVersion means that a check-and-set has failed.
 	ErrVaultVersion = problem.Public(problem.Conflict, "the secret's active version has another number in Vault",
 		problem.Cause(warderv1.ErrorCause_ERROR_CAUSE_OTHER_VAULT_VERSION))
+	// ErrNoVaultVersion has Vault's words.
+	ErrNoVaultVersion = problem.Public(problem.InvalidArgument, "check-and-set parameter required for this call")
 	// ErrNameTaken is [ErrExists] for a name that a secret with another path in Vault has.
 	ErrNameTaken = problem.Public(problem.AlreadyExists, "the credential already exists",
 		problem.Cause(warderv1.ErrorCause_ERROR_CAUSE_OTHER_VAULT_PATH))
