@@ -2004,7 +2004,7 @@ components:
             $ref: '#/components/schemas/warder.v1.PlanStep'
           title: steps
           maxItems: 1000
-          minItems: 1
+          description: Without steps, a caller with plan.check gets one response, which only names the deployer.
       title: CheckPlanRequest
       additionalProperties: false
     warder.v1.CheckPlanResponse:
@@ -2043,10 +2043,10 @@ components:
             type: string
           title: unchecked
           description: The checks that the node has left out for a caller with plan.check.
-        asDeployer:
-          type: boolean
-          title: as_deployer
-          description: The caller has plan.check, and the node has rehearsed the step as the workload that may apply it.
+        deployer:
+          title: deployer
+          description: 'For a caller with plan.check: the workload that may apply the plan, as which the node has rehearsed the step.'
+          $ref: '#/components/schemas/warder.v1.Principal'
       title: CheckPlanResponse
       additionalProperties: false
     warder.v1.CheckResult:

@@ -58,6 +58,16 @@ func TestAPlannerFindsWhatTheDeployerWould(t *testing.T) {
 			f.Fails(dryRun+planner, mistake.problem, "!"+testnode.CanarySecret)
 			f.Check(os.Remove(f.Dir + "/config/shop/" + mistake.file))
 		}
+		for _, permit := range []string{
+			`permit (principal == Workload::"shop/wbe", action == Action::"credential.read", resource);`,
+			`permit (principal == Workload::"shop/web", action == Action::"credential.read", resource == Credential::"shop/dbb");`,
+		} {
+			r.write("policies/a.cedar", permit)
+			f.Fails(dryRun+planner, "does not exist", "did you mean")
+			r.write("policies/a.cedar", "// may be missing: Workload::\"shop/wbe\"\n// may be missing: Credential::\"shop/dbb\"\n"+permit)
+			f.Warder(dryRun + planner)
+			f.Check(os.Remove(f.Dir + "/config/shop/policies/a.cedar"))
+		}
 		r.write("issuers/ci.yaml", strings.Replace(issuer, "- ci", "- other", 1))
 		f.Fails(dryRun+planner, "the deployer workload:shop/ci signs in with it")
 		r.write("issuers/ci.yaml", issuer)
@@ -83,6 +93,19 @@ func TestAPlannerFindsWhatTheDeployerWould(t *testing.T) {
 		r.write("workloads/api.yaml", "{}")
 		f.Warder("policy grant workload:shop/web deployer")
 		f.Fails(dryRun+planner, "several workloads may apply the plan: workload:shop/ci, workload:shop/web")
+	})
+}
+
+func TestAPlannerPrunesAsTheDeployer(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f, _, flags := testnode.NewIssuerCommands(t)
+		r := repository{Fixture: f, asJob: identityIn(f, "workload:shop/ci", "")}
+		f.Warder("issuer add shop/ci --preset jwt --identity workload:shop/ci --require sub=ci" + flags)
+		planner := newPlannedRepository(r)
+		for _, file := range []string{"workloads/ci.yaml", "workloads/pr.yaml", "issuers/ci.yaml"} {
+			f.Check(os.Remove(f.Dir + "/config/shop/" + file))
+		}
+		f.Warder(dryRun+planner, "disable workload shop/pr", "skip workload shop/ci", "skip issuer shop/ci")
 	})
 }
 

@@ -352,8 +352,9 @@ func (*PlanStep_PutDatabaseRole) isPlanStep_Request() {}
 func (*PlanStep_EnableIdentity) isPlanStep_Request() {}
 
 type CheckPlanRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Steps         []*PlanStep            `protobuf:"bytes,1,rep,name=steps,proto3" json:"steps,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Without steps, a caller with plan.check gets one response, which only names the deployer.
+	Steps         []*PlanStep `protobuf:"bytes,1,rep,name=steps,proto3" json:"steps,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -410,8 +411,8 @@ type CheckPlanResponse struct {
 	NeedsSecondFactor bool `protobuf:"varint,6,opt,name=needs_second_factor,json=needsSecondFactor,proto3" json:"needs_second_factor,omitempty"`
 	// The checks that the node has left out for a caller with plan.check.
 	Unchecked []string `protobuf:"bytes,7,rep,name=unchecked,proto3" json:"unchecked,omitempty"`
-	// The caller has plan.check, and the node has rehearsed the step as the workload that may apply it.
-	AsDeployer    bool `protobuf:"varint,8,opt,name=as_deployer,json=asDeployer,proto3" json:"as_deployer,omitempty"`
+	// For a caller with plan.check: the workload that may apply the plan, as which the node has rehearsed the step.
+	Deployer      *Principal `protobuf:"bytes,9,opt,name=deployer,proto3" json:"deployer,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -495,11 +496,11 @@ func (x *CheckPlanResponse) GetUnchecked() []string {
 	return nil
 }
 
-func (x *CheckPlanResponse) GetAsDeployer() bool {
+func (x *CheckPlanResponse) GetDeployer() *Principal {
 	if x != nil {
-		return x.AsDeployer
+		return x.Deployer
 	}
-	return false
+	return nil
 }
 
 type ApplyPlanRequest struct {
@@ -628,9 +629,9 @@ const file_warder_v1_plan_proto_rawDesc = "" +
 	"put_source\x18\x0f \x01(\v2\x1b.warder.v1.PutSourceRequestH\x00R\tputSource\x12O\n" +
 	"\x11put_database_role\x18\x10 \x01(\v2!.warder.v1.PutDatabaseRoleRequestH\x00R\x0fputDatabaseRole\x12K\n" +
 	"\x0fenable_identity\x18\x11 \x01(\v2 .warder.v1.EnableIdentityRequestH\x00R\x0eenableIdentityB\x10\n" +
-	"\arequest\x12\x05\xbaH\x02\b\x01\"J\n" +
-	"\x10CheckPlanRequest\x126\n" +
-	"\x05steps\x18\x01 \x03(\v2\x13.warder.v1.PlanStepB\v\xbaH\b\x92\x01\x05\b\x01\x10\xe8\aR\x05steps\"\xc2\x02\n" +
+	"\arequest\x12\x05\xbaH\x02\b\x01\"H\n" +
+	"\x10CheckPlanRequest\x124\n" +
+	"\x05steps\x18\x01 \x03(\v2\x13.warder.v1.PlanStepB\t\xbaH\x06\x92\x01\x03\x10\xe8\aR\x05steps\"\xd9\x02\n" +
 	"\x11CheckPlanResponse\x12\x12\n" +
 	"\x04step\x18\x01 \x01(\rR\x04step\x12+\n" +
 	"\aeffects\x18\x02 \x03(\v2\x11.warder.v1.EffectR\aeffects\x12\x18\n" +
@@ -638,9 +639,8 @@ const file_warder_v1_plan_proto_rawDesc = "" +
 	"\x05error\x18\x04 \x01(\v2\x14.warder.v1.ErrorInfoR\x05error\x127\n" +
 	"\tapprovals\x18\x05 \x03(\v2\x19.warder.v1.ApprovalDemandR\tapprovals\x12.\n" +
 	"\x13needs_second_factor\x18\x06 \x01(\bR\x11needsSecondFactor\x12\x1c\n" +
-	"\tunchecked\x18\a \x03(\tR\tunchecked\x12\x1f\n" +
-	"\vas_deployer\x18\b \x01(\bR\n" +
-	"asDeployer\"J\n" +
+	"\tunchecked\x18\a \x03(\tR\tunchecked\x120\n" +
+	"\bdeployer\x18\t \x01(\v2\x14.warder.v1.PrincipalR\bdeployerJ\x04\b\b\x10\t\"J\n" +
 	"\x10ApplyPlanRequest\x126\n" +
 	"\x05steps\x18\x01 \x03(\v2\x13.warder.v1.PlanStepB\v\xbaH\b\x92\x01\x05\b\x01\x10\xe8\aR\x05steps\"C\n" +
 	"\x11ApplyPlanResponse\x12\x12\n" +
@@ -689,6 +689,7 @@ var file_warder_v1_plan_proto_goTypes = []any{
 	(*Effect)(nil),                     // 22: warder.v1.Effect
 	(*ErrorInfo)(nil),                  // 23: warder.v1.ErrorInfo
 	(*ApprovalDemand)(nil),             // 24: warder.v1.ApprovalDemand
+	(*Principal)(nil),                  // 25: warder.v1.Principal
 }
 var file_warder_v1_plan_proto_depIdxs = []int32{
 	5,  // 0: warder.v1.PlanStep.create_identity:type_name -> warder.v1.CreateIdentityRequest
@@ -712,16 +713,17 @@ var file_warder_v1_plan_proto_depIdxs = []int32{
 	22, // 18: warder.v1.CheckPlanResponse.effects:type_name -> warder.v1.Effect
 	23, // 19: warder.v1.CheckPlanResponse.error:type_name -> warder.v1.ErrorInfo
 	24, // 20: warder.v1.CheckPlanResponse.approvals:type_name -> warder.v1.ApprovalDemand
-	0,  // 21: warder.v1.ApplyPlanRequest.steps:type_name -> warder.v1.PlanStep
-	1,  // 22: warder.v1.PlanService.CheckPlan:input_type -> warder.v1.CheckPlanRequest
-	3,  // 23: warder.v1.PlanService.ApplyPlan:input_type -> warder.v1.ApplyPlanRequest
-	2,  // 24: warder.v1.PlanService.CheckPlan:output_type -> warder.v1.CheckPlanResponse
-	4,  // 25: warder.v1.PlanService.ApplyPlan:output_type -> warder.v1.ApplyPlanResponse
-	24, // [24:26] is the sub-list for method output_type
-	22, // [22:24] is the sub-list for method input_type
-	22, // [22:22] is the sub-list for extension type_name
-	22, // [22:22] is the sub-list for extension extendee
-	0,  // [0:22] is the sub-list for field type_name
+	25, // 21: warder.v1.CheckPlanResponse.deployer:type_name -> warder.v1.Principal
+	0,  // 22: warder.v1.ApplyPlanRequest.steps:type_name -> warder.v1.PlanStep
+	1,  // 23: warder.v1.PlanService.CheckPlan:input_type -> warder.v1.CheckPlanRequest
+	3,  // 24: warder.v1.PlanService.ApplyPlan:input_type -> warder.v1.ApplyPlanRequest
+	2,  // 25: warder.v1.PlanService.CheckPlan:output_type -> warder.v1.CheckPlanResponse
+	4,  // 26: warder.v1.PlanService.ApplyPlan:output_type -> warder.v1.ApplyPlanResponse
+	25, // [25:27] is the sub-list for method output_type
+	23, // [23:25] is the sub-list for method input_type
+	23, // [23:23] is the sub-list for extension type_name
+	23, // [23:23] is the sub-list for extension extendee
+	0,  // [0:23] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_plan_proto_init() }

@@ -75,11 +75,14 @@ func (c *cluster) apply(ctx context.Context, dir string, o applyOptions) error {
 	if c.exported, err = readExportedLists(dir); err != nil {
 		return failure.New("name a folder that you can read", "%w", err)
 	}
+	isDry := o.dryRun || o.check
+	if isDry {
+		c.planAsDeployer(ctx)
+	}
 	p, err := c.makePlan(ctx, files, o.prune)
 	if err != nil {
 		return err
 	}
-	isDry := o.dryRun || o.check
 	var unchecked error
 	if len(p.Refusals) == 0 {
 		unchecked = c.check(ctx, p)
@@ -117,7 +120,7 @@ func (c *cluster) apply(ctx context.Context, dir string, o applyOptions) error {
 		c.PrintText("no changes")
 	case o.check:
 		err = failure.WithExitCode(failure.New("run warder apply to change the cluster, or warder export to change the folder", "the cluster differs from %s", dir), exitDrift)
-	case p.isPlanners && p.checkAccepted(o) != nil: // the deployer's run would fail
+	case c.isPlanner && p.checkAccepted(o) != nil: // the deployer's run would fail
 		err = p.checkAccepted(o)
 	case isDry:
 		c.PrintText("dry run: %s not made", output.Count(len(p.Changes), "change"))

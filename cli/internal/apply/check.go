@@ -27,6 +27,23 @@ func (c *cluster) check(ctx context.Context, p *plan) error {
 	return nil
 }
 
+// planAsDeployer lets a planner make the plan that the deployer would make. After an error, [cluster.check] reports the cause.
+func (c *cluster) planAsDeployer(ctx context.Context) {
+	if c.user.kind != workload {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, c.timeFor(nil))
+	defer cancel()
+	results, err := c.plans.CheckPlan(ctx, &warderv1.CheckPlanRequest{})
+	if err != nil {
+		return
+	}
+	defer results.Close()
+	if results.Receive() && results.Msg().GetDeployer() != nil {
+		c.user, c.signIn, c.isPlanner = identityRef(results.Msg().GetDeployer()), nil, true
+	}
+}
+
 // checkPart notes the results of the steps from the index first on.
 func (c *cluster) checkPart(ctx context.Context, p *plan, steps []step, first int) error {
 	ctx, cancel := context.WithTimeout(ctx, c.timeFor(steps))
@@ -80,7 +97,6 @@ func (p *plan) note(ch *change, result *warderv1.CheckPlanResponse) {
 			addOnce(&ch.Interrupts, output.Safe(effect.GetText()))
 		}
 	}
-	p.isPlanners = result.GetAsDeployer()
 	for _, check := range result.GetUnchecked() {
 		addOnce(&ch.Unchecked, output.Safe(check))
 	}

@@ -64,7 +64,6 @@ type plan struct {
 	Prunable []string `json:"prunable,omitempty"`
 
 	files, stored objects
-	isPlanners    bool     // a node has checked it for a caller with the role planner
 	parts         [][]step // the requests; one unless the plan is very large
 }
 
@@ -312,12 +311,21 @@ func (c *cluster) planPruning(p *plan, r ref) {
 	p.prune(ch)
 }
 
+func (o *object) isIssuerOf(who ref) bool {
+	identity := settingsOf[*warderv1.IssuerSettings](o).GetIdentity()
+	return identity != nil && identityRef(identity) == who
+}
+
 // reasonToKeep returns why pruning leaves an object alone, or "".
 func (c *cluster) reasonToKeep(p *plan, r ref) string {
 	maker, remover := commandsOf(r, p.stored[r])
 	switch who, isOfWorkload := r.workloadOfLink(); {
 	case isOfWorkload:
 		return c.reasonToKeep(p, who)
+	case c.isPlanner && r == c.user:
+		return "it is the deployer"
+	case c.isPlanner && p.stored[r].isIssuerOf(c.user):
+		return "the deployer signs in with it"
 	case r == c.user:
 		return "it is your identity"
 	case c.isOwnSignIn(r):

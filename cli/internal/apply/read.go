@@ -28,11 +28,12 @@ type cluster struct {
 	deviceCAs warderv1connect.DeviceCAServiceClient
 	plans     warderv1connect.PlanServiceClient
 
-	user     ref                // the zero value if the caller is unknown
-	signIn   *sessioncert.Info  // nil for an ordinary certificate
-	audience string             // the default for issuers
-	exported map[ref]uint64     // see [readExportedLists]
-	bots     map[string]botList // by namespace; see [cluster.botsIn]
+	user      ref                // the zero value if the caller is unknown
+	signIn    *sessioncert.Info  // nil for an ordinary certificate
+	isPlanner bool               // user is then the deployer, and not the caller
+	audience  string             // the default for issuers
+	exported  map[ref]uint64     // see [readExportedLists]
+	bots      map[string]botList // by namespace; see [cluster.botsIn]
 }
 
 func newCluster(c *session.Client) *cluster {

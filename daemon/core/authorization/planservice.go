@@ -50,8 +50,9 @@ type plan struct {
 	requests   []proto.Message
 	namespaces []identity.Name
 	isDryRun   bool
-	isPlanners bool         // see [planService.deployerFor]
-	results    []stepResult // from the rehearsal
+	isPlanners bool                // see [planService.deployerFor]
+	deployer   *warderv1.Principal // nil unless isPlanners
+	results    []stepResult        // from the rehearsal
 }
 
 // planTarget resolves a plan to the namespace of its steps, or to that of its caller if they have several.
@@ -103,6 +104,9 @@ func (s planService) judgePlan(ctx context.Context, tx *kv.Tx, change *access.Ch
 			return err
 		}
 	}
+	if p.isPlanners {
+		p.deployer = rpc.FromPrincipal(caller.Principal)
+	}
 	if p.results, err = s.rehearse(ctx, tx, caller, p); err != nil || p.isDryRun {
 		return err
 	}
@@ -123,11 +127,14 @@ func (s planService) judgePlan(ctx context.Context, tx *kv.Tx, change *access.Ch
 
 func (s planService) CheckPlan(ctx context.Context, _ *warderv1.CheckPlanRequest, stream *connect.ServerStream[warderv1.CheckPlanResponse]) error {
 	p := rpc.AuthorizedObject[*plan](ctx)
+	if len(p.results) == 0 {
+		return stream.Send(&warderv1.CheckPlanResponse{Deployer: p.deployer})
+	}
 	for i, result := range p.results {
 		response := &warderv1.CheckPlanResponse{
 			Step: uint32(i), Effects: rpc.FromEffects(result.effects), //nolint:gosec // at most 1,000
 			Approvals: rpc.ConvertAll(result.required.Approvals, fromDemand), NeedsSecondFactor: result.required.SecondFactorWithin != 0,
-			Unchecked: result.unchecked, AsDeployer: p.isPlanners,
+			Unchecked: result.unchecked, Deployer: p.deployer,
 		}
 		if result.problem != nil {
 			kind, _ := problem.KindOf(result.problem)
@@ -233,7 +240,7 @@ func (e stepError) AddDetails(info *warderv1.ErrorInfo) {
 
 // describeTo tells a reviewer of policies what the plan's steps store.
 func (p *plan) describeTo(reviewer *policy.Reviewer) {
-	reviewer.IsPlan = true
+	reviewer.IsPlan, reviewer.IsStrict = true, p.isPlanners
 	reviewer.Planned, reviewer.PlannedPeople, reviewer.PlannedPolicies = nil, nil, nil
 	for _, request := range p.requests {
 		stored := resourceStoredBy(request)

@@ -80,12 +80,12 @@ func (r statementReviewer) needs(uid types.EntityUID) bool {
 		if r.mayBeCreated(uid) { // a rebuilt cluster has none of its people yet
 			return r.statement.isOnlyForSecret && !r.IsPlan
 		}
-		return r.statement.policy.Effect() == cedar.Forbid || r.statement.isOnlyForSecret
+		return r.IsStrict || r.statement.policy.Effect() == cedar.Forbid || r.statement.isOnlyForSecret
 	}
 	if r.IsIncomplete || r.mayFollowPlan(uid) {
 		return false
 	}
-	return slices.Contains(r.statement.neededEntities(), uid)
+	return r.IsStrict || slices.Contains(r.statement.neededEntities(), uid)
 }
 
 // resemblesAGroup compares the names without their namespaces, beside which any two short names would be similar.

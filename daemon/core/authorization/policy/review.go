@@ -32,6 +32,8 @@ type Inventory struct {
 	// PlannedPolicies are those that the plan stores.
 	PlannedPolicies []Document
 	IsPlan          bool
+	// IsStrict makes a missing name an error in a permit too. The job of a pull request shows no warnings.
+	IsStrict bool
 	// IsIncomplete means that some credentials could not be listed.
 	IsIncomplete bool
 	// Stored has the cluster's present policies. It can be nil.
