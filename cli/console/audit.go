@@ -80,7 +80,7 @@ func whyDenied(r *warderv1.AuditRecord) string {
 	if r.GetReason() == warderv1.Reason_REASON_PERMISSION_DENIED && len(r.GetPolicies()) > 0 {
 		return "Forbidden by " + strings.Join(r.GetPolicies(), ", ") + "."
 	}
-	return cmp.Or(unescapeNonASCII(audit.Attribute(r, verify.NoteLimits)), reason.Lookup(r.GetReason()).Meaning)
+	return cmp.Or(unescapeNonASCII(audit.FreeText(r, verify.NoteLimits)), reason.Lookup(r.GetReason()).Meaning)
 }
 
 // adviceFor returns the next step after a refusal, with the record's IDs in its commands.

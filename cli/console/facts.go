@@ -17,7 +17,9 @@ import (
 // The audit log and requests for approval have only ASCII. This file restores the texts that people have typed.
 
 // freeTexts are the notes that continue in further inputs.
-var freeTexts = []string{verify.NoteRejection, verify.NoteBreakGlass, verify.NoteReason, verify.NoteNewLimit, verify.NoteSignInGroups}
+var freeTexts = []string{
+	verify.NoteRejection, verify.NoteBreakGlass, verify.NoteReason, verify.NoteNewLimit, verify.NoteSignInGroups, verify.NoteLimits,
+}
 
 // contextFacts returns a record's inputs as name=value.
 func contextFacts(r *warderv1.AuditRecord) (facts []string) {
@@ -29,10 +31,10 @@ func contextFacts(r *warderv1.AuditRecord) (facts []string) {
 			continue
 		case name == verify.ChangePartName(0):
 			value = unquoteNonASCII(verify.DecodeChange(input))
-		case slices.Contains(freeTexts, name):
-			value = verify.DecodeFreeText(name, input)
 		case name == verify.NoteLimits, name == verify.NoteSignInSubject:
-			value = unescapeNonASCII(value)
+			value = unescapeNonASCII(audit.FreeText(r, name))
+		case slices.Contains(freeTexts, name):
+			value = audit.FreeText(r, name)
 		case slices.Contains([]string{"symbol", "qty", "quote_qty", "price", "notional"}, name): // stored in another form
 			value = input(name)
 		}

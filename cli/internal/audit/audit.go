@@ -161,7 +161,7 @@ func RecordPrinter(sess *session.Session) func(*warderv1.TailAuditResponse) erro
 			parts = append(parts, "policies "+strings.Join(r.GetPolicies(), " "))
 		}
 		for _, note := range []string{verify.NoteApproval, verify.NoteRejection, verify.NoteBreakGlass, verify.NoteReason, verify.NoteNewLimit} {
-			if text := verify.DecodeFreeText(note, func(name string) string { return Attribute(r, name) }); text != "" {
+			if text := FreeText(r, note); text != "" {
 				parts = append(parts, fmt.Sprintf("%s %q", strings.TrimPrefix(note, verify.NotePrefix), text))
 			}
 		}

@@ -154,3 +154,8 @@ func ClosingStepText(r *warderv1.AuditRecord) string {
 	}
 	return cmp.Or(OrderText(r), strings.TrimSpace(Attribute(r, "class")+" "+Attribute(r, "symbol")))
 }
+
+// FreeText returns a note that can be in any language, and can continue in further attributes.
+func FreeText(r *warderv1.AuditRecord, note string) string {
+	return verify.DecodeFreeText(note, func(name string) string { return Attribute(r, name) })
+}

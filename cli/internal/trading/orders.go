@@ -204,7 +204,7 @@ func (l *orderPrinter) print(o *audit.Order) error {
 		output.Time(d.GetTime()), output.Principal(d.GetPrincipal()), output.FullName(d.GetResource().GetNamespace(), d.GetResource().GetName()),
 		cmp.Or(audit.ClosingStepText(d), batchText(d), audit.OrderText(d), d.GetBrokerMethod()+" "+d.GetBrokerPath()), outcomeText(o),
 	}
-	if limits := audit.Attribute(d, verify.NoteLimits); limits != "" {
+	if limits := audit.FreeText(d, verify.NoteLimits); limits != "" {
 		parts = append(parts, limits)
 	}
 	if why := audit.Attribute(d, verify.NoteWouldRefuse); why != "" {

@@ -98,7 +98,7 @@ func (s scene) searchTheAuditLog(grid *bot) {
 	reason := "Marché à 5% " + strings.Repeat("très long ", 12) + "fin"
 	s.run("halt --reason", reason)
 	grid.expect("0.0002", "halted")
-	s.browser("see", "bots", "Marché à 5%")
+	s.browser("see", "bots", "Marché à 5%", "très long fin")
 	s.browser("searchAuditBy", "Action", "trading.halt", "trading.halt")
 	if details := s.browser("openDetails", "trading.halt"); !strings.Contains(details, "note_reason="+reason) {
 		s.t.Errorf("the details lack the reason: %s", details)

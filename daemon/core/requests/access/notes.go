@@ -57,7 +57,13 @@ func (g *Grant) auditAttributes() map[string]any {
 	for name, text := range g.target.Notes {
 		note(name, text)
 	}
-	note(verify.NoteLimits, EscapeNonASCII(g.limits))
+	if parts, _ := verify.EncodeFreeText(verify.NoteLimits, g.limits); len(all)+len(parts) < maxAttributes-1 { // it can quote a halt's reason
+		for name, part := range parts {
+			note(name, part)
+		}
+	} else {
+		note(verify.NoteLimits, EscapeNonASCII(g.limits))
+	}
 	if len(g.caller.SignIn.Groups) > 0 {
 		if groups := g.groupNotes(); len(all)+len(groups) < maxAttributes {
 			for name, part := range groups {

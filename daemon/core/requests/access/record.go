@@ -223,7 +223,7 @@ func AuditAttributeKinds() map[string]verify.Kind {
 	inputs := map[string]verify.Kind{
 		"outcome": verify.Text, "status": verify.Number, "order_id": verify.Text, "node_us": verify.Number, "broker_us": verify.Number, verify.NoteResult: verify.Text,
 		verify.NoteSignIn: verify.Text, verify.NoteSignInIssuer: verify.Text, verify.NoteSignInSubject: verify.Text,
-		verify.NoteApproval: verify.Text, verify.NoteLimits: verify.Text, verify.NoteClientID: verify.Text, verify.NoteBatchSize: verify.Number,
+		verify.NoteApproval: verify.Text, verify.NoteClientID: verify.Text, verify.NoteBatchSize: verify.Number,
 		verify.NoteWouldRefuse: verify.Text, verify.NoteValue: verify.Text, verify.NotePosition: verify.Text, verify.NoteLoss: verify.Text,
 		verify.NoteTrigger: verify.Text, verify.NoteDryRun: verify.Text, verify.NoteProfile: verify.Text, verify.NoteDigest: verify.Text, verify.NoteKeyVersion: verify.Text,
 		verify.NoteDatabaseUser: verify.Text, verify.NoteSerial: verify.Text, NoteAlso: verify.Text, verify.NoteTurnover: verify.Text,
@@ -234,7 +234,7 @@ func AuditAttributeKinds() map[string]verify.Kind {
 		verify.NoteDeletedFrom: verify.Number, verify.NoteDeletedTo: verify.Number, verify.NoteRetention: verify.Text, verify.NoteArchived: verify.Flag,
 	}
 	freeTexts := []string{verify.NoteRejection, verify.NoteBreakGlass, verify.NoteReason, verify.NoteNewLimit, NoteIssuedFor}
-	for _, note := range append(freeTexts, verify.NoteSignInGroups) {
+	for _, note := range append(freeTexts, verify.NoteSignInGroups, verify.NoteLimits) {
 		for _, name := range verify.FreeTextNames(note) {
 			inputs[name] = verify.Text
 		}
