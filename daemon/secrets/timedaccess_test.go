@@ -30,6 +30,8 @@ func TestAColleagueReadsASecretForTwoHours(t *testing.T) {
 		f.Warder("secret readers shop/db", "!mail/ann")
 		f.Fails("secret allow shop/db operator:mail/ann --for 1h", "has ended already") // this machine's clock is behind
 		f.Warder("secret disallow shop/db operator:shop/bob")
+		f.Warder("identity disable operator:shop/bob --yes")
+		f.Fails("secret allow shop/db operator:shop/bob", "is disabled")
 		f.Warder("policy list --namespace shop", "!bob")
 	})
 }
@@ -52,12 +54,18 @@ func TestARestoreBringsNoEndedGrantBack(t *testing.T) {
 
 func TestEachNodeEndsAGrant(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
-		cluster := testnode.NewClusterFixture(t, 3, func([]*testnode.Node) {})
+		backups := t.TempDir()
+		cluster := testnode.NewClusterFixture(t, 3, func(nodes []*testnode.Node) {
+			for _, n := range nodes {
+				n.Config.Backup.Destination = backups
+			}
+		})
 		f := programFixture{cluster.Fixture}
+		f.SetUpRecovery("shares")
 		f.Warder("identity create workload:shop/web --out $DIR/web")
 		f.Pipe("one", "secret put shop/db --field key=-")
 		f.Warder("policy grant workload:shop/web reader --for 8s")
-		granted := time.Now()
+		granted, backup := time.Now(), f.BackUp("", "")
 		readAt := func(n *testnode.Node) string {
 			return "secret get shop/db key --context $DIR/web/context.yaml --endpoint https://" + n.Config.API.Advertise
 		}
@@ -78,6 +86,22 @@ func TestEachNodeEndsAGrant(t *testing.T) {
 			f.Fails(readAt(n), "PERMISSION_DENIED")
 		}
 		f.Warder("policy grants --namespace shop", `reader +\S+Z \(ended\)`)
+
+		for _, n := range cluster.Nodes {
+			f.Check(cluster.Runs[n].End())
+		}
+		f.Run = cluster.Runs[f.Node]
+		f.LoseDisk()
+		f.Warder("backup restore " + backup + " --socket $SOCKET --yes --from " + backups)
+		f.Await("policy grants --namespace shop", "reader")
+		cluster.Nodes = []*testnode.Node{f.Node, testnode.NewMember(t, "four"), testnode.NewMember(t, "five")}
+		for _, n := range cluster.Nodes[1:] {
+			cluster.Add(n)
+		}
+		cluster.AwaitMembers()
+		for _, n := range cluster.Nodes {
+			f.Fails(readAt(n), "PERMISSION_DENIED")
+		}
 	})
 }
 

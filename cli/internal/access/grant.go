@@ -3,7 +3,6 @@
 package access
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -97,16 +96,12 @@ func checkHasEffect(c *session.Client, g grant.Grant) error {
 	if g.Who.Kind == grant.Group {
 		return nil
 	}
-	who, err := input.ParsePrincipal(g.Who.String(), "")
+	exists, err := grant.CheckEnabled(c, g.Who)
 	if err != nil {
 		return err
 	}
-	reply, err := c.Identities.GetIdentity(client.Linearizable(c.Context()), &warderv1.GetIdentityRequest{Principal: who})
-	if errors.Is(err, client.ErrNotFound) {
+	if !exists {
 		return failure.Refusal("check the name, or run warder identity create "+g.Who.String(), "not done: %s does not exist", g.Who)
-	}
-	if reply.GetIdentity().GetState() == warderv1.IdentityState_IDENTITY_STATE_DISABLED {
-		return failure.Refusal("first run warder identity enable "+g.Who.String(), "not done: %s is disabled", g.Who)
 	}
 	decision, _ := testRole(c, g)
 	for _, found := range decision.GetFindings() {

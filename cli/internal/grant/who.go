@@ -3,11 +3,15 @@
 package grant
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 
+	"warder/api/client"
+	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/input"
+	"warder/cli/internal/session"
 	"warder/internal/lazy"
 )
 
@@ -57,3 +61,19 @@ func (w Who) Scope() string {
 
 // WorkloadScope returns the scope of the workloads among a group, or that of one workload.
 func (w Who) WorkloadScope() string { return strings.Replace(w.Scope(), " in ", " is Workload in ", 1) }
+
+// CheckEnabled refuses a disabled identity. A group passes, and so does an identity that the caller may not read; both count as existing.
+func CheckEnabled(c *session.Client, who Who) (exists bool, _ error) {
+	if who.Kind == Group {
+		return true, nil
+	}
+	principal, err := input.ParsePrincipal(who.String(), "")
+	if err != nil {
+		return false, err
+	}
+	reply, err := c.Identities.GetIdentity(client.Linearizable(c.Context()), &warderv1.GetIdentityRequest{Principal: principal})
+	if reply.GetIdentity().GetState() == warderv1.IdentityState_IDENTITY_STATE_DISABLED {
+		return true, failure.Refusal("first run warder identity enable "+who.String(), "not done: %s is disabled", who)
+	}
+	return !errors.Is(err, client.ErrNotFound), nil
+}

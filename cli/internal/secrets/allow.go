@@ -52,6 +52,10 @@ func allow(c *session.Client, namespace, name string, ends *grant.EndFlags) erro
 	if err != nil {
 		return err
 	}
+	reader, _ := grant.ParseWho(p.Reader, "")                // secretpermit has parsed it
+	if _, err := grant.CheckEnabled(c, reader); err != nil { // the node refuses a missing one, and suggests a name
+		return err
+	}
 	c.DescribesOwnEffects = true
 	stored, unread := c.Policies.GetPolicy(c.Context(), &warderv1.GetPolicyRequest{Namespace: p.Namespace, Name: p.Name})
 	var losses []string
