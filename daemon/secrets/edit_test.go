@@ -74,7 +74,7 @@ func TestEditChangesThreeValuesAndUndoesThat(t *testing.T) {
 		// The odd values get new names, so that they go through the file into the request.
 		const script = `sed -i -E 's/^([abc]): .*/\1: hunter-new/; /^gone/d; s/^(crlf|html|binary|pem):/\1.2:/; s/$/\r/' "$1"`
 		f.wantEdit(0, nil, []string{script}, "changed +a b c\n", "added +binary.2 crlf.2 html.2 pem.2\n", "removed +binary crlf gone",
-			"active version +2", "warder secret restore shop/app --version 1")
+			"active version +2", "warder secret restore shop/app --version 1 --if-revision")
 		for name, value := range odd {
 			if got := f.Warder("secret get shop/app " + name + ".2"); got != value {
 				t.Errorf("%s is %q, want %q", name, got, value)

@@ -109,11 +109,17 @@ func TestATeamGetsItsNamespace(t *testing.T) {
 		f.Says("diagnose", "!cannot use this permit")
 
 		f.Pipe("one", "secret put shop/db --field key=-"+ann, "undo +warder secret delete shop/db")
-		f.Pipe("two", "secret update shop/db --field key=-"+ann, "with warder secret restore shop/db --version 1")
-		f.Warder("secret restore shop/db --version 1" + ann)
+		update := func(value string) (undo string) {
+			_, undo, _ = strings.Cut(f.Pipe(value, "secret update shop/db --field key=-"+ann), "with warder ")
+			return strings.TrimSpace(undo)
+		}
+		outdated, latest := update("two"), update("three")
+		f.Fails(outdated+ann, "CONFLICT") // it would also undo the later change
+		f.Warder(latest + ann)
+		f.Fails("secret update shop/db --generate key --grace 0s"+ann, "cannot be undone", "destroys the value that it replaces")
 		f.Warder("secret delete shop/db --yes"+ann, "with warder secret restore shop/db")
 		f.Warder("secret restore shop/db" + ann)
-		f.Warder("secret get shop/db key"+job, "^one$")
+		f.Warder("secret get shop/db key"+job, "^two$")
 		for _, final := range []string{
 			"destroy shop/db 1 --yes", "delete shop/db --destroy --yes", "rotate shop/db --generate key --grace 0s",
 		} {

@@ -57,7 +57,9 @@ func addReplacementRows(t *output.Table, c *warderv1.Credential, restorableUntil
 	if ends := replaced.GetDestroyAt(); ends != nil && !restorableUntil.AsTime().After(ends.AsTime()) {
 		t.Row("undo", fmt.Sprintf("only until %s, with warder credential rollback %s; no copy is kept after that", output.Time(ends), name))
 	} else {
-		t.Row("undo", undoText(restorableUntil, fmt.Sprintf("%s --version %d", name, replaced.GetNumber())))
+		// Without the revision, it would also undo what a colleague changes later.
+		arguments := fmt.Sprintf("%s --version %d --if-revision %d", name, replaced.GetNumber(), c.GetRevision())
+		t.Row("undo", undoText(restorableUntil, arguments))
 	}
 }
 

@@ -30,6 +30,18 @@ func (e missingPermitError) AddDetails(info *warderv1.ErrorInfo) {
 	info.Hint = "an operator can ask why with warder policy explain --incident ID, or " + e.remedy
 }
 
+// denial returns the error for a request that the policies deny. It says so if they deny it only because it cannot be undone.
+func (g *Grant) denial(policies *policy.Set, asked policy.Request) error {
+	undoable := asked
+	undoable.Destroys = new(false)
+	for _, e := range g.Effects() {
+		if e.Destroys && !policies.Decide(undoable).Denied() {
+			return fmt.Errorf("%w: you may make no change that cannot be undone, and this one %s", ErrDenied, e.Text)
+		}
+	}
+	return workloadDenial(policies, asked)
+}
+
 // explainDenial adds the missing permit to a refusal that names no cause.
 func (g *Grant) explainDenial(refused error) error {
 	if refused != ErrDenied { //nolint:errorlint // an error that wraps it names its own cause

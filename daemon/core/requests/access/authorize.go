@@ -113,13 +113,14 @@ func (p *Pipeline) checkPolicies(g *Grant) error {
 	policies, contexts := g.policySet(), partsOr(g.target.Parts, g.target.Context)
 	g.policies = nil
 	for _, facts := range contexts {
-		decision := policies.Decide(g.policyRequest(Permission{g.operation.Action, g.target.Resource, facts}))
+		asked := g.policyRequest(Permission{g.operation.Action, g.target.Resource, facts})
+		decision := policies.Decide(asked)
 		if decision.Denied() {
 			for _, text := range decision.Errors {
 				p.Logger.Warn("a policy failed to evaluate, so the request is denied", "request", g.request.ID, "error", text)
 			}
 			g.policies, g.target.Context = decision.Policies, facts
-			return g.caller.explainReserved(denial(g.operation.Action, g.caller.Principal.Kind), g.operation.Action)
+			return g.caller.explainReserved(g.denial(policies, asked), g.operation.Action)
 		}
 		if err := g.require(decision.Requirements); err != nil {
 			g.policies, g.target.Context = decision.Policies, facts

@@ -3,7 +3,6 @@ package access
 import (
 	"fmt"
 
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
 )
 
@@ -19,13 +18,14 @@ func (g *Grant) checkWorkload() error {
 	return nil
 }
 
-// denial returns the error for an action that the policies deny. A workload may have a permit that seems to cover the action, and does not.
-func denial(action policy.Action, kind identity.Kind) error {
-	if !action.NeedsWorkloadPermit(kind) {
+// workloadDenial returns the error for a request that the policies deny. A workload may have a permit that seems to cover the action, and
+// does not.
+func workloadDenial(policies *policy.Set, asked policy.Request) error {
+	if !asked.Action.NeedsWorkloadPermit(asked.Principal.Kind) || policies.CouldPermit(asked) {
 		return ErrDenied
 	}
 	since := "0.4.0"
-	if action == policy.CredentialDelete {
+	if asked.Action == policy.CredentialDelete {
 		since = "0.9.0"
 	}
 	return fmt.Errorf("%w: a workload needs a permit that names Workload and the action, stored by release %s or later; "+
