@@ -187,7 +187,7 @@ func TestTextOfARequestStaysOnItsLine(t *testing.T) {
 // TestAWorkloadIssuesCertificatesAsItsPageSays uses the page's own policy for the one change that loosens and does not wait.
 func TestAWorkloadIssuesCertificatesAsItsPageSays(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
-		page, err := os.ReadFile("../docs/reference/apply.md")
+		page, err := os.ReadFile("../docs/guides/apply.md")
 		testnode.FailOn(t, err)
 		demand := regexp.MustCompile(`@approvals[^;]*identity.issue-certificate[^;]*;`).Find(page)
 		if demand == nil {

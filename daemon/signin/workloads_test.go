@@ -272,7 +272,7 @@ func TestPolicyOfTheGuideForBranches(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newWorkloadFixture(t, testnode.Start(t))
 		f.addIssuer("github-actions", "repository_id", "456")
-		page, err := os.ReadFile("../../docs/reference/sign-in.md")
+		page, err := os.ReadFile("../../docs/guides/sign-in.md")
 		testnode.FailOn(t, err)
 		policy := regexp.MustCompile("(?s)only jobs on the main branch.*?```cedar(.*?)```").FindSubmatch(page)[1]
 		f.write("main.cedar", strings.NewReplacer("shop/db", "trading/db", "shop/github", "trading/github-actions").Replace(string(policy)))

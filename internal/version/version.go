@@ -7,5 +7,5 @@ package version
 const Release = "0.9.0"
 
 // OldestSupported is the oldest release whose nodes can serve a cluster together with this one. The data of an older cluster needs
-// the migration: see docs/upgrades.md.
+// the migration: see docs/operate/upgrade.md.
 const OldestSupported = "0.8.0"

@@ -12,7 +12,7 @@ import (
 func TestNoSealTypeIsTakenAway(t *testing.T) {
 	released := []string{"pkcs11-oaep-sha1", "pkcs11-oaep-sha256", "software", "aws-kms"}
 	if got := version.Current().SealTypes; !slices.Equal(got, released) {
-		t.Errorf("the program supports the seal types %v, but docs/upgrades.md promises %v", got, released)
+		t.Errorf("the program supports the seal types %v, but docs/operate/upgrade.md promises %v", got, released)
 	}
 }
 

@@ -21,7 +21,7 @@ const copyHelp = `
 
 With --copy, the command keeps the program's last good values in an encrypted file. If the cluster does not respond at a later
 start, the program starts with those, within a day (--max-age) of their last confirmation. A refusal deletes the file, and a
-rotation waits for it. See docs/reference/secrets.md.`
+rotation waits for it. See docs/guides/secrets.md.`
 
 // copyOptions are the flags of the local copy.
 type copyOptions struct {

@@ -18,7 +18,7 @@ func newOperatorProductCmd(sess *session.Session) *cobra.Command {
 		Long: `PRODUCT is trading or devices, and STATE is off or on. "warder status" shows which products are off.
 
 A product that is off answers no request, opens no connection and runs no job. You cannot turn it off while it is in use.
-See docs/reference/products.md.`,
+See docs/operate/install.md.`,
 		Example: "  warder operator product trading off",
 		RunE: sess.Call(func(c *session.Client) error {
 			name, state := c.Args[0], c.Args[1]

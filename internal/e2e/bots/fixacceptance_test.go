@@ -28,7 +28,7 @@ import (
 // definitionsEnv can name another folder with QuickFIX's acceptance definitions for a FIX 4.4 server than that of the module quickfixgo.
 const definitionsEnv = "WARDER_FIX_DEFINITIONS"
 
-// differences are the beginnings of the definitions that Warder does not pass. docs/reference/connections.md has the reasons.
+// differences are the beginnings of the definitions that Warder does not pass. docs/guides/websockets.md has the reasons.
 var differences = []string{"1c_", "1d_InvalidLogonBadSendingTime", "14e_", "19a_", "19b_", "21_"}
 
 // TestFIXAcceptance runs QuickFIX's definitions against an agent and a node. Only the Logon is changed: it gets the lease.

@@ -24,7 +24,7 @@ import (
 func fromGuide(t *testing.T, heading string) string {
 	guide, err := os.ReadFile("../../../docs/guides/mtls.md")
 	must(t, err)
-	reference, err := os.ReadFile("../../../docs/reference/acme.md")
+	reference, err := os.ReadFile("../../../docs/guides/mtls.md")
 	must(t, err)
 	page := append(guide, reference...)
 	return string(regexp.MustCompile("(?s)### " + heading + "\n.*?```\\w+\n(.*?)```").FindSubmatch(page)[1])

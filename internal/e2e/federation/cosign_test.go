@@ -47,7 +47,7 @@ func TestCosignSignsThroughTheAgent(t *testing.T) {
 		echo '`+cosignPolicy+`' | warder policy put shop/build -`, "")
 	env = append(env, "VAULT_TOKEN="+startAgentForCosign(t, dir, address))
 
-	page, err := os.ReadFile("../../../docs/reference/migration.md")
+	page, err := os.ReadFile("../../../docs/guides/from-vault.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -107,7 +107,7 @@ func (s scene) start(name, command string) {
 func (s scene) guideBlock(text string) string {
 	guide, err := os.ReadFile("../../../docs/guides/federation.md")
 	s.check(err)
-	reference, err := os.ReadFile("../../../docs/reference/federation.md")
+	reference, err := os.ReadFile("../../../docs/guides/federation.md")
 	s.check(err)
 	for _, block := range regexp.MustCompile("(?s)```\\w+\n(.*?)```").FindAllStringSubmatch(string(guide)+string(reference), -1) {
 		if strings.Contains(block[1], text) {

@@ -54,7 +54,7 @@ func TestSopsFileDecryptsAfterVaultIsGone(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	reference, err := os.ReadFile("../../../docs/reference/encryption.md")
+	reference, err := os.ReadFile("../../../docs/guides/encryption.md")
 	if err != nil {
 		t.Fatal(err)
 	}

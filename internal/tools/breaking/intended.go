@@ -1,7 +1,7 @@
 //go:build breaking
 
 // Package breaking compares what users' programs rely on with the last release. `make breaking` runs its tests, and those of package cli
-// that begin with TestBreaking. docs/upgrades.md states the promise, and intended.txt lists the accepted breaks.
+// that begin with TestBreaking. docs/operate/upgrade.md states the promise, and intended.txt lists the accepted breaks.
 //
 // The baseline is in api/testdata/releases: RELEASE.binpb.gz has the RPCs, RELEASE.txt the commands, flags, keys and actions,
 // RELEASE.profiles.txt the keys and functions of profiles, and RELEASE.go.gz the export data of the public Go packages.

@@ -75,7 +75,7 @@ type FileConfig struct {
 
 // Open reads the key, and takes it out of the environment. It does not touch the file.
 func Open(ctx context.Context, config FileConfig) (*File, error) {
-	const hint = "make a key with: openssl rand -hex 32; see docs/reference/secrets.md"
+	const hint = "make a key with: openssl rand -hex 32; see docs/guides/secrets.md"
 	read, err := pinsource.Parse(config.KeySource, "Key of the copy: ")
 	if err != nil {
 		return nil, failure.New(hint, "--copy-key: %w", err)

@@ -9,5 +9,5 @@
 // what operators need to get there: see [Manager.IsMigrated]. No record needs a conversion, so the migration only writes their names.
 //
 // Code that writes a format of the release in progress first calls [Enabled] in the same transaction. A node that does not support a
-// listed feature answers no caller, changes nothing, and stops. docs/upgrades.md gives the reasons.
+// listed feature answers no caller, changes nothing, and stops. docs/operate/upgrade.md gives the reasons.
 package upgrade

@@ -36,7 +36,7 @@ func TestRelease(t *testing.T) {
 		readme := shellBlocks(t, "README.md", "Install")
 		r.runScript(t, "debian.sh", map[string]string{
 			"terminal-1.sh": readme[1], "terminal-2.sh": readme[2],
-			"softhsm.sh": shellBlocks(t, "docs/reference/packages.md", "Let the service use your HSM")[0],
+			"softhsm.sh": shellBlocks(t, "docs/operate/install.md", "Let the service use your HSM")[0],
 			"guest.sh":   readFile(t, "testdata/debian-guest.sh"),
 		})
 	})
