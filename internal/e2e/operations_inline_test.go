@@ -4,7 +4,6 @@ package e2e_test
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -17,28 +16,23 @@ import (
 	"warder/internal/testkit/runbook"
 )
 
-// operatorReference lists the pages in docs/reference whose commands run like those in docs/operate.
-var operatorReference = []string{"audit.md", "backups.md", "operations.md", "products.md", "seals.md"}
+// productsTitle is the only section of install.md that readOperatorPages returns. The release's tests follow the others.
+const productsTitle = "Turn off what you do not use"
 
-// readOperatorPages returns the sections of operatorReference and of docs/operate, except for install.md, which the release's tests follow.
+// readOperatorPages returns the sections of docs/operate.
 func readOperatorPages(t *testing.T) (sections []*runbook.Section) {
 	t.Helper()
 	paths, err := filepath.Glob("../../docs/operate/*.md")
 	if err != nil || len(paths) == 0 {
 		t.Fatalf("found no pages: %v", err)
 	}
-	for _, name := range operatorReference {
-		paths = append(paths, "../../docs/reference/"+name)
-	}
 	for _, path := range paths {
+		text := readDocument(t, path)
 		if filepath.Base(path) == "install.md" {
-			continue
+			_, text, _ = strings.Cut(text, "\n## "+productsTitle+"\n")
+			text, _, _ = strings.Cut("## "+productsTitle+"\n"+text, "\n## ")
 		}
-		text, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		page, err := runbook.Parse(string(text))
+		page, err := runbook.Parse(text)
 		if err != nil {
 			t.Fatalf("%s: %v", path, err)
 		}
