@@ -13,6 +13,7 @@ import (
 	"filippo.io/age"
 
 	"warder/internal/testkit/testcluster"
+	"warder/internal/version"
 )
 
 const (
@@ -27,7 +28,7 @@ const (
 // repairTitle is the section that TestSharedTokenOfTheLastReleaseIsRepaired follows, in the suite seals.
 const repairTitle = "Repair a cluster from before 0.9.0"
 
-// TestOperationsPage runs every command in docs/operate and in operatorReference, as it is written there. It sets up a cluster
+// TestOperationsPage runs every command in docs/operate, as it is written there. It sets up a cluster
 // step by step, and gives each other section a copy of that cluster. To run one section:
 //
 //	go test -tags e2e -v -run 'TestOperationsPage/A_disk_is_full' ./internal/e2e
@@ -43,7 +44,11 @@ func TestOperationsPage(t *testing.T) {
 	}
 	setUpCluster(original.open(setUpTitle))
 	original.save()
-	for _, section := range page {
+	stepsBegin := original.open("Steps from " + version.OldestSupported).section
+	for i, section := range page {
+		if section.Page == stepsBegin.Page && i >= slices.Index(page, stepsBegin) {
+			continue // these steps need the data of earlier releases; TestInlineCommandsExist checks their commands
+		}
 		scenario := scenarios()[section.Title]
 		otherTests := []string{setUpTitle, addNodeTitle, oneCommandTitle, upgradeTitle, repairTitle}
 		runsElsewhere := slices.Contains(otherTests, section.Title) || isAlert(section)
@@ -68,7 +73,6 @@ func scenarios() map[string]func(*reader) {
 		"Set up recovery":                       handOutShares,
 		"Set up backups":                        func(r *reader) { handOutShares(r.open("Set up recovery")) },
 		"Content, expiry and space":             (*reader).setUpBackups,
-		"Keep your own copy":                    (*reader).setUpBackups,
 		"Try a token":                           tryToken,
 		"Restore a backup":                      undoMistake,
 		"All HSMs are lost":                     loseEverything,
@@ -90,7 +94,7 @@ func scenarios() map[string]func(*reader) {
 		"Find out who did what":                 searchDeniedRequest,
 		"Check the audit log":                   verifyAuditLogs,
 		"A lost audit log":                      loseAuditLog,
-		"What stays":                            turnProductsOff,
+		productsTitle:                           turnProductsOff,
 	}
 }
 
@@ -246,7 +250,7 @@ func createSigningKey(r *reader) {
 // turnProductsOff first gives the cluster a key for delegated tokens.
 func turnProductsOff(r *reader) {
 	r.workstation.Run(r.t, "warder feed rotate-key --yes")
-	r.open("Turn off what you do not use").finish()
+	r.run("devices off", expect{})
 	r.runInline("warder agent", expect{endless: true})
 }
 

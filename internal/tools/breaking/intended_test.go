@@ -11,30 +11,27 @@ import (
 	"warder/internal/version"
 )
 
-func TestChangelogNamesEachIntendedBreak(t *testing.T) {
+func TestUpgradePageNamesEachIntendedBreak(t *testing.T) {
 	list, err := parseIntended(intendedText)
 	if err != nil {
 		t.Fatal(err)
 	}
-	changelog, err := os.ReadFile(moduleRoot + "/CHANGELOG.md")
+	page, err := os.ReadFile(moduleRoot + "/docs/operate/upgrade.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range unnamed(list, string(changelog), version.Release) {
-		t.Errorf("the section %s of CHANGELOG.md must contain %s, with the upgrade step", version.Release, name)
+	for _, name := range unnamed(list, string(page), version.OldestSupported) {
+		t.Errorf(`"Steps from %s" in docs/operate/upgrade.md must contain %s, with the upgrade step`, version.OldestSupported, name)
 	}
 }
 
-// unnamed returns the names of the breaks that a release's section of the changelog lacks. A name may be wrapped there.
-func unnamed(list []intendedBreak, changelog, release string) (names []string) {
-	var section []string
-	for text := range strings.SplitSeq(changelog, "\n## ") {
-		if words := strings.Fields(text); len(words) > 0 && words[0] == release {
-			section = words
-		}
-	}
+// unnamed returns the names of the breaks that the steps from a release lack. A name may be wrapped there.
+func unnamed(list []intendedBreak, page, release string) (names []string) {
+	_, section, _ := strings.Cut(page, "\n## Steps from "+release+"\n")
+	section, _, _ = strings.Cut(section, "\n## ")
+	section = strings.Join(strings.Fields(section), " ")
 	for _, entry := range list {
-		if !strings.Contains(strings.Join(section, " "), entry.name) {
+		if !strings.Contains(section, entry.name) {
 			names = append(names, entry.name)
 		}
 	}
@@ -54,9 +51,9 @@ func exampleBreaks(t *testing.T) []intendedBreak {
 }
 
 func TestOnlyTheSectionOfTheReleaseCounts(t *testing.T) {
-	const changelog = "# Changelog\n\n## 2.0.0 - unreleased\n\n### Steps\n\n`halt\n  --broker` is gone.\n\n## 1.0.0\n\nThe old call is gone.\n"
+	const page = "# Upgrade\n\n## Steps from 2.0.0\n\n### Names\n\n`halt\n  --broker` is gone.\n\n## Steps from 1.0.0\n\nThe old call is gone.\n"
 	for release, want := range map[string][]string{"2.0.0": {"old call"}, "3.0.0": {"halt --broker", "old call"}} {
-		if got := unnamed(exampleBreaks(t), changelog, release); !slices.Equal(got, want) {
+		if got := unnamed(exampleBreaks(t), page, release); !slices.Equal(got, want) {
 			t.Errorf("%s: got %q, want %q", release, got, want)
 		}
 	}
