@@ -20,13 +20,10 @@ import (
 	"warder/internal/testkit/testcluster"
 )
 
-// fromGuide returns the first block of code below a heading, in the guide or the reference.
+// fromGuide returns the first block of code below a heading of the guide.
 func fromGuide(t *testing.T, heading string) string {
-	guide, err := os.ReadFile("../../../docs/guides/mtls.md")
+	page, err := os.ReadFile("../../../docs/guides/mtls.md")
 	must(t, err)
-	reference, err := os.ReadFile("../../../docs/guides/mtls.md")
-	must(t, err)
-	page := append(guide, reference...)
 	return string(regexp.MustCompile("(?s)### " + heading + "\n.*?```\\w+\n(.*?)```").FindSubmatch(page)[1])
 }
 

@@ -54,11 +54,7 @@ func TestSopsFileDecryptsAfterVaultIsGone(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	reference, err := os.ReadFile("../../../docs/guides/encryption.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	blocks := regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(string(page)+string(reference), -1)
+	blocks := regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(string(page), -1)
 	importKey, agentCommand, decrypt := blocks[0][1], blocks[1][1], blocks[2][1]
 	const encrypt = `echo "password: $name" >plain.yaml; sops encrypt --hc-vault-transit $VAULT_ADDR/v1/transit/keys/sops plain.yaml >$name.yaml`
 
