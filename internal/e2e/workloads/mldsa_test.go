@@ -18,7 +18,7 @@ import (
 func TestOpenSSLVerifiesMLDSA(t *testing.T) {
 	t.Parallel()
 	cluster := testcluster.New(t, testcluster.Options{Nodes: 1})
-	page, err := os.ReadFile("../../../docs/guides/devices.md")
+	page, err := os.ReadFile("../../../docs/guides/firmware.md")
 	if err != nil {
 		t.Fatal(err)
 	}
