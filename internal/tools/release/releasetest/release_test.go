@@ -33,9 +33,12 @@ func TestRelease(t *testing.T) {
 		})
 	})
 	t.Run("DebianPackage", func(t *testing.T) {
-		readme := shellBlocks(t, "README.md", "Install")
+		install, _, _ := strings.Cut(shellBlocks(t, "docs/operate/install.md", "Set up one machine")[0], "\n")
+		const storeAndRead = `export WARDER_CONTEXT=~/dev/client/context.yaml
+			printf 'my first secret' | warder secret put example --field password=-
+			warder secret get example password`
 		r.runScript(t, "debian.sh", map[string]string{
-			"terminal-1.sh": readme[1], "terminal-2.sh": readme[2],
+			"terminal-1.sh": install + "\ncd\n" + shellBlocks(t, "docs/first-secret.md", "1. Start a node")[0], "terminal-2.sh": storeAndRead,
 			"softhsm.sh": shellBlocks(t, "docs/operate/install.md", "Let the service use your HSM")[0],
 			"guest.sh":   readFile(t, "testdata/debian-guest.sh"),
 		})
@@ -51,10 +54,10 @@ func TestRelease(t *testing.T) {
 	t.Run("Arm64", func(t *testing.T) { r.runScript(t, "arm64.sh", nil) })
 }
 
-// TestOneMachine builds the package alone as the README says, and follows the page for one machine on a new system.
+// TestOneMachine builds the package alone, and follows the page for one machine on a new system.
 func TestOneMachine(t *testing.T) {
 	const page = "docs/operate/install.md"
-	build, _, _ := strings.Cut(shellBlocks(t, "README.md", "Install")[0], "\n")
+	build, _, _ := strings.Cut(shellBlocks(t, page, "Get the package")[0], "\n")
 	run(t, "env", "--chdir", source, "sh", "-c", build)
 	restore := shellBlocks(t, page, "Restore on a new machine")
 	release{dir: absolute(t, source+"/.build/release")}.runScript(t, "debian.sh", map[string]string{
