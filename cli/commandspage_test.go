@@ -4,28 +4,25 @@ import (
 	"cmp"
 	"flag"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 )
 
 var update = flag.Bool("update", false, "rewrite docs/reference/commands.md")
 
 const commandsIntroduction = `# Commands
 
-This page has the help of every command. ~go test ./cli -run TestCommandsPage -update~ generates it.
+This page describes every command. ~warder help COMMAND~ also shows examples, and the global flags that apply.
+~go test ./cli -run TestCommandsPage -update~ generates the page.
 
 - Where several commands have the same flag or paragraph, the first one explains it. The others link to it, under "Shared flags"
   or "See also".
-- [Global flags](#warder-flags) explains the context file, the exit codes, and the flags that apply to
-  [most commands](#commands-with-fewer-global-flags).
+- [Global flags](#warder-flags) explains the context file, the exit codes, and the flags that most commands share.
 - A name has the form ~NAMESPACE/NAME~, as in ~shop/db~. A duration has the units d, h, m and s.
 - Where a terminal gets a question, a script needs ~--yes~. Offers count as declined.
 - An empty flag is refused, unless its help says what ~''~ means. So is an empty variable such as ~WARDER_CONTEXT~, if the command would
@@ -53,9 +50,7 @@ func TestCommandsPage(t *testing.T) {
 			}
 		}
 	}
-	page := strings.ReplaceAll(commandsIntroduction, "~", "`") + index.String() + sections.String() +
-		"\n## Commands with fewer global flags\n\nAll [global flags](#warder-flags) apply to each command that this table does not list.\n\n" +
-		"| global flags | commands |\n| --- | --- |\n" + globalFlagRows(t, tree)
+	page := strings.ReplaceAll(commandsIntroduction, "~", "`") + index.String() + sections.String()
 	path := filepath.Join("..", "docs", "reference", "commands.md")
 	if *update {
 		must(t, os.WriteFile(path, []byte(page), 0o600))
@@ -90,7 +85,6 @@ var (
 	flagsTitle    = regexp.MustCompile(`^Flags( for .*)?:$`)
 	flagStart     = regexp.MustCompile(`^  (?:-\w, |    )(--[\w-]+)`)
 	wordStart     = regexp.MustCompile(`([a-z]{4})[a-z]*`)
-	onlyAName     = regexp.MustCompile(`^( [\w-]+/[\w-]+)?$`)
 	durationUnits = regexp.MustCompile(`;\s+units:\s+d,\s+h,\s+m,\s+s`)
 )
 
@@ -152,7 +146,7 @@ func listLine(title string, links []string) string {
 func (w *sectionWriter) shorten(paragraph string) string {
 	title, body, _ := strings.Cut(paragraph, "\n")
 	switch {
-	case title == globalFlagsTitle || title == "Commands:":
+	case title == globalFlagsTitle, title == "Commands:", title == "Examples:", strings.HasPrefix(title, "  # "): // the last is an example too
 		return ""
 	case title == "Usage:" && !strings.Contains(body, "\n"): // the heading has the command
 		arguments := strings.TrimSuffix(strings.TrimPrefix(oneLine(body), w.cmd.CommandPath()), " [flags]")
@@ -160,14 +154,12 @@ func (w *sectionWriter) shorten(paragraph string) string {
 			return ""
 		}
 		return "Arguments:" + arguments
-	case title == "Examples:" && onlyAName.MatchString(strings.TrimPrefix(oneLine(body), w.cmd.CommandPath())): // it repeats the usage
-		return ""
 	case flagsTitle.MatchString(title):
 		if flags := w.ownFlags(body); flags != "" {
 			return title + flags
 		}
 		return ""
-	case len(strings.Fields(paragraph)) > 3*quotedWords && title != "Examples:":
+	case len(strings.Fields(paragraph)) > 3*quotedWords:
 		if source := w.explainedBy(paragraph); source != w.cmd {
 			start := strings.TrimRight(strings.Join(strings.Fields(paragraph)[:quotedWords], " "), ",:")
 			w.sharedParagraphs = append(w.sharedParagraphs, fmt.Sprintf(`"%s…" in %s`, start, linkTo(source, shortPath(source))))
@@ -202,37 +194,4 @@ func (w *sectionWriter) explainedBy(text string) *cobra.Command {
 	key := oneLine(text)
 	w.first[key] = cmp.Or(w.first[key], w.cmd)
 	return w.first[key]
-}
-
-// globalFlagRows returns a table row for each incomplete set of global flags, with the commands that have it.
-func globalFlagRows(t *testing.T, tree []*cobra.Command) (rows string) {
-	var all []string
-	tree[0].PersistentFlags().VisitAll(func(f *pflag.Flag) {
-		if f.Name != "help" {
-			all = append(all, "--"+f.Name)
-		}
-	})
-	users := map[string][]string{}
-	for _, cmd := range tree {
-		if !hasSection(cmd) || !cmd.Runnable() || strings.Contains(helpOf(t, cmd), cmd.CommandPath()+" COMMAND\n\nCommands:") {
-			continue
-		}
-		_, list, _ := strings.Cut(helpOf(t, cmd), globalFlagsTitle)
-		used := strings.Fields(list)
-		unused := slices.DeleteFunc(slices.Clone(all), func(name string) bool { return slices.Contains(used, name) })
-		set := "only `" + strings.Join(used, "`, `") + "`"
-		switch {
-		case len(unused) == 0:
-			continue
-		case len(used) == 0:
-			set = "none"
-		case len(unused) < len(used):
-			set = "all except `" + strings.Join(unused, "`, `") + "`"
-		}
-		users[set] = append(users[set], "`"+shortPath(cmd)+"`")
-	}
-	for _, set := range slices.Sorted(maps.Keys(users)) {
-		rows += fmt.Sprintf("| %s | %s |\n", set, strings.Join(users[set], ", "))
-	}
-	return rows
 }

@@ -97,7 +97,7 @@ func TestReferenceOfPolicyActions(t *testing.T) {
 	page.WriteString("\n## Context attributes\n\nTest an optional attribute with `context has NAME` before you use it. " +
 		"[Sign in](../guides/sign-in.md) describes the attributes of sessions.\n" +
 		"Every action also has " +
-		"[`loosens` and `reveals`](changes.md#what-loosens), and [`destroys`](changes.md#what-destroys).\n")
+		"[`loosens` and `reveals`](../guides/changes.md#what-loosens), and [`destroys`](../guides/changes.md#what-destroys).\n")
 	checkReference(t, "policy-actions.md", page.String()+contexts.String())
 }
 

@@ -27,7 +27,7 @@ func TestTutorial(t *testing.T) {
 	t.Parallel()
 	enter := followPages(t, tutorialPage{"tutorial.md", ""}, tutorialPage{"guides/secrets.md", "web.cedar"})
 	enter("ln -s bots.cedar developers.cedar; ln -s bots.cedar services.cedar")
-	followPagesIn(t, enter, tutorialPage{"guides/policies.md", "bots.cedar"}, tutorialPage{"reference/policies.md", "bots.cedar"})
+	followPagesIn(t, enter, tutorialPage{"guides/policies.md", "bots.cedar"})
 }
 
 func TestReadmeSession(t *testing.T) {
@@ -48,7 +48,7 @@ func onlySecrets(t *testing.T, enter func(string) (string, bool)) func(string) (
 func TestSecretsPageWithoutOtherProducts(t *testing.T) {
 	t.Parallel()
 	followPagesIn(t, onlySecrets(t, startTutorial(t)), tutorialPage{"guides/secrets.md", ""},
-		tutorialPage{"guides/rotation.md", "rotator.cedar"}, tutorialPage{"reference/secrets.md", ""})
+		tutorialPage{"guides/rotation.md", "rotator.cedar"})
 }
 
 func TestTutorialForSecrets(t *testing.T) {
@@ -70,6 +70,7 @@ func TestTutorialForSecrets(t *testing.T) {
 func TestPagesAboutDevices(t *testing.T) {
 	t.Parallel()
 	enter := startTutorial(t)
+	enter("ln -s meters.cedar station.cedar")
 	var leakedToken string
 	followPagesIn(t, func(command string) (string, bool) {
 		output, succeeded := enter(command)
@@ -81,8 +82,7 @@ func TestPagesAboutDevices(t *testing.T) {
 			}
 		}
 		return output, succeeded
-	}, tutorialPage{"guides/devices.md", "meters.cedar"}, tutorialPage{"reference/devices.md#Examples", "station.cedar"},
-		tutorialPage{"guides/firmware.md", "firmware.cedar"}, tutorialPage{"reference/devices.md#Post-quantum signatures", ""})
+	}, tutorialPage{"guides/devices.md", "meters.cedar"}, tutorialPage{"guides/firmware.md", "firmware.cedar"})
 	if leakedToken == "" {
 		t.Error("the station has printed no token")
 	}
@@ -117,7 +117,7 @@ func TestApplyPage(t *testing.T) {
 	enter := startTutorial(t)
 	enter("export ACTIONS_ID_TOKEN_REQUEST_URL=" + tokens.URL + " ACTIONS_ID_TOKEN_REQUEST_TOKEN=runner; echo '" + github.JWKS() + "' >keys.json")
 	enter(`warder() { [ "$1 $2" != "issuer add" ] || set -- "$@" --keys-file keys.json --url ` + github.URL + `; command warder "$@"; }`)
-	followPagesIn(t, enter, tutorialPage{"guides/apply.md", ""}, tutorialPage{"reference/apply.md", "rotator.cedar"})
+	followPagesIn(t, enter, tutorialPage{"guides/apply.md", "rotator.cedar"})
 }
 
 // TestFreqtradePage has testdata/bin/freqtrade in place of the real program.

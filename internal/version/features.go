@@ -9,7 +9,7 @@ const Release090 = "release-0.9.0"
 const PeerProofs = "release-0.7.0"
 
 // features lists the features that releases after 0.1.0 have added, the oldest first. A release now adds one at most. Clusters store the
-// names, and nodes of the last release check them, so never remove or rename one. docs/operate/upgrade.md explains when a change needs a feature.
+// names, and nodes of the last release check them, so never remove or rename one. See docs/develop/adding-a-feature.md.
 var features = slices.Concat(
 	featuresOf("0.2.0",
 		"account-limits", "large-credentials", "audit-retention", "devices", "lease-key-types", "dead-man",

@@ -35,7 +35,7 @@ var intendedText string
 
 // intendedBreak is one entry of intended.txt.
 type intendedBreak struct {
-	name     string // the text that the changelog must contain
+	name     string // the text that the upgrade steps must contain
 	findings []finding
 }
 

@@ -153,7 +153,7 @@ func Kinds() []Description {
 		{
 			Kind: SaleInDoubt,
 			Text: "a bot sells coins that it does not have for certain, or Warder cannot find out which it has",
-			Rule: "a bot sends a [sale in doubt](trading-limits.md#sales-in-doubt), or Warder cannot find out which coins it has",
+			Rule: "a bot sends a [sale in doubt](../guides/limits.md#sales-in-doubt), or Warder cannot find out which coins it has",
 		},
 		{
 			Kind: Oversold,
@@ -163,7 +163,7 @@ func Kinds() []Description {
 		{
 			Kind: LostStop,
 			Text: "closing or a loss halt has cancelled a stop or a take-profit, and the position may still be open",
-			Rule: "[closing](closing.md#stops) or a loss halt has cancelled a stop or a take-profit, or closing has not finished, " +
+			Rule: "[closing](../guides/closing.md#stops) or a loss halt has cancelled a stop or a take-profit, or closing has not finished, " +
 				"and the position may still be open",
 		},
 		{
