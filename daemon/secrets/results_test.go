@@ -13,7 +13,8 @@ func TestChangesPrintTheirResultAndHowToUndoIt(t *testing.T) {
 			`^secret +shop/db\nactive version +1\nfields +password\nundo +warder secret delete shop/db\n$`)
 		f.Warder("secret update shop/db --generate user")
 		f.Warder("secret update shop/db --remove user",
-			`^secret +shop/db\nactive version +3\nfields +password\nold version +2, readable until \S+\nundo +until .* --version 2\n$`)
+			`^secret +shop/db\nactive version +3\nfields +password\nold version +2, readable until \S+\n`,
+			`\nundo +until .* --version 2 --if-revision \d+\n$`)
 		for _, command := range []string{
 			"secret rotate shop/db --generate password", "secret annotate shop/db --owner ann", "secret restore shop/db --version 1",
 			"credential rollback shop/db", "secret destroy shop/db 2 --yes",

@@ -20,7 +20,7 @@ const (
 	valueLogSize = 64 << 20
 )
 
-// badgerOptions returns Badger's settings. DESIGN.md gives the measurements behind them.
+// badgerOptions returns Badger's settings. DESIGN.md gives the reasons.
 func badgerOptions(dir string, l *badgerLog) badger.Options {
 	return badger.DefaultOptions(dir).
 		WithLogger(l).
