@@ -52,7 +52,7 @@ var (
 var namesRemovedFlags = []string{"CHANGELOG.md", "docs/operate/upgrade.md"}
 
 // flagsOfOtherPrograms are those that a page names without their program.
-var flagsOfOtherPrograms = []string{"--preload", "--ssl-mode", "--ssl-ca", "--cacert", "--estca"}
+var flagsOfOtherPrograms = []string{"--preload", "--ssl-mode", "--ssl-ca", "--cacert", "--estca", "--tpm2-pcrs"}
 
 // TestPagesNameRealCommands checks each command and flag in the manual, including those that no test runs.
 //
@@ -69,6 +69,7 @@ func TestPagesNameRealCommands(t *testing.T) {
 		for _, span := range codeSpan.FindAllString(codeBlock.ReplaceAllString(text, ""), -1) {
 			span = strings.Trim(span, "`")
 			switch flag := loneFlag.FindString(span); {
+			case strings.HasSuffix(span, " v1"): // a label for a key derivation
 			case strings.HasPrefix(span, "warder "):
 				commands = append(commands, span)
 			case slices.Contains(namesRemovedFlags, page), slices.Contains(flagsOfOtherPrograms, flag):

@@ -64,6 +64,7 @@ func TestInlineCommandsExist(t *testing.T) {
 
 var (
 	shellWord   = regexp.MustCompile(`'[^']*'|"[^"]*"|\S+`)
+	commandName = regexp.MustCompile(`^\w[\w-]*$`)
 	placeholder = regexp.MustCompile(`…|\b[A-Z]+\b`)
 )
 
@@ -82,7 +83,7 @@ func lookUpCommand(text string) (cmd *cobra.Command, complete bool, err error) {
 			return nil, false, fmt.Errorf("unknown flag %s", flag)
 		}
 	}
-	if cmd.HasSubCommands() && len(args) > 0 && args[0][0] != '-' && args[0] != "…" {
+	if cmd.HasSubCommands() && len(args) > 0 && commandName.MatchString(args[0]) {
 		return nil, false, fmt.Errorf("unknown command %s", args[0])
 	}
 	if placeholder.MatchString(text) {
