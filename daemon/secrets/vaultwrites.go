@@ -85,8 +85,11 @@ func (s credentialService) succeedOrigin(ctx context.Context, values credential.
 		return 0, nil
 	}
 	origin, err := s.credentials.FirstOrigin(ctx, AuthorizedCredential(ctx), given)
-	if err != nil || origin.Offset() == given.Offset() {
-		return given.Offset(), err
+	if err != nil {
+		return 0, err
+	}
+	if origin.Offset() == given.Offset() && origin.RequiresCAS == given.RequiresCAS {
+		return given.Offset(), nil
 	}
 	record, err := json.Marshal(origin)
 	values[vaultorigin.Field] = keystore.NewSecret(record)

@@ -129,6 +129,9 @@ func TestAnImportedSecretStillRequiresCheckAndSet(t *testing.T) {
 		r.expect(token, "GET secret/metadata/db", `"cas_required":true`)
 		f.Pipe("4", "secret update shop/db --field k=-")
 		r.expect(token, `PUT secret/data/db {"data":{"k":5}}`, required)
+		f.Warder("secret delete shop/db --yes")
+		r.expect(token, `PUT secret/data/db {"data":{"k":6},"options":{"cas":0}}`, "^200")
+		r.expect(token, `PUT secret/data/db {"data":{"k":7}}`, required)
 	})
 }
 

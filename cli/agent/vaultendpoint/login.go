@@ -42,7 +42,8 @@ type loginBody struct {
 var (
 	errBadSecretID = vault.Errorf(http.StatusBadRequest, "invalid role or secret ID")
 	errBadJWT      = vault.Errorf(http.StatusForbidden, "permission denied: the role or the token was refused; a pod needs a projected "+
-		"token with the issuer's audience; an operator sees the cause with: warder issuer show NAMESPACE/ISSUER")
+		"token with the issuer's audience, and a second login with one token needs an issuer with --single-use=false; "+
+		"an operator sees the cause with: warder issuer show NAMESPACE/ISSUER")
 )
 
 // toRequest returns the request for a login, without its CSR, and the error for a refusal.

@@ -205,7 +205,7 @@ func TestLoginsWithAJWT(t *testing.T) {
 			once, login("jwt", "k8s", "warder", "job"), login("jwt", "No Name", "warder", "job"), login("jwt", "web", "warder", "job"),
 			login("teams/k8s", "admin", "warder", pod), login("teams/k8s", "web", "https://kubernetes.default.svc", pod),
 		} {
-			r.expect("", line, "^403 .*projected token")
+			r.expect("", line, "^403 .*projected token.*--single-use=false")
 		}
 		f.Warder("issuer show shop/k8s", `the login has the role "admin"`)
 		r.expect("", login("teams/k8s", "", "warder", pod), "^400 .*missing role")

@@ -26,6 +26,8 @@ type deletedSecret struct {
 	Path  string `json:"path"`
 	// Offset is that of its origin, so that a successor repeats none of the numbers that Vault's clients have seen.
 	Offset int64 `json:"offset,omitempty"`
+	// RequiresCAS also passes to a successor, because Vault keeps that setting when a client deletes the value.
+	RequiresCAS bool `json:"cas_required,omitempty"`
 }
 
 func deletedKey(h Handle) kv.Key { return kv.K(deletedPrefix, h.Namespace.String(), h.Name.String()) }
@@ -123,7 +125,7 @@ func rememberVaultPath(tx *kv.Tx, h Handle, number uint32) error {
 		return nil
 	}
 	origin, _ := readOrigin(tx, h, 0)
-	return kvjson.Put(tx, deletedKey(h), deletedSecret{origin.Mount, origin.Path, max(0, origin.Offset())})
+	return kvjson.Put(tx, deletedKey(h), deletedSecret{origin.Mount, origin.Path, max(0, origin.Offset()), origin.RequiresCAS})
 }
 
 // checkSameVaultPath refuses a version that moves kept secrets to another path, where the user may have the right to reveal them.

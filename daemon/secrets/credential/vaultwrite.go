@@ -74,7 +74,11 @@ func (s *Store) FirstOrigin(ctx context.Context, h Handle, given vaultorigin.Ori
 		return deleted, err
 	})
 	isSuccessor := deleted.Mount == given.Mount && deleted.Path == given.Path
-	if isSuccessor && given.Version == 0 && deleted.Offset > 0 {
+	if !isSuccessor || given.Version != 0 { // an import brings its own numbers and settings
+		return given, err
+	}
+	given.RequiresCAS = deleted.RequiresCAS
+	if deleted.Offset > 0 {
 		given.Version, given.StoredAs = uint32(deleted.Offset)+1, 1 //nolint:gosec // Vault's numbers have 32 bits
 	}
 	return given, err
