@@ -84,7 +84,7 @@ var storedByFeature = map[string][]string{
 		`entry "guesses"`, `entry "lapsed"`, `entry/kept-secret "source".*"former".*"managed"`, `entry/rotation-values .`,
 		`secret-source =DATABASE_URL.*"url_parameters".*"keystore"`, `secret-source "paired".*"exposed_to":\["node.*"stale_fields"`,
 		`database-login "enabled".*"mark".*"seen_at"`, `database-login "adopted"`, `database-login "ended".*"revoked"`,
-		`secret-trial "good".*"first".*"proven"`, `secret-trial "failures"`, `secret-consumer "copies".*"dependents"`,
+		`secret-consumer "copies".*"dependents"`, // only releases 0.7.0 and 0.8.0 store secret-trial
 		`issuer/ci/github "preset"`, `issuer-link "registration"`, `issuer-change "before".*"after"`, `session "run"`,
 	},
 	"release-0.8.0": {
@@ -95,7 +95,12 @@ var storedByFeature = map[string][]string{
 		`issuer/system/sso "mappings".*"provider_only"`, `issuer-person "operator"`, `session "groups".*"created"`,
 		`identity/people "created_by".*"seen_groups"`, `identity/staff "only_at"`, `approval "approver_needs"`, `policy database-role\.write`,
 	},
-	"release-0.9.0": {`policy @until`},
+	"release-0.9.0": {
+		`policy @until`, `policy "secret_changes"`, `policy-disallowed {}`, `identity/apps "revoked".*"ended_by"`,
+		`issuer/apps "role_id"`, `issuer-secret "accessor"`, `session "endpoint"`, `credential-deleted "offset".*"cas_required"`,
+		`database-role "tls"`, `secret-left-login "login"`, `trading-limit "lowest_price"`, `trading-account "exits"`,
+		`lowest-version \d`, `delegation-forgotten \d`,
+	},
 }
 
 // findMissingRecords returns an error for each entry of storedByFeature that no record matches, except those of some features.
@@ -194,7 +199,7 @@ func writeBaseline(t *testing.T) {
 	run = n.Launch(t)
 	n.AwaitReady(t)
 	testnode.Eventually(t, "the node has stored all records", func() error {
-		return findMissingRecords(t.Context(), db.Load(), "crash-refunds", "release-0.5.0", "release-0.7.0")
+		return findMissingRecords(t.Context(), db.Load(), "crash-refunds", "release-0.5.0", "release-0.7.0", "release-0.9.0")
 	})
 	n.CallJSON(t, "CredentialService/GetCredential", `{"namespace":"default","name":"`+testnode.CanaryName+`"}`) // for the end of the audit log
 	b.Calls = append(b.Calls, createBaselineLateFills(t, n, exchange, unshown)...)
@@ -206,6 +211,7 @@ func writeBaseline(t *testing.T) {
 	testnode.FailOn(t, db.Load().Update(t.Context(), func(tx *kv.Tx) error {
 		return kvjson.Put(tx, kv.K("backup", "loss"), backup.Loss{Node: "one", Backup: full})
 	}))
+	afterCrash = append(afterCrash, noteBaselineRestore(t, db.Load()))
 	isLastChange.Store(true)
 	afterCrash = append(afterCrash, narrowIssuer())
 	testnode.FailOn(t, findMissingRecords(t.Context(), db.Load()))

@@ -82,6 +82,9 @@ func createBaselineRecords(t *testing.T, n *testnode.Node, exchange *stubexchang
 	calls = append(calls, createBaselineSecrets(t, n)...)
 	calls = append(calls, createBaselineGuess(t, n), createBaselineConsumers(t, n), createBaselineLapse(t, n), createBaselineIssuers(t, n))
 	calls = append(calls, createBaselineGroup(t, n), createBaselinePeople(t, n), createBaselineRoleRequest(t, n))
+	calls = append(calls, createBaselineAppRole(t, n)...)
+	calls = append(calls, createBaselineVaultWrites(t, n)...)
+	calls = append(calls, createBaselineEndedAccess(t, n))
 	calls = append(calls, first...)
 	calls = append(calls, recordedCall{Method: "BackupService/GetBackupStatus", Request: `{}`}) // reads backup/loss
 	calls = append(calls, createBaselineApproval(t, n), createBaselineLogin(t, n), createBaselineProfile(t, n), createBaselinePolicy(t, n))
@@ -134,7 +137,7 @@ func createBaselineDevices(t *testing.T, n *testnode.Node, bodies map[string]str
 		n.CallJSON(t, method, strings.ReplaceAll(bodies[method], testnode.CanaryName, "deleted"))
 	}
 	for _, method := range []string{"DeviceCAService/ListDeviceCAs", "FleetService/GetDevice", "FleetService/ListDevices"} {
-		calls = append(calls, readBack(t, n, method, bodies[method]))
+		calls = append(calls, readBack(t, n, method, bodies[method], "mayHaveReadings")) // a restore changes that
 	}
 	calls = append(calls, readBack(t, n, "/device-ca/default/"+testnode.CanaryName+".issuers", ""))
 	for _, method := range []string{"FirmwareService/ListSignatures", "FirmwareService/SignImage", "DelegationService/IssueDelegatedToken"} {
@@ -155,7 +158,7 @@ func createBaselineEnrolment(t *testing.T, n *testnode.Node) []recordedCall {
 	n.CheckReason(t, "enrol", n.Caller(t, nil), "/warder.v1.DeviceService/EnrolDevice", fmt.Sprintf(`{"token":%q,"csr":%q}`, token, base64.StdEncoding.EncodeToString(csr)), "")
 	n.CallJSON(t, "DeviceService/CreateEnrolmentToken", `{`+name+`,"ttl":"3600s","reEnrol":true,"keepReadings":true}`)
 	return []recordedCall{
-		readBack(t, n, "FleetService/GetDevice", `{`+name+`}`, "lastContact"),
+		readBack(t, n, "FleetService/GetDevice", `{`+name+`}`, "lastContact", "mayHaveReadings"),
 		readBack(t, n, "IdentityService/GetIdentity", `{"principal":{"kind":"PRINCIPAL_KIND_DEVICE",`+name+`}}`),
 		readBack(t, n, "/.well-known/est/cacerts", ""),
 	}
@@ -225,7 +228,8 @@ func createBaselineDatabase(t *testing.T, n *testnode.Node) []recordedCall {
 		"tls":"DATABASE_TLS_DISABLE"}`, role, server.Address, password))
 	n.CallJSON(t, "DatabaseService/PutDatabaseRole", `{`+role+`,"database":"app","role":"app"}`)
 	sources := createBaselineSources(t, n, server)
-	n.CallJSON(t, "DatabaseService/PutDatabaseRole", `{`+role+`,"database":"app","role":"app","addresses":["pooler.invalid"]}`)
+	n.CallJSON(t, "DatabaseService/PutDatabaseRole", `{`+role+`,"database":"app","role":"app","addresses":["pooler.invalid"],
+		"tls":"disable"}`)
 	n.CallJSON(t, "DatabaseService/CreateDatabaseUser", `{`+role+`,"program":"web","start":"1"}`)
 	n.CallJSON(t, "DatabaseService/RotateDatabasePassword", `{`+role+`}`)
 	mariaDB := programs.StartMariaDB(t)

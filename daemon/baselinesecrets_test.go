@@ -17,7 +17,8 @@ func createBaselineSecrets(t *testing.T, n *testnode.Node) []recordedCall {
 	n.CallJSON(t, "CredentialService/DeleteCredential", secret+"}")
 	n.CallJSON(t, "SecretService/RestoreSecret", secret+"}")
 	n.CallJSON(t, "CredentialService/DeleteCredential", secret+"}")
-	n.Permit(t, "system", "sharing", `@share("read")
+	n.Permit(t, "system", "sharing", `// may be missing: Workload::"shop/web"
+@share("read")
 permit (principal == Workload::"shop/web", action == Action::"credential.reveal", resource == Credential::"vendor/api");
 permit (principal == Operator::"vendor/ann", action == Action::"credential.restore", resource);`)
 	return []recordedCall{

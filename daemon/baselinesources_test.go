@@ -56,7 +56,8 @@ func createBaselineSources(t *testing.T, n *testnode.Node, server *programs.Post
 // It returns the beginning of a request for that secret.
 func createBaselineLockTest(t *testing.T, n *testnode.Node, rotate func(secret string)) string {
 	const secret = `{"namespace":"shop","name":"probed"`
-	n.CallJSON(t, "CredentialService/PutCredential", secret+`,"profile":"static","fields":[{"name":"password","value":"bmV3"}]}`)
+	n.CallJSON(t, "CredentialService/PutCredential", secret+`,"profile":"static",
+		"fields":[{"name":"username","value":"bm9ib2R5"},{"name":"password","value":"bmV3"}]}`)
 	n.CallJSON(t, "SourceService/PutSource", secret+`,"settings":{"databaseRole":"app","overlap":"1s",
 		"every":"315360000s","window":"mon-fri 09:00-16:00 Europe/Berlin","ignoreSilentAfter":"86400s"}}`)
 	rotate(secret)

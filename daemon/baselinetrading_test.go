@@ -22,7 +22,7 @@ const baselineOwner = `"identity":{"kind":"PRINCIPAL_KIND_WORKLOAD","namespace":
 func createBaselineTrading(t *testing.T, n *testnode.Node, exchange *stubexchange.Server) []recordedCall {
 	n.Workload(t, "trading", "bot")
 	return slices.Concat(createBaselineFormerAccount(t, n, exchange), createBaselineUnconfirmed(t, n, exchange),
-		createBaselineMissingCoins(t, n), createBaselineAccount(t, n, exchange),
+		createBaselineMissingCoins(t, n, exchange), createBaselineAccount(t, n, exchange),
 		createBaselineLimits(t, n), createBaselineJournal(t, n), createBaselineCredit(t, n), createBaselineFutures(t, n, exchange),
 		createBaselineBotStates(t, n))
 }
@@ -59,11 +59,13 @@ func createBaselineFormerAccount(t *testing.T, n *testnode.Node, exchange *stube
 }
 
 // createBaselineMissingCoins stores a bot that has lost the coins that its account lacks. The node is sure of that after 15 seconds.
-func createBaselineMissingCoins(t *testing.T, n *testnode.Node) []recordedCall {
+func createBaselineMissingCoins(t *testing.T, n *testnode.Node, exchange *stubexchange.Server) []recordedCall {
 	const name = `"namespace":"trading","name":"lacking"`
 	testnode.PutBinanceKey(t, n.Client, "trading", "lacking", testnode.RealKey.ID)
 	n.CallJSON(t, "RiskService/SetLimit", `{"limit":{`+name+`,"symbols":["BTCUSDT"],"markets":["spot"],"maxPosition":"5000000"}}`)
+	exchange.Account("binance").SetBalance("spot", "BTC", 12)
 	n.CallJSON(t, "RiskService/AssignCoins", `{`+name+`,`+baselineOwner+`,"symbol":"BTCUSDT","quantity":"12"}`)
+	exchange.Account("binance").SetBalance("spot", "BTC", 10)
 	awaitAccount(t, n, name, "quantity:10 ")
 	return []recordedCall{readAccount(t, n, name, "coins")}
 }
@@ -90,6 +92,7 @@ func createBaselineLimits(t *testing.T, n *testnode.Node) (calls []recordedCall)
 		{"dedicated", "bybit", `"symbols":["BTCUSDT"],"markets":["spot"],"maxPosition":"5000","maxDrawdown":"2500","dedicatedAccount":true,"noFeeExcess":true,"withoutQuorum":"3600s"`},
 		{"observed", "binance", `"symbols":["*/USDT"],"maxOrderValue":"100000000000000","observe":true,"boundMarketEntries":true`},
 		{"bounded", "binance", `"maxEquity":"90000000","rates":[{"kind":"TRADING_RATE_KIND_ORDERS_PER_DAY","limit":"50"}]`},
+		{"priceless", "bitrue", `"symbols":["BTCUSDT"],"symbolLimits":[{"symbol":"BTCUSDT","lowestPrice":"30000"}]`},
 		{"hyperliquid", "hyperliquid", `"maxPriceDeviation":"5","allowSlippage":true`},
 	} {
 		name := fmt.Sprintf(`"namespace":"trading","name":%q`, l.name)
