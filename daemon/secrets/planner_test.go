@@ -68,6 +68,14 @@ func TestAPlannerFindsWhatTheDeployerWould(t *testing.T) {
 			f.Warder(dryRun + planner)
 			f.Check(os.Remove(f.Dir + "/config/shop/policies/a.cedar"))
 		}
+		const read = `permit (principal == Workload::"shop/web", action == Action::"credential.reveal", resource);`
+		r.write("workloads/web.yaml", "groups: [backend]")
+		r.write("policies/a.cedar", `permit (principal in Group::"shop/backedn", action == Action::"credential.read", resource);`)
+		f.Fails(dryRun+planner, "did you mean shop/backend")
+		r.write("policies/a.cedar", read)
+		f.Fails(dryRun+planner, "can get no token for it: workload:shop/web")
+		r.write("policies/b.cedar", `permit (principal in Group::"shop/backend", action == Action::"token.issue", resource);`)
+		f.Warder(dryRun + planner)
 		r.write("issuers/ci.yaml", strings.Replace(issuer, "- ci", "- other", 1))
 		f.Fails(dryRun+planner, "the deployer workload:shop/ci signs in with it")
 		r.write("issuers/ci.yaml", issuer)

@@ -71,6 +71,9 @@ func (s planService) rehearse(ctx context.Context, tx *kv.Tx, caller access.Call
 		}
 	}
 	markReplacedIssuers(requests, results)
+	if p.isPlanners {
+		return results, r.findTokenlessPermits(results)
+	}
 	return results, nil
 }
 

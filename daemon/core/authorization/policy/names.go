@@ -75,7 +75,7 @@ func (r statementReviewer) needs(uid types.EntityUID) bool {
 	case "Device": // devices enrol by themselves
 		return false
 	case "Group": // its forbid must come before its first member, so only a likely misspelling counts
-		return slices.Contains(r.statement.neededEntities(), uid) && r.resemblesAGroup(uid)
+		return r.reliesOn(uid) && r.resemblesAGroup(uid)
 	case "Workload", "Operator":
 		if r.mayBeCreated(uid) { // a rebuilt cluster has none of its people yet
 			return r.statement.isOnlyForSecret && !r.IsPlan
@@ -85,6 +85,10 @@ func (r statementReviewer) needs(uid types.EntityUID) bool {
 	if r.IsIncomplete || r.mayFollowPlan(uid) {
 		return false
 	}
+	return r.reliesOn(uid)
+}
+
+func (r statementReviewer) reliesOn(uid types.EntityUID) bool {
 	return r.IsStrict || slices.Contains(r.statement.neededEntities(), uid)
 }
 
