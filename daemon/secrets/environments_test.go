@@ -28,15 +28,15 @@ func TestCompareNamespacesAndPromoteAField(t *testing.T) {
 		f.Warder("secret diff prod/ prod/", "add --values")
 		f.Fails("secret diff staging prod", "warder secret diff staging/ prod/")
 		f.Fails("secret diff staging/ prod/app", "end both names with a slash")
-		f.Fails("secret diff a/ b/", "neither a nor b")
+		f.Fails("secret diff stagin/ prod/", "stagin has no secret")
 
 		f.Warder("secret copy staging/app prod/app --field FLAG", "copied fields +FLAG", "restore prod/app --version 1", "!hunter")
 		f.Warder("secret get prod/app", "FLAG +hunter-on", "URL +hunter-prod", "OLD +hunter")
 		f.Warder("secret copy staging/app prod/app --field FLAG", "unchanged +its version 2")
 		f.Fails("secret copy staging/app prod/app --field URL --field hunter", "choose from FLAG, SAME, URL", "!hunter")
 		f.Warder("secret copy staging/app prod/app --field URL --format json", `"outcome": "updated"`)
-		f.Warder("secret copy staging/mail prod/mail --field HOST")
-		f.WantExit(3, "secret diff staging/ prod/ --values", "mail +KEY +only in staging", "!HOST", "!URL", "!FLAG")
+		f.Fails("secret copy staging/app prod/ap --field URL", "prod/ap does not exist")
+		f.WantExit(3, "secret diff staging/ prod/ --values", "mail .*only in staging", "!URL", "!FLAG")
 	})
 }
 

@@ -34,7 +34,7 @@ credential.rotate. That version has only the fields and the expiry date of NAME,
 NEW-NAME keeps its own description and owner.
 
 With --field, the command copies only these fields, as from staging to production. It replaces or adds them in NEW-NAME, which keeps
-all else, and creates NEW-NAME if it is missing.
+all else. NEW-NAME must exist.
 
 If you may reveal NEW-NAME, and it already is such a copy, the command changes nothing and succeeds. So you can repeat it after an unclear
 answer.`,

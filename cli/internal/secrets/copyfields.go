@@ -28,7 +28,8 @@ func copyFields(c *session.Client, original revealedSecret, to secretName, names
 	copier := secretCopier{c, describedSecret{revealedSecret: original}, to}
 	result, err := copier.update()
 	if errors.Is(err, client.ErrNotFound) {
-		result, err = copier.create()
+		return failure.Refusal("check the name; to create the secret, copy it without --field, or run warder secret put",
+			"not done: %s does not exist", to)
 	}
 	if err != nil {
 		return fmt.Errorf("store %s: %w", to, err)

@@ -53,9 +53,6 @@ func diffNamespaces(c *session.Client, readsValues bool) error {
 	if err != nil {
 		return err
 	}
-	if len(first)+len(second) == 0 {
-		return failure.Refusal("check the names with warder secret list -A", "neither %s nor %s has a secret", result.First, result.Second)
-	}
 	for _, name := range keysOfBoth(first, second) {
 		if err := result.add(c, name, first[name], second[name]); err != nil {
 			return err
@@ -80,6 +77,9 @@ func listFieldNames(c *session.Client, namespace string) (map[string]map[string]
 			fields[name] = ""
 		}
 		secrets[listed.GetName()] = vaultorigin.Values(fields)
+	}
+	if len(secrets) == 0 { // a mistyped name would look as if it lacked everything
+		return nil, failure.Refusal("check the name with warder secret list -A", "the namespace %s has no secret", namespace)
 	}
 	return secrets, nil
 }
