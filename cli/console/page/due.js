@@ -69,7 +69,11 @@ export function dutiesOfSource(source) {
 /** @param {Credential} credential @param {RotationStatus} status */
 export function dutiesOfCredential(credential, status) {
   const key = status.exchangeKeys.find(about(credential));
-  const readers = status.oldVersionReaders.filter(about(credential));
+  const consumers = status.consumers?.filter(about(credential)) ?? [];
+  const blocking = new Set(consumers.filter(({ blocks }) => blocks).map(({ identity }) => principalText(identity)));
+  // A person who has only looked at a value does not use it.
+  const readers = status.oldVersionReaders.filter(about(credential))
+    .filter(({ reader }) => reader.kind !== "PRINCIPAL_KIND_OPERATOR" || blocking.has(principalText(reader)));
   const duties = [...failed("check", key?.failure), ...failed("rotation", key?.refusedRotation)];
   duties.push(...dutiesOfSource(status.sources?.find(about(credential))));
   const { expiresAt } = credential;
@@ -78,7 +82,7 @@ export function dutiesOfCredential(credential, status) {
   if (key?.expiresAt) duties.push(duty(key.due ? "due" : "", "warn", `the key ${secondsUntil(key.expiresAt) < 0 ? "ended" : "ends"} `, when(key.expiresAt)));
   if (key?.mayWithdraw) duties.push(duty("unsafe", "bad", "the key may withdraw"));
   if (key && !key.acceptedAt && !key.failure) duties.push(duty("new", "plain", "not checked at the exchange yet"));
-  const broken = status.consumers?.filter(about(credential)).find(({ state }) => state === "CONSUMER_STATE_FAILED");
+  const broken = consumers.find(({ state }) => state === "CONSUMER_STATE_FAILED");
   if (broken) duties.push(duty("failed", "bad", `${broken.program || "a program"} has failed with version ${broken.version}`));
   else if (readers.length) {
     duties.push(duty("old", "warn", "a retired version is in use",

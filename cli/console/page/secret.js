@@ -42,6 +42,7 @@ export function secretPage(secret) {
     may("policy.test") ? listPanel("Who may read it", "Search readers", (view) => readerList(secret, view)) : askForReaders(secret));
   const summary = panel("About", async () => {
     const found = await history().catch(ignoreMissing);
+    if (found?.credential && found.credential.profile !== "static") return empty(`${fullName(secret)} is the key of an exchange. Bots has its page.`);
     if (!found) details.replaceChildren();
     else if (!details.hasChildNodes()) showDetails();
     return found ? about(secret, found) : empty(`Not found: there is no secret ${fullName(secret)}.`);

@@ -17,7 +17,7 @@ import (
 
 func (s scene) useSecrets() {
 	s.run("credential put trading/database --profile static --field password=env:SECRET")
-	s.run("credential show trading/database --reveal")
+	s.run("agent secrets --once --file", s.t.TempDir()+"/password=trading/database:password")
 	s.run("credential rotate trading/database --field password=env:SECRET")
 
 	account := s.exchange.Account("bybit")
