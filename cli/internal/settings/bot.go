@@ -45,7 +45,7 @@ func ReadBotFile(dir string) (file BotFile, err error) {
 		err = json.Unmarshal(text, &file)
 	}
 	if err != nil {
-		return file, failure.New(`it belongs to the directory that "warder bot add" has written`, "read %s: %w", path, err)
+		return file, failure.New(`only "warder bot add" writes it; in another directory, use "warder lease create"`, "read %s: %w", path, err)
 	}
 	return file, nil
 }
