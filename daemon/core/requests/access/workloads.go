@@ -3,6 +3,7 @@ package access
 import (
 	"fmt"
 
+	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
 )
 
@@ -21,7 +22,11 @@ func (g *Grant) checkWorkload() error {
 // workloadDenial returns the error for a request that the policies deny. A workload may have a permit that seems to cover the action, and
 // does not.
 func workloadDenial(policies *policy.Set, asked policy.Request) error {
-	if !asked.Action.NeedsWorkloadPermit(asked.Principal.Kind) || policies.CouldPermit(asked) {
+	if !asked.Action.NeedsWorkloadPermit(asked.Principal.Kind) {
+		return ErrDenied
+	}
+	isAboutOperator := asked.Context["kind"] == identity.Operator.String()
+	if !isAboutOperator && policies.CouldPermit(asked) { // a condition or a forbid is the cause
 		return ErrDenied
 	}
 	since := "0.4.0"
