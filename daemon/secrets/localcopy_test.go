@@ -283,6 +283,9 @@ func TestIdleCopyStaysFreshWithoutWritesToTheCluster(t *testing.T) {
 }
 
 func TestProgramFromACopyCatchesUpOrStops(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it needs several seconds of processor time; make test-long runs it")
+	}
 	testnode.Test(t, func(t *testing.T) {
 		f := newCopyFixture(t)
 		const flags = "--restart --max-age 30s --refresh 1s --stop-timeout 100ms"
@@ -326,6 +329,9 @@ func TestCopyWithAnExpiredCertificate(t *testing.T) {
 }
 
 func TestCopyOfAWorkloadThatSignsIn(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it needs several seconds of processor time; make test-long runs it")
+	}
 	testnode.Test(t, func(t *testing.T) {
 		f, stub := withCopyKey(programFixture{testnode.NewFixtureWithIssuers(t)}), stubissuer.New(t)
 		f.Warder("identity create workload:shop/web --out $DIR/web")

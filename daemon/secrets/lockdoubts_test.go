@@ -33,6 +33,9 @@ func TestLockTestWaitsForTheSuccessorOfAConsumer(t *testing.T) {
 }
 
 func TestLockTestWaitsForAStoppedAgent(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it needs several seconds of processor time; make test-long runs it")
+	}
 	testnode.TestFromNow(t, func(t *testing.T) {
 		f := newLockFixture(t)
 		stopped := f.startProbed("stopped")

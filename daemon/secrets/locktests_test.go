@@ -281,6 +281,9 @@ func checkEachWayOutUnlocks(f lockFixture, web *probedProgram) {
 }
 
 func TestExecAndAgentRunTheirProbesInALockTest(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it needs several seconds of processor time; make test-long runs it")
+	}
 	testnode.TestFromNow(t, func(t *testing.T) {
 		f := newLockFixture(t)
 		f.set("update shop/app", "host", "one")

@@ -163,6 +163,9 @@ func TestNoRoutineRotationLosesARight(t *testing.T) {
 }
 
 func TestAcceptedOrUrgentRotationNamesItsLosses(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it needs several seconds of processor time; make test-long runs it")
+	}
 	withLegacyLogin(t, func(f legacyFixture) {
 		f.grantOnlyToLegacy()
 		for _, flag := range []string{"--accept-losses", "--revoke-after 1m"} {
@@ -202,6 +205,9 @@ func TestRotationIsUnfinishedWhileTheOriginalLoginWorks(t *testing.T) {
 }
 
 func TestGapBetweenSessionsRevokesNothing(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it needs several seconds of processor time; make test-long runs it")
+	}
 	testnode.TestFromNow(t, func(t *testing.T) {
 		f := newLockFixture(t)
 		user, password := f.Warder("secret get shop/app username"), f.Warder("secret get shop/app password")

@@ -210,6 +210,9 @@ func TestScheduleGoesOnPastSilentConsumers(t *testing.T) {
 }
 
 func TestWaitThatOutlastsItsRemedyIsAnnouncedAgain(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it needs several seconds of processor time; make test-long runs it")
+	}
 	testnode.Test(t, func(t *testing.T) {
 		notified := newNotifiedFixture(t)
 		f := newSourceFixture(notified.Fixture).serve()
@@ -351,6 +354,9 @@ func TestSecretThatExpiresSoonIsDue(t *testing.T) {
 }
 
 func TestRestoredSecretGetsALoginThatWorks(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it needs several seconds of processor time; make test-long runs it")
+	}
 	testnode.TestFromNow(t, func(t *testing.T) {
 		f, _, server := newDatabaseFixture(t)
 		f.Warder("secret put shop/app --generate note")

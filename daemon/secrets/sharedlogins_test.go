@@ -43,6 +43,9 @@ func TestRoutineRotationRevokesNoLoginOfAnotherSecret(t *testing.T) {
 }
 
 func TestCopyDuringARotationKeepsItsLogin(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it needs several seconds of processor time; make test-long runs it")
+	}
 	withLegacyLogin(t, func(f legacyFixture) {
 		user, password := f.copyOwnLogin()
 		f.Warder("secret delete shop/copy --destroy --yes")
