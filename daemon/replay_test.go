@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"warder/daemon"
+	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/review"
 	"warder/daemon/core/custody/backup"
 	"warder/daemon/core/custody/inventory"
@@ -95,7 +96,7 @@ func TestReplayAndReviewNeedTheirRight(t *testing.T) {
 
 func TestASlowReplayIsLeftOutOfPolicyPut(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
-		slow := review.Source{Reads: func(ctx context.Context) ([]review.Read, error) {
+		slow := review.Source{Reads: func(ctx context.Context, _ func(identity.Principal) bool) ([]review.Read, error) {
 			select {
 			case <-time.After(2100 * time.Millisecond):
 			case <-ctx.Done():

@@ -29,11 +29,8 @@ func (withoutGroups) Lookup(identity.Principal) (registry.Identity, bool) {
 	return registry.Identity{}, true
 }
 
-func shopPolicies(t testing.TB, text string) *policy.Set {
-	document := policy.Document{Namespace: identity.MustName("shop"), ID: identity.MustName("all"), Text: text}
-	set, err := policy.Compile(nil, nil).Propose(policy.Write{Document: document})
-	testnode.FailOn(t, err)
-	return set
+func shopPolicy(text string) policy.Write {
+	return policy.Write{Document: policy.Document{Namespace: identity.MustName("shop"), ID: identity.MustName("all"), Text: text}}
 }
 
 const permitEverything = `permit (principal, action, resource);`
@@ -66,7 +63,8 @@ func nodeWithLog(t testing.TB, count int, request func(i int) (who, action strin
 		return func(identity.Principal) []map[string]any { return []map[string]any{{"vault_path": "secret/prod/db"}} }, nil
 	}}
 	return &review.Node{
-		Log: log, Identities: withoutGroups{}, Policies: shopPolicies(t, permitEverything), Sources: []review.Source{path},
+		Log: log, Identities: withoutGroups{}, Sources: []review.Source{path},
+		Policies:  policy.Compile(nil, nil).After(shopPolicy(permitEverything)),
 		Rows:      map[string]*access.Operation{"/warder.v1.CredentialService/RevealCredential": {HasVaultPath: true}},
 		Namespace: identity.MustName("shop"), Sees: func(identity.Name) bool { return true }, Coverage: &warderv1.ReviewCoverage{},
 	}
@@ -103,7 +101,7 @@ func TestReplayClaimsOnlyWhatARecordShows(t *testing.T) {
 		action := "credential." + c.action
 		n := nodeWithLog(t, 1, func(int) (string, string, map[string]any) { return "operator:shop/ann", action, c.facts })
 		forbid := fmt.Sprintf(`forbid (principal, action == Action::%q, resource) when { %s };`, action, c.forbid)
-		differences, err := n.Replay(t.Context(), shopPolicies(t, permitEverything+forbid), false)
+		differences, err := n.Replay(t.Context(), shopPolicy(permitEverything+forbid))
 		testnode.FailOn(t, err)
 		got := ""
 		for _, d := range differences {
@@ -131,11 +129,32 @@ func TestReplayTellsSimilarRequestsApart(t *testing.T) {
 				return "operator:shop/ann", "credential.use", orderFacts(c.fact, values[i])
 			})
 			forbid := `forbid (principal, action == Action::"credential.use", resource) when { context has ` + c.fact + " && " + c.condition + "};"
-			got, err := n.Replay(t.Context(), shopPolicies(t, permitEverything+forbid), false)
+			got, err := n.Replay(t.Context(), shopPolicy(permitEverything+forbid))
 			if err != nil || len(got) != 1 || got[0].GetRequests() != 1 || got[0].GetOutcome() != warderv1.ReplayOutcome_REPLAY_OUTCOME_REFUSED {
 				t.Errorf("%s of %v: got %v, %v; want one refusal", c.fact, values, got, err)
 			}
 		}
+	}
+}
+
+func TestReplayCountsTheRequestsThatAChangeCannotAffect(t *testing.T) {
+	n := nodeWithLog(t, 600, func(i int) (string, string, map[string]any) {
+		return fmt.Sprint("operator:shop/person-", i%3), "credential.reveal", nil
+	})
+	var progress []string
+	n.Progress = func(done, total uint64) error {
+		progress = append(progress, fmt.Sprint(done, "/", total))
+		return nil
+	}
+	forbid := shopPolicy(`forbid (principal == Operator::"shop/person-1", action, resource);`)
+	forbid.ID = identity.MustName("other")
+	got, err := n.Replay(t.Context(), forbid)
+	testnode.FailOn(t, err)
+	if len(got) != 1 || got[0].GetRequests() != 200 || n.Coverage.GetRequests() != 600 {
+		t.Errorf("got %v in %d requests; want 200 refusals in 600", got, n.Coverage.GetRequests())
+	}
+	if want := "[0/600 256/600 512/600]"; fmt.Sprint(progress) != want {
+		t.Errorf("the progress is %v, want %s", progress, want)
 	}
 }
 
@@ -174,9 +193,9 @@ func BenchmarkReplay(b *testing.B) {
 		return who, "credential.reveal", map[string]any{verify.NoteSignIn: fmt.Sprintf("method=jwt age=%d", i)}
 	}
 	small, large := nodeWithLog(b, records/10, request), nodeWithLog(b, records, request)
-	proposed := shopPolicies(b, `permit (principal, action == Action::"credential.use", resource) when { context.class == "read" };`)
+	proposed := shopPolicy(`permit (principal, action == Action::"credential.use", resource) when { context.class == "read" };`)
 	replay := func(ctx context.Context, n *review.Node) {
-		differences, err := n.Replay(ctx, proposed, false)
+		differences, err := n.Replay(ctx, proposed)
 		if err != nil || len(differences) != 1000 || differences[0].GetRequests() != n.Log.Size()/1000 {
 			b.Fatalf("got %d differences, and %v", len(differences), err)
 		}
@@ -191,7 +210,7 @@ func BenchmarkReplay(b *testing.B) {
 	var reading, replaying float64
 	for b.Loop() {
 		reading += cpuOf(func() {
-			testnode.FailOn(b, large.Log.Scan(b.Context(), time.Time{}, func(*audit.Record) error { return nil }))
+			testnode.FailOn(b, large.Log.Scan(b.Context(), audit.ScanOptions{}, func(*audit.Record) error { return nil }))
 		})
 		replaying += cpuOf(func() { replay(b.Context(), large) })
 	}

@@ -8194,6 +8194,10 @@ components:
           type: boolean
           title: with_other_namespaces
           description: Asks for ListCredentialsResponse.other_namespaces.
+        withoutSecrets:
+          type: boolean
+          title: without_secrets
+          description: Leaves out the credentials with the profile "static". Nodes before 0.9.0 refuse this field.
       title: ListCredentialsRequest
       additionalProperties: false
     warder.v1.ListCredentialsResponse:
@@ -11376,6 +11380,10 @@ components:
           title: coverage
           description: Only the last message has it.
           $ref: '#/components/schemas/warder.v1.ReviewCoverage'
+        progress:
+          title: progress
+          description: While the node searches its log, it sends a message with only this field each second.
+          $ref: '#/components/schemas/warder.v1.Progress'
       title: ReplayPoliciesResponse
       additionalProperties: false
     warder.v1.ReportAgentRequest:
@@ -12009,6 +12017,10 @@ components:
           title: coverage
           description: Only the last message has it.
           $ref: '#/components/schemas/warder.v1.ReviewCoverage'
+        progress:
+          title: progress
+          description: While the node searches its log, it sends a message with only this field each second.
+          $ref: '#/components/schemas/warder.v1.Progress'
       title: ReviewAccessResponse
       additionalProperties: false
     warder.v1.ReviewCoverage:
@@ -12076,6 +12088,10 @@ components:
           title: coverage
           description: Only the last message has it.
           $ref: '#/components/schemas/warder.v1.ReviewCoverage'
+        progress:
+          title: progress
+          description: While the node searches its log, it sends a message with only this field each second.
+          $ref: '#/components/schemas/warder.v1.Progress'
       title: ReviewExposureResponse
       additionalProperties: false
     warder.v1.ReviewNode:
@@ -12837,6 +12853,13 @@ components:
           description: |-
             On the first page: the latest anchor of each log that any node has ever written. BackupService.SearchBackupAudit finds the records of
              those that no node has any more.
+        endIndex:
+          type:
+            - integer
+            - string
+          title: end_index
+          format: int64
+          description: The index after the log's last entry, at which the search ends. Nodes before 0.9.0 leave it out.
       title: SearchAuditResponse
       additionalProperties: false
     warder.v1.SearchBackupAuditRequest:

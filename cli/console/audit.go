@@ -154,8 +154,9 @@ func (c *cluster) searchAudit(ctx context.Context, f auditFilter) (any, error) {
 		end = window.GetUntil().AsTime()
 	}
 	var newest []*warderv1.AuditRecord
-	for _, start := range []time.Time{end.Add(-time.Minute), end.Add(-time.Hour), end.Add(-24 * time.Hour), since} {
-		if start.Before(since) {
+	for length := time.Second; ; length *= 4 {
+		start := end.Add(-length)
+		if start.Before(since) || length > 24*time.Hour {
 			start = since
 		}
 		window.Since = timestamppb.New(start)

@@ -55,6 +55,7 @@ func serve(first *session.Client, wantedPort uint16, noBrowser bool) error {
 	if first.Config.Certificate == nil {
 		return failure.New("sign in with warder login, or choose a context file with --context", "the console needs a certificate, and the context has none")
 	}
+	first.HidesProgress = true
 	nodes, err := newCluster(first)
 	if err != nil {
 		return err

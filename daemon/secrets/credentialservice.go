@@ -152,7 +152,16 @@ func (s credentialService) duplicateWarnings(ctx context.Context, stored credent
 
 func (s credentialService) ListCredentials(ctx context.Context, request *warderv1.ListCredentialsRequest) (*warderv1.ListCredentialsResponse, error) {
 	namespace := rpc.AuthorizedResource(ctx).Namespace
-	names, next, err := s.lister.Page(namespace.String(), request.GetPageSize(), request.GetPageToken(), func() ([]string, error) { return s.credentials.Names(ctx, namespace) })
+	scope := fmt.Sprint(namespace, " ", request.GetWithoutSecrets())
+	names, next, err := s.lister.Page(scope, request.GetPageSize(), request.GetPageToken(), func() (names []string, _ error) {
+		catalog, err := s.credentials.Catalog(ctx)
+		for _, c := range catalog.In(namespace) {
+			if c.Pin.Name != credential.Static || !request.GetWithoutSecrets() {
+				names = append(names, c.Handle.Name.String())
+			}
+		}
+		return names, err
+	})
 	if err != nil {
 		return nil, err
 	}

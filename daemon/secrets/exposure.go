@@ -125,8 +125,8 @@ func (s exposedSecrets) knownTo(ctx context.Context, trail review.Trail) (map[cr
 			}
 		}
 	}
-	readers, readersErr := s.consumers.Readers(ctx)
 	caller, callerHasRead := rpc.CallerOf(ctx).Principal, map[credential.Handle]bool{}
+	readers, readersErr := s.consumers.Readers(ctx, func(who identity.Principal) bool { return who == trail.Identity || who == caller })
 	for _, r := range readers {
 		for _, v := range versions[r.Credential] {
 			if r.Identity == trail.Identity && v.Number == r.Version {

@@ -7,18 +7,15 @@ import (
 	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/feature"
 	"warder/daemon/secrets/consumer"
-	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/database"
 )
 
 // heldSecrets returns [feature.Parts].HeldSecrets. Only a consumer that reports now counts.
 func heldSecrets(consumers *consumer.Tracker) func(context.Context) ([]feature.HeldSecret, error) {
 	return func(ctx context.Context) (held []feature.HeldSecret, _ error) {
-		entries, err := consumers.List(ctx, credential.Handle{})
+		entries, err := consumers.Running(ctx)
 		for _, e := range entries {
-			if e.IsRunning {
-				held = append(held, feature.HeldSecret{Holder: e.Identity, Secret: e.Secret.Resource(), Action: policy.CredentialReveal})
-			}
+			held = append(held, feature.HeldSecret{Holder: e.Identity, Secret: e.Secret.Resource(), Action: policy.CredentialReveal})
 		}
 		return held, err
 	}

@@ -199,3 +199,18 @@ func TestPagesWhileTheListChanges(t *testing.T) {
 		}
 	})
 }
+
+func TestAListCanLeaveTheSecretsOut(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewOperatorFixture(t)
+		f.PutSecret("default/a")
+		f.PutSecret("shop/a")
+		f.Warder("credential put default/key" + exchangeKey)
+		request := &warderv1.ListCredentialsRequest{Namespace: "default", PageSize: 1, WithoutSecrets: true, WithOtherNamespaces: true}
+		reply, err := dialAdministrator(t, f).Credentials.ListCredentials(t.Context(), request)
+		testnode.FailOn(t, err)
+		if reply.GetCredentials()[0].GetName() != "key" || !slices.Equal(reply.GetOtherNamespaces(), []string{"shop"}) {
+			t.Errorf("got %v; want one page with the key, and the namespace shop", reply)
+		}
+	})
+}

@@ -25,8 +25,8 @@ func (s Stores) reviewSource(n *feature.Node, consumers *consumer.Tracker, excha
 	facts := func(ctx context.Context, of policy.Resource) (review.Facts, error) {
 		return s.factsForReview(ctx, of, n.Clock())
 	}
-	readers := func(ctx context.Context) ([]review.Read, error) {
-		reads, err := consumers.Readers(ctx)
+	readers := func(ctx context.Context, selects func(identity.Principal) bool) ([]review.Read, error) {
+		reads, err := consumers.Readers(ctx, selects)
 		return rpc.ConvertAll(reads, func(r consumer.Reader) review.Read {
 			return review.Read{Credential: r.Credential.Resource(), Reader: r.Identity, Time: r.Time}
 		}), err

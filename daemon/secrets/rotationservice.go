@@ -111,7 +111,7 @@ func (s rotationService) addExpiring(ctx context.Context, namespace string, resp
 		}
 		appendOrCount(&response.ExpiringSecrets, &warderv1.ExpiringSecret{
 			Namespace: c.Handle.Namespace.String(), Name: c.Handle.Name.String(),
-			Version: c.Active().Number, ExpiresAt: rpc.Timestamp(c.Active().Expires),
+			Version: c.ActiveVersion, ExpiresAt: rpc.Timestamp(c.Expires),
 		}, &response.Omitted)
 	}
 	return err

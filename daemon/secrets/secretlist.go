@@ -15,7 +15,6 @@ import (
 	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/secrets/credential"
-	"warder/internal/vaultorigin"
 )
 
 // secretList is one request for a page of secrets.
@@ -24,10 +23,13 @@ type secretList struct {
 	request  *warderv1.ListSecretsRequest
 	response *warderv1.ListSecretsResponse
 	rules    *policy.Set
+	search   string // in lower case
+	rights   map[listedKind]listRights
 }
 
 func (s secretService) ListSecrets(ctx context.Context, request *warderv1.ListSecretsRequest) (*warderv1.ListSecretsResponse, error) {
-	l := secretList{s, request, &warderv1.ListSecretsResponse{}, s.policies.Latest(ctx)}
+	l := secretList{s, request, &warderv1.ListSecretsResponse{}, s.policies.Latest(ctx), "", map[listedKind]listRights{}}
+	l.search = strings.ToLower(request.GetSearch())
 	scope := fmt.Sprintln(rpc.CallerOf(ctx).Principal, request.GetNamespace(), request.GetAllProfiles(), request.GetDeleted(),
 		request.GetExpiring(), request.GetSearch())
 	names, next, err := s.lister.Page(scope, request.GetPageSize(), request.GetPageToken(), func() ([]string, error) { return l.names(ctx) })
@@ -52,27 +54,25 @@ func (s secretService) ListSecrets(ctx context.Context, request *warderv1.ListSe
 
 // names returns the names in the whole list. Page tokens contain them, so it leaves out what the caller may not see.
 func (l secretList) names(ctx context.Context) (names []string, err error) {
-	var stored []credential.Credential
-	switch {
-	case l.request.GetDeleted():
+	if l.request.GetDeleted() {
 		names, err = l.credentials.KeptNames(ctx)
 		names = slices.DeleteFunc(names, func(name string) bool {
 			item, failed := l.read(ctx, name)
 			err = errors.Join(err, failed)
 			return item == nil
 		})
-	case l.request.GetExpiring():
-		stored, err = l.credentials.Expiring(ctx, l.clock())
-	case l.request.GetNamespace() != "":
-		stored, err = l.credentials.List(ctx, identity.MustName(l.request.GetNamespace()))
-	default:
-		stored, err = l.credentials.ListAll(ctx)
+		l.response.Total = int64(len(names))
+		return names, err
 	}
-	for _, c := range stored {
+	catalog, err := l.credentials.Catalog(ctx)
+	if namespace := l.request.GetNamespace(); namespace != "" {
+		catalog = catalog.In(identity.MustName(namespace))
+	}
+	for _, c := range catalog {
 		if ctx.Err() != nil { // the caller may be trying again
 			return nil, ctx.Err()
 		}
-		if l.describe(ctx, c, time.Time{}) != nil {
+		if l.visibility(ctx, c) != unlisted {
 			names = append(names, c.Handle.String())
 		}
 	}
@@ -106,56 +106,139 @@ func (l secretList) read(ctx context.Context, name string) (*warderv1.ListedSecr
 
 // describe returns what the caller may see of a credential, or nil if the list leaves it out.
 func (l secretList) describe(ctx context.Context, c credential.Credential, restorableUntil time.Time) *warderv1.ListedSecret {
-	namespace := l.request.GetNamespace()
-	if namespace != "" && namespace != c.Handle.Namespace.String() || c.Profile != credential.Static && !l.request.GetAllProfiles() {
+	summary, item := c.Summary(), &warderv1.ListedSecret{}
+	switch l.visibility(ctx, summary) {
+	case unlisted:
 		return nil
-	}
-	path := l.pathContext(ctx, l.rules, c)
-	caller := rpc.CallerOf(ctx)
-	asked := caller.PolicyRequest(policy.CredentialRead, policy.Resource{Type: policy.Namespace, Namespace: c.Handle.Namespace}, nil)
-	asked.IsAboutKey = c.Profile != credential.Static
-	list, read := l.rules.Decide(asked), l.rules.Decide(caller.PolicyRequest(policy.CredentialRead, c.Handle.Resource(), path))
-	item := &warderv1.ListedSecret{
-		MayRead: !read.Denied(), MayReveal: !l.rules.Decide(caller.PolicyRequest(policy.CredentialReveal, c.Handle.Resource(), path)).Denied(),
-	}
-	switch {
-	case list.Denied() && len(list.Policies) > 0: // a forbid
-		return nil
-	case list.AllowsWith(asked.SignIn), list.Denied() && read.AllowsWith(asked.SignIn):
-		c, item.RestorableUntil = l.asListed(ctx, l.rules, c), rpc.Timestamp(restorableUntil)
-	case !list.Denied(), !read.Denied():
-		l.response.NeedsFurtherSteps = true
-		return nil
-	case item.GetMayReveal() && !l.request.GetDeleted():
+	case onlyName:
 		c = credential.Credential{Handle: c.Handle, Profile: c.Profile}
-	default:
-		return nil
+	case described:
+		c, item.RestorableUntil = l.asListed(ctx, l.rules, c), rpc.Timestamp(restorableUntil)
 	}
-	text := strings.ToLower(fmt.Sprintln(c.Handle, c.Owner, c.Description))
-	if !strings.Contains(text, strings.ToLower(l.request.GetSearch())) || l.request.GetExpiring() && !c.IsExpiring(l.clock()) {
-		return nil
-	}
+	path := l.pathContext(ctx, l.rules, summary)
+	item.MayRead = !l.decide(ctx, policy.CredentialRead, summary, path).Denied()
+	item.MayReveal = !l.decide(ctx, policy.CredentialReveal, summary, path).Denied()
 	item.Credential = l.fromCredential(ctx, c)
 	return item
 }
 
+func (l secretList) decide(ctx context.Context, action policy.Action, c *credential.Summary, path map[string]any) policy.Decision {
+	return l.rules.Decide(new(rpc.CallerOf(ctx)).PolicyRequest(action, c.Handle.Resource(), path))
+}
+
+// visibility says how a list shows a credential.
+type visibility int
+
+const (
+	unlisted visibility = iota
+	onlyName
+	described
+)
+
+// visibility applies the request's filters and the policies. A filter must not reveal labels or dates that the caller may not see.
+func (l secretList) visibility(ctx context.Context, c *credential.Summary) visibility {
+	if !l.selects(c) { // first, because the policies cost more
+		return unlisted
+	}
+	permitted := l.permittedVisibility(ctx, c)
+	if permitted == unlisted || l.selects(&credential.Summary{Handle: c.Handle, Pin: c.Pin}) {
+		return permitted
+	}
+	if permitted == described && !l.hidesLabels(ctx, l.rules, c) {
+		return described
+	}
+	return unlisted
+}
+
+// selects reports whether a credential passes the request's filters.
+func (l secretList) selects(c *credential.Summary) bool {
+	has := func(text string) bool { return strings.Contains(strings.ToLower(text), l.search) }
+	switch namespace := l.request.GetNamespace(); {
+	case namespace != "" && namespace != c.Handle.Namespace.String():
+		return false
+	case c.Pin.Name != credential.Static && !l.request.GetAllProfiles():
+		return false
+	case l.request.GetExpiring() && !c.IsExpiring(l.clock()):
+		return false
+	case l.search == "":
+		return true
+	}
+	return has(c.Handle.String()) || has(c.Owner) || has(c.Description)
+}
+
+func (l secretList) permittedVisibility(ctx context.Context, c *credential.Summary) visibility {
+	rights := l.rightsIn(ctx, listedKind{c.Handle.Namespace, c.Pin.Name != credential.Static})
+	switch list := rights.list; {
+	case list.Denied() && len(list.Policies) > 0: // a forbid
+		return unlisted
+	case list.AllowsWith(rights.signIn):
+		return described
+	case !list.Denied():
+		l.response.NeedsFurtherSteps = true
+		return unlisted
+	case !rights.mayUse(c.Handle.Name):
+		return unlisted
+	}
+	path := l.pathContext(ctx, l.rules, c)
+	switch read := l.decide(ctx, policy.CredentialRead, c, path); {
+	case read.AllowsWith(rights.signIn):
+		return described
+	case !read.Denied():
+		l.response.NeedsFurtherSteps = true
+	case !l.request.GetDeleted() && !l.decide(ctx, policy.CredentialReveal, c, path).Denied():
+		return onlyName
+	}
+	return unlisted
+}
+
+// listedKind stands for a namespace's secrets, or for its keys of exchanges.
+type listedKind struct {
+	namespace identity.Name
+	isKey     bool
+}
+
+// listRights is what the policies say about all credentials of a [listedKind].
+type listRights struct {
+	list   policy.Decision // of credential.read on the namespace
+	signIn policy.SignIn
+	mayUse func(name identity.Name) bool // see [policy.Set.MayPermitIn]
+}
+
+func (l secretList) rightsIn(ctx context.Context, kind listedKind) listRights {
+	rights, isKnown := l.rights[kind]
+	if !isKnown {
+		caller := rpc.CallerOf(ctx)
+		asked := caller.PolicyRequest(policy.CredentialRead, policy.Resource{Type: policy.Namespace, Namespace: kind.namespace}, nil)
+		asked.IsAboutKey = kind.isKey
+		rights = listRights{l.rules.Decide(asked), asked.SignIn, l.rules.MayPermitIn(asked, policy.CredentialRead, policy.CredentialReveal)}
+		l.rights[kind] = rights
+	}
+	return rights
+}
+
 // pathContext returns a credential's path in Vault, if policies can decide by it.
-func (s credentialService) pathContext(ctx context.Context, rules *policy.Set, c credential.Credential) (path map[string]any) {
-	if rules.ReadsVaultPath() && (c.ActiveVersion() == 0 || slices.Contains(c.Active().Fields, vaultorigin.Field)) {
+func (s credentialService) pathContext(ctx context.Context, rules *policy.Set, c *credential.Summary) (path map[string]any) {
+	if rules.ReadsVaultPath() && c.MayHaveVaultPath {
 		path, _ = VaultPathContext(ctx, s.credentials, c.Handle.Resource(), 0) // a damaged value must not hide the other secrets
 	}
 	return path
 }
 
-// asListed returns what a list shows of a credential. A forbid of credential.read on it hides its labels and expiry dates.
+// hidesLabels reports whether a forbid of credential.read on a credential hides its labels and expiry dates in lists.
+func (s credentialService) hidesLabels(ctx context.Context, rules *policy.Set, c *credential.Summary) bool {
+	caller := rpc.CallerOf(ctx)
+	asked := caller.PolicyRequest(policy.CredentialRead, c.Handle.Resource(), s.pathContext(ctx, rules, c))
+	read := rules.Decide(asked)
+	lacksOnlyAPermit := read.Denied() && len(read.Policies)+len(read.Errors) == 0
+	return !lacksOnlyAPermit && !read.AllowsWith(asked.SignIn)
+}
+
+// asListed returns what a list shows of a credential.
 func (s credentialService) asListed(ctx context.Context, rules *policy.Set, c credential.Credential) credential.Credential {
 	if c.Labels == (credential.Labels{}) && !slices.ContainsFunc(c.Versions, func(v credential.Version) bool { return !v.Expires.IsZero() }) {
 		return c
 	}
-	caller := rpc.CallerOf(ctx)
-	asked := caller.PolicyRequest(policy.CredentialRead, c.Handle.Resource(), s.pathContext(ctx, rules, c))
-	read := rules.Decide(asked)
-	if lacksOnlyAPermit := read.Denied() && len(read.Policies)+len(read.Errors) == 0; lacksOnlyAPermit || read.AllowsWith(asked.SignIn) {
+	if !s.hidesLabels(ctx, rules, c.Summary()) {
 		return c
 	}
 	c.Labels, c.Versions = credential.Labels{}, slices.Clone(c.Versions)

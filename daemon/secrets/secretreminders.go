@@ -29,9 +29,9 @@ func (s secretService) newlyExpiring(ctx context.Context) ([]attention.Condition
 func (s secretService) expiringAfter(ctx context.Context, earliest time.Time) ([]attention.Condition, error) {
 	now := s.clock()
 	found, err := s.credentials.Expiring(ctx, now)
-	found = slices.DeleteFunc(found, func(c credential.Credential) bool { return c.Active().Expires.Before(earliest) })
-	return rpc.ConvertAll(found, func(c credential.Credential) attention.Condition {
-		expires, name, verb := c.Active().Expires, c.Handle.String(), "expires"
+	found = slices.DeleteFunc(found, func(c *credential.Summary) bool { return c.Expires.Before(earliest) })
+	return rpc.ConvertAll(found, func(c *credential.Summary) attention.Condition {
+		expires, name, verb := c.Expires, c.Handle.String(), "expires"
 		if !expires.After(now) {
 			verb = "has expired"
 		}

@@ -471,7 +471,9 @@ type SearchAuditResponse struct {
 	DeletedUntil *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=deleted_until,json=deletedUntil,proto3" json:"deleted_until,omitempty"`
 	// On the first page: the latest anchor of each log that any node has ever written. BackupService.SearchBackupAudit finds the records of
 	// those that no node has any more.
-	Logs          []*AuditAnchor `protobuf:"bytes,8,rep,name=logs,proto3" json:"logs,omitempty"`
+	Logs []*AuditAnchor `protobuf:"bytes,8,rep,name=logs,proto3" json:"logs,omitempty"`
+	// The index after the log's last entry, at which the search ends. Nodes before 0.9.0 leave it out.
+	EndIndex      uint64 `protobuf:"varint,9,opt,name=end_index,json=endIndex,proto3" json:"end_index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -560,6 +562,13 @@ func (x *SearchAuditResponse) GetLogs() []*AuditAnchor {
 		return x.Logs
 	}
 	return nil
+}
+
+func (x *SearchAuditResponse) GetEndIndex() uint64 {
+	if x != nil {
+		return x.EndIndex
+	}
+	return 0
 }
 
 type AuditAnchor struct {
@@ -1428,7 +1437,7 @@ const file_warder_v1_audit_proto_rawDesc = "" +
 	"request_id\x18\a \x01(\tB\x1c\xbaH\x19\xd8\x01\x01r\x14\x18@2\x10^[A-Za-z0-9_-]+$R\trequestId\x12\x1d\n" +
 	"\n" +
 	"from_index\x18\b \x01(\x04R\tfromIndex\x12\x1e\n" +
-	"\x05limit\x18\t \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\x05limit\"\xbf\x02\n" +
+	"\x05limit\x18\t \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\x05limit\"\xdc\x02\n" +
 	"\x13SearchAuditResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x126\n" +
 	"\aentries\x18\x02 \x03(\v2\x1c.warder.v1.TailAuditResponseR\aentries\x12\x1d\n" +
@@ -1439,7 +1448,8 @@ const file_warder_v1_audit_proto_rawDesc = "" +
 	"\vfirst_index\x18\x06 \x01(\x04R\n" +
 	"firstIndex\x12?\n" +
 	"\rdeleted_until\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\fdeletedUntil\x12*\n" +
-	"\x04logs\x18\b \x03(\v2\x16.warder.v1.AuditAnchorR\x04logs\"\xcc\x01\n" +
+	"\x04logs\x18\b \x03(\v2\x16.warder.v1.AuditAnchorR\x04logs\x12\x1b\n" +
+	"\tend_index\x18\t \x01(\x04R\bendIndex\"\xcc\x01\n" +
 	"\vAuditAnchor\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x04R\x04size\x12\x1b\n" +

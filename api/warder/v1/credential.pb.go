@@ -713,8 +713,10 @@ type ListCredentialsRequest struct {
 	PageToken string                 `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	// Asks for ListCredentialsResponse.other_namespaces.
 	WithOtherNamespaces bool `protobuf:"varint,4,opt,name=with_other_namespaces,json=withOtherNamespaces,proto3" json:"with_other_namespaces,omitempty"`
-	unknownFields       protoimpl.UnknownFields
-	sizeCache           protoimpl.SizeCache
+	// Leaves out the credentials with the profile "static". Nodes before 0.9.0 refuse this field.
+	WithoutSecrets bool `protobuf:"varint,5,opt,name=without_secrets,json=withoutSecrets,proto3" json:"without_secrets,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ListCredentialsRequest) Reset() {
@@ -771,6 +773,13 @@ func (x *ListCredentialsRequest) GetPageToken() string {
 func (x *ListCredentialsRequest) GetWithOtherNamespaces() bool {
 	if x != nil {
 		return x.WithOtherNamespaces
+	}
+	return false
+}
+
+func (x *ListCredentialsRequest) GetWithoutSecrets() bool {
+	if x != nil {
+		return x.WithoutSecrets
 	}
 	return false
 }
@@ -2172,13 +2181,14 @@ const file_warder_v1_credential_proto_rawDesc = "" +
 	"credential\x18\x01 \x01(\v2\x15.warder.v1.CredentialR\n" +
 	"credential\x12\x1a\n" +
 	"\bwarnings\x18\x02 \x03(\tR\bwarnings\x12!\n" +
-	"\fvault_offset\x18\x03 \x01(\x03R\vvaultOffset\"\xdd\x01\n" +
+	"\fvault_offset\x18\x03 \x01(\x03R\vvaultOffset\"\x86\x02\n" +
 	"\x16ListCredentialsRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x12%\n" +
 	"\tpage_size\x18\x02 \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\bpageSize\x12'\n" +
 	"\n" +
 	"page_token\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x04R\tpageToken\x122\n" +
-	"\x15with_other_namespaces\x18\x04 \x01(\bR\x13withOtherNamespaces\"\xa5\x01\n" +
+	"\x15with_other_namespaces\x18\x04 \x01(\bR\x13withOtherNamespaces\x12'\n" +
+	"\x0fwithout_secrets\x18\x05 \x01(\bR\x0ewithoutSecrets\"\xa5\x01\n" +
 	"\x17ListCredentialsResponse\x127\n" +
 	"\vcredentials\x18\x01 \x03(\v2\x15.warder.v1.CredentialR\vcredentials\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12)\n" +

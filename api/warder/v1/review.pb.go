@@ -530,7 +530,9 @@ type ReplayPoliciesResponse struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	Differences []*ReplayDifference    `protobuf:"bytes,1,rep,name=differences,proto3" json:"differences,omitempty"`
 	// Only the last message has it.
-	Coverage      *ReviewCoverage `protobuf:"bytes,2,opt,name=coverage,proto3" json:"coverage,omitempty"`
+	Coverage *ReviewCoverage `protobuf:"bytes,2,opt,name=coverage,proto3" json:"coverage,omitempty"`
+	// While the node searches its log, it sends a message with only this field each second.
+	Progress      *Progress `protobuf:"bytes,3,opt,name=progress,proto3" json:"progress,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -575,6 +577,13 @@ func (x *ReplayPoliciesResponse) GetDifferences() []*ReplayDifference {
 func (x *ReplayPoliciesResponse) GetCoverage() *ReviewCoverage {
 	if x != nil {
 		return x.Coverage
+	}
+	return nil
+}
+
+func (x *ReplayPoliciesResponse) GetProgress() *Progress {
+	if x != nil {
+		return x.Progress
 	}
 	return nil
 }
@@ -737,7 +746,9 @@ type ReviewAccessResponse struct {
 	// For one secret.
 	Users []*SecretUser `protobuf:"bytes,2,rep,name=users,proto3" json:"users,omitempty"`
 	// Only the last message has it.
-	Coverage      *ReviewCoverage `protobuf:"bytes,3,opt,name=coverage,proto3" json:"coverage,omitempty"`
+	Coverage *ReviewCoverage `protobuf:"bytes,3,opt,name=coverage,proto3" json:"coverage,omitempty"`
+	// While the node searches its log, it sends a message with only this field each second.
+	Progress      *Progress `protobuf:"bytes,4,opt,name=progress,proto3" json:"progress,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -789,6 +800,13 @@ func (x *ReviewAccessResponse) GetUsers() []*SecretUser {
 func (x *ReviewAccessResponse) GetCoverage() *ReviewCoverage {
 	if x != nil {
 		return x.Coverage
+	}
+	return nil
+}
+
+func (x *ReviewAccessResponse) GetProgress() *Progress {
+	if x != nil {
+		return x.Progress
 	}
 	return nil
 }
@@ -1038,7 +1056,9 @@ type ReviewExposureResponse struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Exposures []*Exposure            `protobuf:"bytes,1,rep,name=exposures,proto3" json:"exposures,omitempty"`
 	// Only the last message has it.
-	Coverage      *ReviewCoverage `protobuf:"bytes,2,opt,name=coverage,proto3" json:"coverage,omitempty"`
+	Coverage *ReviewCoverage `protobuf:"bytes,2,opt,name=coverage,proto3" json:"coverage,omitempty"`
+	// While the node searches its log, it sends a message with only this field each second.
+	Progress      *Progress `protobuf:"bytes,3,opt,name=progress,proto3" json:"progress,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1083,6 +1103,13 @@ func (x *ReviewExposureResponse) GetExposures() []*Exposure {
 func (x *ReviewExposureResponse) GetCoverage() *ReviewCoverage {
 	if x != nil {
 		return x.Coverage
+	}
+	return nil
+}
+
+func (x *ReviewExposureResponse) GetProgress() *Progress {
+	if x != nil {
+		return x.Progress
 	}
 	return nil
 }
@@ -1199,7 +1226,7 @@ var File_warder_v1_review_proto protoreflect.FileDescriptor
 
 const file_warder_v1_review_proto_rawDesc = "" +
 	"\n" +
-	"\x16warder/v1/review.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18warder/v1/approval.proto\x1a\x15warder/v1/audit.proto\x1a\x16warder/v1/common.proto\"Y\n" +
+	"\x16warder/v1/review.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18warder/v1/approval.proto\x1a\x15warder/v1/audit.proto\x1a\x16warder/v1/backup.proto\x1a\x16warder/v1/common.proto\"Y\n" +
 	"\x16ListReviewNodesRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\"v\n" +
 	"\x17ListReviewNodesResponse\x12+\n" +
@@ -1221,10 +1248,11 @@ const file_warder_v1_review_proto_rawDesc = "" +
 	"\x17uses_last_mapped_groups\x18\b \x01(\bR\x14usesLastMappedGroups\"\x89\x01\n" +
 	"\x15ReplayPoliciesRequest\x12>\n" +
 	"\achanges\x18\x01 \x03(\v2\x17.warder.v1.PolicyChangeB\v\xbaH\b\x92\x01\x05\b\x01\x10\xe8\aR\achanges\x120\n" +
-	"\x05since\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\"\x8e\x01\n" +
+	"\x05since\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\"\xbf\x01\n" +
 	"\x16ReplayPoliciesResponse\x12=\n" +
 	"\vdifferences\x18\x01 \x03(\v2\x1b.warder.v1.ReplayDifferenceR\vdifferences\x125\n" +
-	"\bcoverage\x18\x02 \x01(\v2\x19.warder.v1.ReviewCoverageR\bcoverage\"\xff\x01\n" +
+	"\bcoverage\x18\x02 \x01(\v2\x19.warder.v1.ReviewCoverageR\bcoverage\x12/\n" +
+	"\bprogress\x18\x03 \x01(\v2\x13.warder.v1.ProgressR\bprogress\"\xff\x01\n" +
 	"\x10ReplayDifference\x122\n" +
 	"\aoutcome\x18\x01 \x01(\x0e2\x18.warder.v1.ReplayOutcomeR\aoutcome\x12\x1a\n" +
 	"\bidentity\x18\x02 \x01(\tR\bidentity\x12\x16\n" +
@@ -1235,11 +1263,12 @@ const file_warder_v1_review_proto_rawDesc = "" +
 	"\alast_at\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\x06lastAt\"\x80\x01\n" +
 	"\x13ReviewAccessRequest\x127\n" +
 	"\bresource\x18\x01 \x01(\v2\x13.warder.v1.ResourceB\x06\xbaH\x03\xc8\x01\x01R\bresource\x120\n" +
-	"\x05since\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\"\xaf\x01\n" +
+	"\x05since\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\"\xe0\x01\n" +
 	"\x14ReviewAccessResponse\x123\n" +
 	"\aobjects\x18\x01 \x03(\v2\x19.warder.v1.ReviewedObjectR\aobjects\x12+\n" +
 	"\x05users\x18\x02 \x03(\v2\x15.warder.v1.SecretUserR\x05users\x125\n" +
-	"\bcoverage\x18\x03 \x01(\v2\x19.warder.v1.ReviewCoverageR\bcoverage\"\xaa\x01\n" +
+	"\bcoverage\x18\x03 \x01(\v2\x19.warder.v1.ReviewCoverageR\bcoverage\x12/\n" +
+	"\bprogress\x18\x04 \x01(\v2\x13.warder.v1.ProgressR\bprogress\"\xaa\x01\n" +
 	"\x0eReviewedObject\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -1260,10 +1289,11 @@ const file_warder_v1_review_proto_rawDesc = "" +
 	"\x17uses_last_mapped_groups\x18\b \x01(\bR\x14usesLastMappedGroups\x123\n" +
 	"\aends_at\x18\t \x01(\v2\x1a.google.protobuf.TimestampR\x06endsAt\"S\n" +
 	"\x15ReviewExposureRequest\x12:\n" +
-	"\tprincipal\x18\x01 \x01(\v2\x14.warder.v1.PrincipalB\x06\xbaH\x03\xc8\x01\x01R\tprincipal\"\x82\x01\n" +
+	"\tprincipal\x18\x01 \x01(\v2\x14.warder.v1.PrincipalB\x06\xbaH\x03\xc8\x01\x01R\tprincipal\"\xb3\x01\n" +
 	"\x16ReviewExposureResponse\x121\n" +
 	"\texposures\x18\x01 \x03(\v2\x13.warder.v1.ExposureR\texposures\x125\n" +
-	"\bcoverage\x18\x02 \x01(\v2\x19.warder.v1.ReviewCoverageR\bcoverage\"\x98\x02\n" +
+	"\bcoverage\x18\x02 \x01(\v2\x19.warder.v1.ReviewCoverageR\bcoverage\x12/\n" +
+	"\bprogress\x18\x03 \x01(\v2\x13.warder.v1.ProgressR\bprogress\"\x98\x02\n" +
 	"\bExposure\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -1337,8 +1367,9 @@ var file_warder_v1_review_proto_goTypes = []any{
 	(*timestamppb.Timestamp)(nil),   // 17: google.protobuf.Timestamp
 	(*AuditAnchor)(nil),             // 18: warder.v1.AuditAnchor
 	(*PolicyChange)(nil),            // 19: warder.v1.PolicyChange
-	(*Resource)(nil),                // 20: warder.v1.Resource
-	(*Principal)(nil),               // 21: warder.v1.Principal
+	(*Progress)(nil),                // 20: warder.v1.Progress
+	(*Resource)(nil),                // 21: warder.v1.Resource
+	(*Principal)(nil),               // 22: warder.v1.Principal
 }
 var file_warder_v1_review_proto_depIdxs = []int32{
 	5,  // 0: warder.v1.ListReviewNodesResponse.nodes:type_name -> warder.v1.ReviewNode
@@ -1349,36 +1380,39 @@ var file_warder_v1_review_proto_depIdxs = []int32{
 	17, // 5: warder.v1.ReplayPoliciesRequest.since:type_name -> google.protobuf.Timestamp
 	9,  // 6: warder.v1.ReplayPoliciesResponse.differences:type_name -> warder.v1.ReplayDifference
 	6,  // 7: warder.v1.ReplayPoliciesResponse.coverage:type_name -> warder.v1.ReviewCoverage
-	0,  // 8: warder.v1.ReplayDifference.outcome:type_name -> warder.v1.ReplayOutcome
-	17, // 9: warder.v1.ReplayDifference.last_at:type_name -> google.protobuf.Timestamp
-	20, // 10: warder.v1.ReviewAccessRequest.resource:type_name -> warder.v1.Resource
-	17, // 11: warder.v1.ReviewAccessRequest.since:type_name -> google.protobuf.Timestamp
-	12, // 12: warder.v1.ReviewAccessResponse.objects:type_name -> warder.v1.ReviewedObject
-	13, // 13: warder.v1.ReviewAccessResponse.users:type_name -> warder.v1.SecretUser
-	6,  // 14: warder.v1.ReviewAccessResponse.coverage:type_name -> warder.v1.ReviewCoverage
-	17, // 15: warder.v1.ReviewedObject.created_at:type_name -> google.protobuf.Timestamp
-	1,  // 16: warder.v1.SecretUser.may:type_name -> warder.v1.SecretAccess
-	17, // 17: warder.v1.SecretUser.last_at:type_name -> google.protobuf.Timestamp
-	17, // 18: warder.v1.SecretUser.ends_at:type_name -> google.protobuf.Timestamp
-	21, // 19: warder.v1.ReviewExposureRequest.principal:type_name -> warder.v1.Principal
-	16, // 20: warder.v1.ReviewExposureResponse.exposures:type_name -> warder.v1.Exposure
-	6,  // 21: warder.v1.ReviewExposureResponse.coverage:type_name -> warder.v1.ReviewCoverage
-	2,  // 22: warder.v1.Exposure.state:type_name -> warder.v1.ExposureState
-	17, // 23: warder.v1.Exposure.last_at:type_name -> google.protobuf.Timestamp
-	17, // 24: warder.v1.Exposure.expires_at:type_name -> google.protobuf.Timestamp
-	3,  // 25: warder.v1.ReviewService.ListReviewNodes:input_type -> warder.v1.ListReviewNodesRequest
-	7,  // 26: warder.v1.ReviewService.ReplayPolicies:input_type -> warder.v1.ReplayPoliciesRequest
-	10, // 27: warder.v1.ReviewService.ReviewAccess:input_type -> warder.v1.ReviewAccessRequest
-	14, // 28: warder.v1.ReviewService.ReviewExposure:input_type -> warder.v1.ReviewExposureRequest
-	4,  // 29: warder.v1.ReviewService.ListReviewNodes:output_type -> warder.v1.ListReviewNodesResponse
-	8,  // 30: warder.v1.ReviewService.ReplayPolicies:output_type -> warder.v1.ReplayPoliciesResponse
-	11, // 31: warder.v1.ReviewService.ReviewAccess:output_type -> warder.v1.ReviewAccessResponse
-	15, // 32: warder.v1.ReviewService.ReviewExposure:output_type -> warder.v1.ReviewExposureResponse
-	29, // [29:33] is the sub-list for method output_type
-	25, // [25:29] is the sub-list for method input_type
-	25, // [25:25] is the sub-list for extension type_name
-	25, // [25:25] is the sub-list for extension extendee
-	0,  // [0:25] is the sub-list for field type_name
+	20, // 8: warder.v1.ReplayPoliciesResponse.progress:type_name -> warder.v1.Progress
+	0,  // 9: warder.v1.ReplayDifference.outcome:type_name -> warder.v1.ReplayOutcome
+	17, // 10: warder.v1.ReplayDifference.last_at:type_name -> google.protobuf.Timestamp
+	21, // 11: warder.v1.ReviewAccessRequest.resource:type_name -> warder.v1.Resource
+	17, // 12: warder.v1.ReviewAccessRequest.since:type_name -> google.protobuf.Timestamp
+	12, // 13: warder.v1.ReviewAccessResponse.objects:type_name -> warder.v1.ReviewedObject
+	13, // 14: warder.v1.ReviewAccessResponse.users:type_name -> warder.v1.SecretUser
+	6,  // 15: warder.v1.ReviewAccessResponse.coverage:type_name -> warder.v1.ReviewCoverage
+	20, // 16: warder.v1.ReviewAccessResponse.progress:type_name -> warder.v1.Progress
+	17, // 17: warder.v1.ReviewedObject.created_at:type_name -> google.protobuf.Timestamp
+	1,  // 18: warder.v1.SecretUser.may:type_name -> warder.v1.SecretAccess
+	17, // 19: warder.v1.SecretUser.last_at:type_name -> google.protobuf.Timestamp
+	17, // 20: warder.v1.SecretUser.ends_at:type_name -> google.protobuf.Timestamp
+	22, // 21: warder.v1.ReviewExposureRequest.principal:type_name -> warder.v1.Principal
+	16, // 22: warder.v1.ReviewExposureResponse.exposures:type_name -> warder.v1.Exposure
+	6,  // 23: warder.v1.ReviewExposureResponse.coverage:type_name -> warder.v1.ReviewCoverage
+	20, // 24: warder.v1.ReviewExposureResponse.progress:type_name -> warder.v1.Progress
+	2,  // 25: warder.v1.Exposure.state:type_name -> warder.v1.ExposureState
+	17, // 26: warder.v1.Exposure.last_at:type_name -> google.protobuf.Timestamp
+	17, // 27: warder.v1.Exposure.expires_at:type_name -> google.protobuf.Timestamp
+	3,  // 28: warder.v1.ReviewService.ListReviewNodes:input_type -> warder.v1.ListReviewNodesRequest
+	7,  // 29: warder.v1.ReviewService.ReplayPolicies:input_type -> warder.v1.ReplayPoliciesRequest
+	10, // 30: warder.v1.ReviewService.ReviewAccess:input_type -> warder.v1.ReviewAccessRequest
+	14, // 31: warder.v1.ReviewService.ReviewExposure:input_type -> warder.v1.ReviewExposureRequest
+	4,  // 32: warder.v1.ReviewService.ListReviewNodes:output_type -> warder.v1.ListReviewNodesResponse
+	8,  // 33: warder.v1.ReviewService.ReplayPolicies:output_type -> warder.v1.ReplayPoliciesResponse
+	11, // 34: warder.v1.ReviewService.ReviewAccess:output_type -> warder.v1.ReviewAccessResponse
+	15, // 35: warder.v1.ReviewService.ReviewExposure:output_type -> warder.v1.ReviewExposureResponse
+	32, // [32:36] is the sub-list for method output_type
+	28, // [28:32] is the sub-list for method input_type
+	28, // [28:28] is the sub-list for extension type_name
+	28, // [28:28] is the sub-list for extension extendee
+	0,  // [0:28] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_review_proto_init() }
@@ -1388,6 +1422,7 @@ func file_warder_v1_review_proto_init() {
 	}
 	file_warder_v1_approval_proto_init()
 	file_warder_v1_audit_proto_init()
+	file_warder_v1_backup_proto_init()
 	file_warder_v1_common_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -155,7 +155,7 @@ export const operator = () => read("operator", {}, seldom);
 /** Returns the context's namespace, and the others in which the operator may list credentials. */
 export async function namespaces() {
   const { namespace } = await operator();
-  const pages = await readPages("ListCredentials", { namespace, withOtherNamespaces: true }, seldom).catch(ignoreDenial);
+  const pages = await readPages("ListCredentials", { namespace, withOtherNamespaces: true, withoutSecrets: true }, seldom).catch(ignoreDenial);
   if (pages) return [namespace, ...(pages.at(-1)?.otherNamespaces ?? [])];
   const visible = await readPages("secrets", {}, seldom).catch(ignoreDenial);
   return [...new Set([namespace, ...(visible ?? []).flatMap(({ secrets }) => secrets.map(({ credential }) => credential.namespace))])];

@@ -164,8 +164,9 @@ func search(ctx context.Context, first *session.Client, query *warderv1.SearchAu
 		return err
 	}
 	defer c.Close()
+	progress := first.SearchProgress()
 	live := session.Concurrently(len(nodes), func(i int) *NodeSearch {
-		s := &NodeSearch{Node: nodes[i], Query: proto.CloneOf(query)}
+		s := &NodeSearch{Node: nodes[i], Query: proto.CloneOf(query), progress: progress}
 		s.FetchEntries(ctx, c)
 		return s
 	})
@@ -240,6 +241,8 @@ type NodeSearch struct {
 	More    bool
 	Err     error
 	first   *warderv1.SearchAuditResponse // the first page, which describes the log
+
+	progress *output.SearchProgress // may be nil
 }
 
 // FetchEntries requests pages until one contains a record or the log ends.
@@ -252,5 +255,7 @@ func (s *NodeSearch) FetchEntries(ctx context.Context, c *session.Client) {
 		}
 		s.first = cmp.Or(s.first, reply)
 		s.Entries, s.More, s.Query.FromIndex = reply.GetEntries(), reply.GetMore(), reply.GetNextIndex()
+		start := reply.GetFirstIndex()
+		s.progress.Note(s.ID, max(reply.GetNextIndex(), start)-start, max(reply.GetEndIndex(), start)-start)
 	}
 }

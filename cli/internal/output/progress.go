@@ -41,6 +41,42 @@ func (p *Printer) WithProgress(work func(ReportFunc) error) error {
 	})
 }
 
+// SearchProgress shows a person how far the searches of some audit logs are. It is safe for concurrent use, and nil shows nothing.
+type SearchProgress struct {
+	printer *Printer
+
+	mu         sync.Mutex // guards the fields below
+	byLog      map[string]*warderv1.Progress
+	quietSince time.Time
+}
+
+// NewSearchProgress returns nil unless stderr is a terminal. Scripts parse it as one error.
+func (p *Printer) NewSearchProgress(isTerminal bool) *SearchProgress {
+	if !isTerminal || p.JSON() {
+		return nil
+	}
+	return &SearchProgress{printer: p, byLog: map[string]*warderv1.Progress{}, quietSince: time.Now()}
+}
+
+// Note records how many records of a log are searched. It regularly prints the sum of all logs.
+func (s *SearchProgress) Note(log string, done, total uint64) {
+	if s == nil {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.byLog[log] = &warderv1.Progress{Done: done, Total: total}
+	if time.Since(s.quietSince) < progressDelay {
+		return
+	}
+	sum := &warderv1.Progress{Step: "searching the audit logs", Unit: "records"}
+	for _, one := range s.byLog {
+		sum.Done, sum.Total = sum.GetDone()+one.GetDone(), sum.GetTotal()+one.GetTotal()
+	}
+	s.printer.Logf("%s", formatProgress(sum))
+	s.quietSince = time.Now()
+}
+
 func formatProgress(p *warderv1.Progress) string {
 	switch {
 	case p.GetTotal() > 0:

@@ -75,6 +75,7 @@ func membersOf(listed *warderv1.ListReviewNodesResponse) (members []*warderv1.Me
 type answer[Message any] interface {
 	*Message
 	GetCoverage() *warderv1.ReviewCoverage
+	GetProgress() *warderv1.Progress
 }
 
 // opener opens the stream of one node.
@@ -119,6 +120,7 @@ func askNodes[Message any, A answer[Message]](ctx context.Context, first *sessio
 	}
 	defer c.Close()
 	messages, covered, turn := make([][]A, len(nodes)), make([]*warderv1.ReviewCoverage, len(nodes)), make(chan struct{}, 1)
+	progress := first.SearchProgress()
 	errs := session.Concurrently(len(nodes), func(i int) error {
 		ctx := client.At(ctx, nodes[i].Endpoint)
 		if inTurn {
@@ -128,6 +130,10 @@ func askNodes[Message any, A answer[Message]](ctx context.Context, first *sessio
 		}
 		stream, err := open(ctx, service(c))
 		err = session.ReceiveAll(stream, err, func(m *Message) error {
+			if p := A(m).GetProgress(); p != nil {
+				progress.Note(nodes[i].ID, p.GetDone(), p.GetTotal())
+				return nil
+			}
 			messages[i], covered[i] = append(messages[i], m), A(m).GetCoverage()
 			return nil
 		})

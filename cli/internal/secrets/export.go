@@ -2,11 +2,14 @@ package secrets
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"maps"
 	"slices"
+	"sync/atomic"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/sync/errgroup"
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
@@ -120,25 +123,52 @@ func chooseExported(c *session.Client) (namespace string, names []string, err er
 
 // revealAll returns the fields of the credentials. If isNested, each path begins with the credential's name.
 func revealAll(c *session.Client, namespace string, names []string, isNested bool) (entries []secretfile.Entry, err error) {
-	err = c.WithProgress(func(report output.ReportFunc) error {
-		for i, name := range names {
-			report(&warderv1.Progress{Step: "reading", Done: uint64(i), Total: uint64(len(names)), Unit: "credentials"})
-			secret, err := c.ReadCredential(client.Linearizable(c.Context()), output.FullName(namespace, name))
-			if err != nil {
-				return fmt.Errorf("credential %s: %w", output.FullName(namespace, name), err)
-			}
-			if !isNested { // a program reads the file; that of a namespace is for another import
-				secret.Fields = vaultorigin.Values(secret.Fields)
-			}
-			for _, field := range slices.Sorted(maps.Keys(secret.Fields)) {
-				path := []string{field}
-				if isNested {
-					path = []string{name, field}
-				}
-				entries = append(entries, secretfile.Entry{Path: path, Value: secret.Fields[field]})
-			}
+	secrets, err := readAll(c, namespace, names)
+	if err != nil {
+		return nil, err
+	}
+	for i, secret := range secrets {
+		if !isNested { // a program reads the file; that of a namespace is for another import
+			secret.Fields = vaultorigin.Values(secret.Fields)
 		}
-		return nil
+		for _, field := range slices.Sorted(maps.Keys(secret.Fields)) {
+			path := []string{field}
+			if isNested {
+				path = []string{names[i], field}
+			}
+			entries = append(entries, secretfile.Entry{Path: path, Value: secret.Fields[field]})
+		}
+	}
+	return entries, nil
+}
+
+// concurrentReads share a sync of the node's audit log.
+const concurrentReads = 64
+
+// readAll reads the first secret alone, so that a policy which refuses all, or demands a factor or an approval, does so only once.
+func readAll(c *session.Client, namespace string, names []string) ([]client.Secret, error) {
+	secrets := make([]client.Secret, len(names))
+	return secrets, c.WithProgress(func(report output.ReportFunc) error {
+		var done atomic.Uint64
+		read := func(ctx context.Context, i int) (err error) {
+			name := output.FullName(namespace, names[i])
+			if secrets[i], err = c.ReadCredential(client.Linearizable(ctx), name); err != nil {
+				return fmt.Errorf("credential %s: %w", name, err)
+			}
+			report(&warderv1.Progress{Step: "reading", Done: done.Add(1), Total: uint64(len(names)), Unit: "credentials"})
+			return nil
+		}
+		if err := read(c.Context(), 0); err != nil {
+			return err
+		}
+		group, ctx := errgroup.WithContext(c.Context())
+		group.SetLimit(concurrentReads)
+		for i := 1; i < len(names) && ctx.Err() == nil; i++ {
+			group.Go(func() error { return read(ctx, i) })
+		}
+		if err := group.Wait(); err != nil {
+			return err
+		}
+		return c.Context().Err()
 	})
-	return entries, err
 }

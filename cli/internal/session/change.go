@@ -60,6 +60,11 @@ func (sess *Session) IsInteractive() bool {
 	return input.IsTerminal(sess.Stdin) && input.IsTerminal(sess.Stdout) && input.IsTerminal(sess.Stderr) && !sess.JSON()
 }
 
+// SearchProgress returns what shows the progress of a search in audit logs.
+func (sess *Session) SearchProgress() *output.SearchProgress {
+	return sess.NewSearchProgress(input.IsTerminal(sess.Stderr) && !sess.HidesProgress)
+}
+
 // ConfirmChange is [input.Reader.Confirm] for a command whose next request that does not only read makes the change. At a terminal, the
 // question waits for that request, so that it can follow the node's list of effects.
 func (sess *Session) ConfirmChange(yes bool, format string, args ...any) error {

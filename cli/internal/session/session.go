@@ -42,7 +42,9 @@ type Session struct {
 
 	// DescribesOwnEffects means that the command's result says which access it gives, so that the node's effects are not printed.
 	DescribesOwnEffects bool
-	shownEffects        sync.Map // their texts
+	// HidesProgress means that the command searches audit logs for somebody who does not watch its terminal.
+	HidesProgress bool
+	shownEffects  sync.Map // their texts
 }
 
 // New returns a session that reads and writes the streams of env.

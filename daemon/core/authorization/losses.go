@@ -58,7 +58,7 @@ func (w *lossWatch) note(to *losers, who identity.Principal, loss policy.Loss) {
 	// The owner of a namespace cannot narrow a broad permit of system. It makes a bot of a workload only where there is something to trade.
 	if loss.StopsBot && loss.IsPermittedBySystem && !w.caller.Sees(policy.SystemNamespace()) {
 		reviewer, err := w.reviewer()
-		loss.StopsBot = err != nil || reviewer.Trading[who.Namespace]
+		loss.StopsBot = err != nil || reviewer.Trades(who.Namespace)
 	}
 	if loss.StopsBot {
 		to.bots = append(to.bots, name)
@@ -97,11 +97,17 @@ func (w *lossWatch) writePolicies(changes []*access.Change) {
 		writes = append(writes, policyWriteOf(change.Target.Resource, change.Message))
 		namespaces[change.Target.Resource.Namespace] = true
 	}
+	if w.isSingle && before.OnlyAddsPermits(writes) {
+		return
+	}
 	w.now = before.After(writes...)
-	byPolicy := map[policy.Resource]losers{}
+	byPolicy, affected := map[policy.Resource]losers{}, policy.AffectedBy(before, w.now, writes)
 	for one := range w.identities.All() {
 		if who := one.Principal; who.Kind == identity.Workload && (namespaces[who.Namespace] || namespaces[policy.SystemNamespace()]) {
 			now := w.current(one)
+			if !affected.Includes(policy.Subject{Principal: who, Groups: now.Groups}) {
+				continue
+			}
 			losses := w.finder.Find(standing(w.original, one), standing(before, now), standing(w.now, now))
 			for _, loss := range losses {
 				found := byPolicy[loss.Policy]

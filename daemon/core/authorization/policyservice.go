@@ -116,7 +116,11 @@ func (s policyService) write(ctx context.Context, within *plan, grants ...*acces
 	writes, answers := make([]policy.Write, len(grants)), make([]*warderv1.PutPolicyResponse, len(grants))
 	newReviewer := sync.OnceValues(func() (*policy.Reviewer, error) {
 		_ = s.identities.Reload(ctx) // another node may have just created one; after an error, the node refuses all requests
-		return s.reviewer(ctx)
+		reviewer, err := s.reviewer(ctx)
+		if within != nil {
+			within.describeTo(reviewer)
+		}
+		return reviewer, err
 	})
 	var invalid invalidPolicies
 	for i, grant := range grants {
@@ -126,10 +130,9 @@ func (s policyService) write(ctx context.Context, within *plan, grants ...*acces
 			continue
 		}
 		reviewer, credentialsErr := newReviewer() // a damaged credential must not keep operators from changing policies
-		reviewer.Planned, reviewer.Stored = []policy.Resource{grant.Resource()}, s.policies.Current()
-		reviewer.IsIncomplete = credentialsErr != nil
-		if within != nil {
-			within.describeTo(reviewer)
+		reviewer.Stored, reviewer.IsIncomplete = s.policies.Current(), credentialsErr != nil
+		if within == nil {
+			reviewer.Planned = []policy.Resource{grant.Resource()}
 		}
 		warnings, coverage, err := reviewer.Check(writes[i].Document)
 		if err != nil {

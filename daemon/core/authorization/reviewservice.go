@@ -105,7 +105,8 @@ func (s reviewService) ListReviewNodes(ctx context.Context, request *warderv1.Li
 
 func (s reviewService) ReplayPolicies(ctx context.Context, request *warderv1.ReplayPoliciesRequest, stream *connect.ServerStream[warderv1.ReplayPoliciesResponse]) error {
 	var differences []*warderv1.ReplayDifference
-	coverage, err := s.run(ctx, request.GetSince(), defaultReplayTime, func(node *review.Node) error {
+	report := func(p *warderv1.Progress) error { return stream.Send(&warderv1.ReplayPoliciesResponse{Progress: p}) }
+	coverage, err := s.run(ctx, request.GetSince(), defaultReplayTime, report, func(node *review.Node) (err error) {
 		var writes []policy.Write
 		for _, change := range request.GetChanges() {
 			at, err := rpc.NamedResource(policy.Policy, change)
@@ -115,11 +116,7 @@ func (s reviewService) ReplayPolicies(ctx context.Context, request *warderv1.Rep
 			document := policy.Document{Namespace: at.Namespace, ID: at.Name, Text: change.GetText()}
 			writes = append(writes, policy.Write{Document: document, Deletes: document.Text == ""})
 		}
-		proposed, err := node.Policies.Propose(writes...)
-		if err == nil {
-			changesSystem := slices.ContainsFunc(writes, func(w policy.Write) bool { return w.Namespace == policy.SystemNamespace() })
-			differences, err = node.Replay(ctx, proposed, changesSystem)
-		}
+		differences, err = node.Replay(ctx, writes...)
 		return err
 	})
 	if err != nil {
@@ -139,7 +136,8 @@ func (s reviewService) ReviewAccess(ctx context.Context, request *warderv1.Revie
 		return err
 	}
 	var messages []*warderv1.ReviewAccessResponse
-	coverage, err := s.run(ctx, request.GetSince(), defaultReviewTime, func(node *review.Node) error {
+	report := func(p *warderv1.Progress) error { return stream.Send(&warderv1.ReviewAccessResponse{Progress: p}) }
+	coverage, err := s.run(ctx, request.GetSince(), defaultReviewTime, report, func(node *review.Node) error {
 		if resource.Type == policy.Namespace && resource.Name.IsZero() {
 			objects, err := node.Objects(ctx)
 			for some := range slices.Chunk(objects, rowsPerMessage) {
@@ -168,7 +166,8 @@ func (s reviewService) ReviewExposure(
 		return err
 	}
 	var all []*warderv1.Exposure
-	coverage, err := s.run(ctx, timestamppb.New(time.Unix(0, 0)), 0, func(node *review.Node) (err error) {
+	report := func(p *warderv1.Progress) error { return stream.Send(&warderv1.ReviewExposureResponse{Progress: p}) }
+	coverage, err := s.run(ctx, timestamppb.New(time.Unix(0, 0)), 0, report, func(node *review.Node) (err error) {
 		all, err = node.Exposure(ctx, who)
 		return err
 	})
@@ -184,7 +183,10 @@ func (s reviewService) ReviewExposure(
 }
 
 // run waits until no other review runs, calls work, and returns what it has covered.
-func (s reviewService) run(ctx context.Context, since *timestamppb.Timestamp, otherwise time.Duration, work func(*review.Node) error) (*warderv1.ReviewCoverage, error) {
+func (s reviewService) run(
+	ctx context.Context, since *timestamppb.Timestamp, otherwise time.Duration, report func(*warderv1.Progress) error,
+	work func(*review.Node) error,
+) (*warderv1.ReviewCoverage, error) {
 	select {
 	case s.running <- struct{}{}:
 		defer func() { <-s.running }()
@@ -204,7 +206,7 @@ func (s reviewService) run(ctx context.Context, since *timestamppb.Timestamp, ot
 	node := &review.Node{
 		Log: n.Audit, Identities: n.Identities, Policies: n.Policies.Latest(ctx), Coverage: coverage, Rows: rpc.RowsOf(ctx),
 		Sources:   rpc.ConvertAll(s.features(), func(p feature.Parts) review.Source { return p.Review }),
-		Namespace: rpc.AuthorizedObject[identity.Name](ctx), Since: since.AsTime(),
+		Namespace: rpc.AuthorizedObject[identity.Name](ctx), Since: since.AsTime(), Progress: eachSecond(report),
 		Sees: func(namespace identity.Name) bool {
 			return caller.Sees(namespace) || rpc.AuthorizedResource(ctx) == requests.AuditLogResource
 		},
@@ -213,6 +215,18 @@ func (s reviewService) run(ctx context.Context, since *timestamppb.Timestamp, ot
 		return nil, access.ErrNotReady
 	}
 	return coverage, work(node)
+}
+
+// eachSecond passes a scan's progress on, from its first second.
+func eachSecond(report func(*warderv1.Progress) error) func(done, total uint64) error {
+	last := time.Now()
+	return func(done, total uint64) error {
+		if time.Since(last) < time.Second {
+			return nil
+		}
+		last = time.Now()
+		return report(&warderv1.Progress{Step: "searching the audit log", Done: done, Total: total, Unit: "records"})
+	}
 }
 
 func (s reviewService) coverage(ctx context.Context, since time.Time) (*warderv1.ReviewCoverage, error) {

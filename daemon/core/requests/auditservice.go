@@ -115,6 +115,7 @@ func (s auditService) SearchAudit(ctx context.Context, request *warderv1.SearchA
 		return nil, err
 	}
 	answer := &warderv1.SearchAuditResponse{NodeId: s.self.Node, NextIndex: found.Next, More: found.More, Origin: s.log.Origin().String(), FirstIndex: start.Index, DeletedUntil: rpc.Timestamp(start.Until)}
+	answer.EndIndex = s.log.Size()
 	if request.GetFromIndex() == 0 {
 		logs, err := s.anchors.Latest(ctx)
 		if err != nil {

@@ -162,15 +162,30 @@ func ReadersOf(tx *kv.Tx, h credential.Handle) ([]Reader, error) {
 	return kvjson.List[Reader](tx, readersOf(h))
 }
 
-// Readers returns the last reads of the secrets that still exist.
-func (t *Tracker) Readers(ctx context.Context) ([]Reader, error) {
-	return kvread.View(ctx, t.cfg.DB, func(tx *kv.Tx) (all []Reader, err error) {
-		err = eachReader(tx, kv.K(readerPrefix), func(r *Reader, secret credential.Credential) {
-			if r.lastRead(secret).Number != 0 {
-				all = append(all, *r)
+// Readers returns some identities' last reads of the secrets that still exist.
+func (t *Tracker) Readers(ctx context.Context, selects func(identity.Principal) bool) ([]Reader, error) {
+	return kvread.View(ctx, t.cfg.DB, func(tx *kv.Tx) (all []Reader, _ error) {
+		for item, err := range tx.Scan(kv.K(readerPrefix)) {
+			if err != nil {
+				return nil, err
 			}
-		})
-		return all, err
+			parts := item.Key.Parts()
+			if who, err := identity.ParsePrincipal(parts[len(parts)-1]); err == nil && !selects(who) {
+				continue
+			}
+			r, err := kvjson.Decode[Reader](item.Value)
+			if err != nil {
+				return nil, err
+			}
+			secret, err := readSecret(tx, r.Credential)
+			if err != nil {
+				return nil, err
+			}
+			if r.lastRead(secret).Number != 0 {
+				all = append(all, r)
+			}
+		}
+		return all, nil
 	})
 }
 

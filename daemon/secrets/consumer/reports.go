@@ -109,6 +109,7 @@ func (t *Tracker) RunReports(ctx context.Context) error {
 	defer t.changes.Close()
 	defer t.Versions.changes.Close()
 	defer t.groups.changes.Close()
+	defer t.oldReaders.changes.Close()
 	for {
 		select {
 		case <-ctx.Done():

@@ -92,23 +92,34 @@ func (t *Tracker) Status(ctx context.Context, h credential.Handle) (status Statu
 	}
 }
 
-// List returns the stored uses of a secret, or of all for the zero Handle. Failures come first, and then the others that block.
-func (t *Tracker) List(ctx context.Context, only credential.Handle) (entries []Entry, err error) {
-	now, listsAll := t.cfg.Clock(), only == credential.Handle{}
-	var consumers []*record // before the readers, which inherit from them
+// Running returns the uses of all consumers that report now, in no order.
+func (t *Tracker) Running(ctx context.Context) ([]Entry, error) {
+	entries, err := t.reportedUses(ctx, credential.Handle{})
+	return slices.DeleteFunc(entries, func(e Entry) bool { return !e.IsRunning }), err
+}
+
+func (t *Tracker) reportedUses(ctx context.Context, only credential.Handle) ([]Entry, error) {
+	var consumers []*record
 	if err := t.each(ctx, func(c *record) { consumers = append(consumers, c) }); err != nil {
 		return nil, err
 	}
-	if entries, err = t.entriesOf(ctx, consumers, only); err != nil {
+	return t.entriesOf(ctx, consumers, only)
+}
+
+// List returns the stored uses of a secret. Failures come first, and then the others that block.
+// The zero Handle means all secrets, without the identities whose unreported reads are all of an active version.
+func (t *Tracker) List(ctx context.Context, only credential.Handle) ([]Entry, error) {
+	now := t.cfg.Clock()
+	entries, err := t.reportedUses(ctx, only) // before the readers, which inherit from consumers
+	if err != nil {
 		return nil, err
 	}
-	prefix := kv.K(readerPrefix)
-	if !listsAll {
-		prefix = readersOf(only)
+	add := func(r *Reader, secret credential.Credential) { entries = append(entries, r.entries(secret, now)...) }
+	if only == (credential.Handle{}) {
+		err = t.eachOldReader(ctx, add)
+	} else {
+		err = t.cfg.DB.View(ctx, func(tx *kv.Tx) error { return eachReader(tx, readersOf(only), add) })
 	}
-	err = t.cfg.DB.View(ctx, func(tx *kv.Tx) error {
-		return eachReader(tx, prefix, func(r *Reader, secret credential.Credential) { entries = append(entries, r.entries(secret, now)...) })
-	})
 	entries, groupsErr := t.addMembers(ctx, entries, only)
 	slices.SortFunc(entries, func(a, b Entry) int {
 		switch {

@@ -60,6 +60,8 @@ type Tracker struct {
 	groups  groupIndex
 	outages outages
 
+	oldReaders oldReaderIndex
+
 	flushes chan flushRequest
 	cursor  cursor // only RunReads uses it
 
@@ -78,6 +80,7 @@ func New(cfg Config) *Tracker {
 		reports: make(chan queuedReport, maxQueuedReports), flushes: make(chan flushRequest),
 	}
 	t.groups.changes = cfg.DB.Follow(kv.K(groupPrefix))
+	t.oldReaders.changes = followReadersAndSecrets(cfg.DB)
 	t.pending.isIncomplete = true // the node may have crashed
 	t.pending.running = new(sync.WaitGroup)
 	return t

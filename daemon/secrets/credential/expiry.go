@@ -6,7 +6,6 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"sync"
 	"time"
 
 	"warder/internal/certexpiry"
@@ -19,23 +18,19 @@ import (
 const expiryNotice = 14 * 24 * time.Hour
 
 // IsExpiring reports whether the active version expires soon, or has expired.
-func (c Credential) IsExpiring(now time.Time) bool {
-	expires := c.Active().Expires
-	return !expires.IsZero() && expires.Sub(now) < expiryNotice
+func (s *Summary) IsExpiring(now time.Time) bool {
+	return !s.Expires.IsZero() && s.Expires.Sub(now) < expiryNotice
 }
 
-// Expiring returns the secrets that expire soon or have expired, the earliest first. They have only their active version.
-func (s *Store) Expiring(ctx context.Context, now time.Time) (found []Credential, err error) {
-	err = s.dated.read(ctx, func(x *datedIndex) {
-		for _, c := range x.dated {
-			if c.IsExpiring(now) {
-				found = append(found, c)
-			}
+// Expiring returns the secrets that expire soon or have expired, the earliest first.
+func (s *Store) Expiring(ctx context.Context, now time.Time) (found []*Summary, _ error) {
+	_, dated, err := s.catalog.read(ctx)
+	for _, c := range dated {
+		if c.IsExpiring(now) {
+			found = append(found, c)
 		}
-	})
-	slices.SortFunc(found, func(a, b Credential) int {
-		return cmp.Or(a.Active().Expires.Compare(b.Active().Expires), cmp.Compare(a.Handle.String(), b.Handle.String()))
-	})
+	}
+	slices.SortStableFunc(found, func(a, b *Summary) int { return a.Expires.Compare(b.Expires) })
 	return found, err
 }
 
@@ -146,37 +141,4 @@ func missingDate(tx *kv.Tx, entry keystore.Entry) time.Time {
 	defer material.Wipe()
 	values, _ := decode(material)
 	return values.CertificateExpiry()
-}
-
-// datedIndex has the secrets whose active version has an expiry date, without their other versions.
-type datedIndex struct {
-	mu      sync.Mutex // guards all fields
-	records *kv.Follower
-	dated   map[kv.Target]Credential
-}
-
-// read calls use when the index includes every change that this node has applied.
-func (x *datedIndex) read(ctx context.Context, use func(*datedIndex)) error {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	err := x.records.CatchUp(ctx, func() { x.dated = map[kv.Target]Credential{} }, func(_ *kv.Tx, change kv.Change) error {
-		delete(x.dated, change.Target)
-		if change.Item == nil {
-			return nil
-		}
-		entry, err := keystore.EntryOf(*change.Item)
-		if err != nil {
-			return err
-		}
-		c, err := FromEntry(entry)
-		if active := c.Active(); !active.Expires.IsZero() {
-			c.Versions = []Version{active}
-			x.dated[change.Target] = c
-		}
-		return err
-	})
-	if err == nil {
-		use(x)
-	}
-	return err
 }

@@ -260,7 +260,7 @@ func TestAnUpgradedCluster(t *testing.T) {
 	other := *f
 	other.name, _ = credential.ParseHandle("shop/other")
 	other.put("one")
-	if err := f.DateOldCertificates(t.Context()); err != nil || !f.get().IsExpiring(f.now) {
+	if err := f.DateOldCertificates(t.Context()); err != nil || !f.get().Summary().IsExpiring(f.now) {
 		t.Errorf("after the conversion: %v, %+v", err, f.get())
 	}
 	other.remove(credential.Deletion{})

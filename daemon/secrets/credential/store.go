@@ -13,6 +13,7 @@ import (
 	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/lifecycle/product"
 	"warder/daemon/core/storage/kvread"
+	"warder/internal/slicesx"
 	"warder/keystore"
 	"warder/keystore/kv"
 )
@@ -21,7 +22,7 @@ import (
 type Store struct {
 	db       *kv.DB
 	profiles Profiles
-	dated    datedIndex
+	catalog  catalogIndex
 	kept     keptIndex
 	managers []Manager
 }
@@ -29,7 +30,7 @@ type Store struct {
 // New returns a store for the credentials in db.
 func New(db *kv.DB, profiles Profiles, managers ...Manager) *Store {
 	return &Store{
-		db: db, managers: managers, profiles: profiles, dated: datedIndex{records: db.Follow(keystore.Prefix(Kind))},
+		db: db, managers: managers, profiles: profiles, catalog: catalogIndex{records: db.Follow(keystore.Prefix(Kind))},
 		kept: keptIndex{records: db.Follow(keystore.Prefix(keptKind))},
 	}
 }
@@ -315,22 +316,10 @@ func (s *Store) Reveal(ctx context.Context, h Handle, number uint32, now time.Ti
 	return values, version, h.wrapError(err)
 }
 
-// Names returns the names of a namespace's credentials, in no particular order.
-func (s *Store) Names(ctx context.Context, namespace identity.Name) ([]string, error) {
-	return kvread.View(ctx, s.db, func(tx *kv.Tx) ([]string, error) {
-		return kvread.Collect(keystore.List(tx, Kind, namespace.String()), func(entry keystore.Entry) (string, error) {
-			return entry.Ref.Name, nil
-		})
-	})
-}
-
 // Namespaces returns the namespaces that have credentials, sorted.
 func (s *Store) Namespaces(ctx context.Context) ([]string, error) {
-	namespaces, err := kvread.View(ctx, s.db, func(tx *kv.Tx) ([]string, error) {
-		return kvread.Collect(tx.Scan(keystore.Prefix(Kind)), func(item kv.Item) (string, error) { return item.Key.Parts()[2], nil })
-	})
-	slices.Sort(namespaces)
-	return slices.Compact(namespaces), err
+	catalog, err := s.Catalog(ctx)
+	return slicesx.Map(catalog.Namespaces(), identity.Name.String), err
 }
 
 // ValuesOf returns the fields of an entry's active version. The caller must wipe them.

@@ -15,15 +15,30 @@ import (
 // Sweep destroys all retired versions whose grace period has ended, in every namespace, and returns how many it destroyed. One node of
 // the cluster must call it regularly. Several nodes may call it at the same time. It also destroys what is past the recovery window.
 func (s *Store) Sweep(ctx context.Context, now time.Time) (destroyed int, err error) {
-	retired, err := kvread.View(ctx, s.db, func(tx *kv.Tx) ([]keystore.Ref, error) {
-		return kvread.Collect(keystore.ListWithRetiredVersions(tx, Kind), func(ref keystore.Ref) (keystore.Ref, error) { return ref, nil })
-	})
+	retired, err := s.pastGrace(ctx, now)
 	for _, ref := range retired {
 		n, failed := s.destroyExpiredVersions(ctx, ref, now, keystore.MaxVersions)
 		destroyed += n
 		err = errors.Join(err, failed)
 	}
 	return destroyed, errors.Join(err, s.destroyPastWindow(ctx, now))
+}
+
+// pastGrace returns the credentials that may have a version whose grace period has ended.
+func (s *Store) pastGrace(ctx context.Context, now time.Time) (refs []keystore.Ref, _ error) {
+	catalog, err := s.Catalog(ctx)
+	if err != nil { // one damaged record must not keep the retired versions of all others alive
+		return kvread.View(ctx, s.db, func(tx *kv.Tx) ([]keystore.Ref, error) {
+			retired := keystore.ListWithRetiredVersions(tx, Kind)
+			return kvread.Collect(retired, func(ref keystore.Ref) (keystore.Ref, error) { return ref, nil })
+		})
+	}
+	for _, c := range catalog {
+		if !c.graceEnds.IsZero() && !c.graceEnds.After(now) {
+			refs = append(refs, c.Handle.ref())
+		}
+	}
+	return refs, nil
 }
 
 // changeWithRoom runs a change that adds a version. If the credential is full, it first destroys the oldest version whose grace period has

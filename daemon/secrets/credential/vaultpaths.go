@@ -80,24 +80,26 @@ func OriginAfter(tx *kv.Tx, h Handle, change Change) vaultorigin.Origin {
 
 // VaultFolder returns the secrets and subfolders that agents find in a folder of a mount, as Vault lists them.
 func (s *Store) VaultFolder(ctx context.Context, namespace identity.Name, mount, folder string) ([]string, error) {
+	catalog, err := s.Catalog(ctx)
+	if err != nil {
+		return nil, err
+	}
 	return kvread.View(ctx, s.db, func(tx *kv.Tx) ([]string, error) {
 		keys, prefix := map[string]bool{}, vaultorigin.NamePrefix(folder)
-		for entry, err := range keystore.List(tx, Kind, namespace.String()) {
-			if err != nil {
-				return nil, err
-			} else if !strings.HasPrefix(entry.Ref.Name, prefix) {
+		for _, c := range catalog.In(namespace) {
+			name := c.Handle.Name.String()
+			if c.ActiveVersion == 0 || !c.MayHaveVaultPath || !strings.HasPrefix(name, prefix) {
 				continue
 			}
-			stored, err := FromEntry(entry)
-			var origin vaultorigin.Origin
-			if slices.Contains(stored.Active().Fields, vaultorigin.Field) {
-				origin, err = readOrigin(tx, stored.Handle, 0)
-			}
-			if err != nil {
+			origin, err := readOrigin(tx, c.Handle, 0)
+			if errors.Is(err, keystore.ErrNotFound) || errors.Is(err, keystore.ErrNoActiveVersion) { // it has just changed
+				continue
+			} else if err != nil {
 				return nil, err
 			}
 			rest, isBelow := strings.CutPrefix(origin.Path, folder)
-			if origin.Mount == mount && isBelow && rest != "" && slices.Contains(vaultorigin.Names(mount, origin.Path), entry.Ref.Name) {
+			isInFolder := origin.Mount == mount && isBelow && rest != ""
+			if isInFolder && slices.Contains(vaultorigin.Names(mount, origin.Path), name) {
 				keys[strings.SplitAfterN(rest, "/", 2)[0]] = true
 			}
 		}

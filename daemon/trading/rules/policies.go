@@ -1,7 +1,7 @@
 package rules
 
 import (
-	"maps"
+	"iter"
 	"slices"
 	"strings"
 
@@ -13,14 +13,48 @@ import (
 	"warder/daemon/exchange/catalog"
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
+	"warder/daemon/secrets/credential"
 )
 
-// PolicyReviewer returns a reviewer for the policies of a cluster. credentials has the ID of each credential's profile.
-func PolicyReviewer(profiles *catalog.Registry, credentials map[policy.Resource]string, identities []policy.Subject) *policy.Reviewer {
-	inventory := policy.Inventory{Brokers: profiles.AllNames(), Hosts: profiles.Hosts, Identities: identities, Credentials: slices.Collect(maps.Keys(credentials))}
-	inventory.Trading = map[identity.Name]bool{}
-	for credential, profile := range credentials {
-		inventory.Trading[credential.Namespace] = inventory.Trading[credential.Namespace] || profile != "static"
+// listerOf lets a reviewer look into a catalog.
+func listerOf(credentials credential.Catalog) policy.CredentialLister {
+	return func(namespace, name identity.Name) iter.Seq[policy.Resource] {
+		selected := credentials
+		if !namespace.IsZero() {
+			selected = credentials.In(namespace)
+		}
+		return func(yield func(policy.Resource) bool) {
+			if !name.IsZero() {
+				if c := selected.Find(credential.Handle{Namespace: namespace, Name: name}); c != nil {
+					yield(c.Handle.Resource())
+				}
+				return
+			}
+			for _, c := range selected {
+				if !yield(c.Handle.Resource()) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// profileOf returns the profile of a credential, or zero if there is no such credential.
+func profileOf(credentials credential.Catalog, h credential.Handle) credential.Pin {
+	if c := credentials.Find(h); c != nil {
+		return c.Pin
+	}
+	return credential.Pin{}
+}
+
+// PolicyReviewer returns a reviewer for the policies of a cluster.
+func PolicyReviewer(profiles *catalog.Registry, credentials credential.Catalog, identities iter.Seq[policy.Subject]) *policy.Reviewer {
+	inventory := policy.Inventory{
+		Brokers: profiles.AllNames(), Hosts: profiles.Hosts, Identities: identities, Credentials: listerOf(credentials),
+		Trades: func(namespace identity.Name) bool {
+			isKey := func(c *credential.Summary) bool { return c.Pin.Name != credential.Static }
+			return slices.ContainsFunc(credentials.In(namespace), isKey)
+		},
 	}
 	stored := map[string]*broker.Profile{}
 	for _, p := range profiles.Stored() {
@@ -28,10 +62,11 @@ func PolicyReviewer(profiles *catalog.Registry, credentials map[policy.Resource]
 	}
 	inventory.Misspelling = func(name string, covered []policy.Resource, alternatives ...string) string {
 		var brokers []*broker.Profile
-		for _, credential := range covered {
-			p, err := profiles.Get(credentials[credential])
+		for _, c := range covered {
+			id := profileOf(credentials, credential.Handle{Namespace: c.Namespace, Name: c.Name}).String()
+			p, err := profiles.Get(id)
 			if err != nil {
-				p = stored[credentials[credential]]
+				p = stored[id]
 			}
 			if p != nil && len(p.Hosts) > 0 && !slices.Contains(brokers, p) {
 				brokers = append(brokers, p)

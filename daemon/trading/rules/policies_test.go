@@ -1,12 +1,14 @@
 package rules_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
 	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
 	"warder/daemon/exchange/catalog"
+	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/rules"
 )
 
@@ -25,15 +27,16 @@ func TestOneExchangeDoesNotHideAMisspellingAtOthers(t *testing.T) {
 		{"okx binance", "BTCUSDT ETH-USDT", "BTC-USDT for OKX, where"},
 		{"okx binance gate", "BTCUSDT BTC-USDT", "BTC_USDT for Gate"},
 	} {
-		credentials := map[policy.Resource]string{}
+		var credentials credential.Catalog
 		var covered []policy.Resource
-		for _, profile := range strings.Fields(c.brokers) {
+		for _, profile := range slices.Sorted(strings.FieldsSeq(c.brokers)) {
 			name, err := identity.ParseName(profile)
 			if err != nil {
 				t.Fatal(err)
 			}
-			credential := policy.Resource{Type: policy.Credential, Namespace: name, Name: name}
-			credentials[credential], covered = profile, append(covered, credential)
+			h := credential.Handle{Namespace: name, Name: name}
+			credentials = append(credentials, &credential.Summary{Handle: h, Pin: credential.Pin{Name: profile}})
+			covered = append(covered, h.Resource())
 		}
 		listed := strings.Fields(c.symbol)
 		got := rules.PolicyReviewer(profiles, credentials, nil).Misspelling(listed[0], covered, listed...)

@@ -12,33 +12,32 @@ import (
 	"warder/daemon/core/lifecycle/diagnose"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/exchange/catalog"
+	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/exchangekey"
 	"warder/daemon/trading/risk"
 	"warder/keystore/keyring"
 )
 
-// credentialProfiles returns the ID of each credential's profile.
-func credentialProfiles(ctx context.Context, store *exchangekey.Store) (map[policy.Resource]string, error) {
-	all, err := store.ListAll(ctx)
-	profiles := make(map[policy.Resource]string, len(all))
-	for _, c := range all {
-		profiles[c.Handle.Resource()] = c.Pin().String()
+func reviewerOf(registered *registry.Registry, profiles *catalog.Registry, credentials credential.Catalog) *policy.Reviewer {
+	identities := func(yield func(policy.Subject) bool) {
+		for known := range registered.All() {
+			if !yield(policy.Subject{Principal: known.Principal, Groups: known.Groups}) {
+				return
+			}
+		}
 	}
-	return profiles, err
-}
-
-func reviewerOf(registered *registry.Registry, profiles *catalog.Registry, credentials map[policy.Resource]string) *policy.Reviewer {
-	var identities []policy.Subject
-	for known := range registered.All() {
-		identities = append(identities, policy.Subject{Principal: known.Principal, Groups: known.Groups})
+	reviewer := PolicyReviewer(profiles, credentials, identities)
+	reviewer.FindIdentity = func(who identity.Principal) (policy.Subject, bool) {
+		known, exists := registered.Lookup(who)
+		return policy.Subject{Principal: who, Groups: known.Groups}, exists
 	}
-	return PolicyReviewer(profiles, credentials, identities)
+	return reviewer
 }
 
 // StoredReviewer returns the function with which PolicyService learns of the credentials and exchanges.
 func StoredReviewer(identities *registry.Registry, store *exchangekey.Store) func(context.Context) (*policy.Reviewer, error) {
 	return func(ctx context.Context) (*policy.Reviewer, error) {
-		credentials, err := credentialProfiles(ctx, store)
+		credentials, err := store.Catalog(ctx)
 		return reviewerOf(identities, store.Profiles().Registry(), credentials), err
 	}
 }
@@ -48,7 +47,7 @@ func StoredReviewer(identities *registry.Registry, store *exchangekey.Store) fun
 func Diagnose(ctx context.Context, pipeline *access.Pipeline, caller access.Caller, store *exchangekey.Store, profiles *catalog.Registry,
 	controls *risk.Controls, halts []*warderv1.Halt, toMessage func(risk.Limit) *warderv1.TradingLimit, others policy.ResourceLister,
 ) diagnose.Findings {
-	credentials, err := credentialProfiles(ctx, store)
+	credentials, err := store.Catalog(ctx)
 	if errors.Is(err, keyring.ErrSealed) {
 		return nil
 	}
@@ -79,7 +78,7 @@ func Diagnose(ctx context.Context, pipeline *access.Pipeline, caller access.Call
 	limits, err := controls.Limits.Old(ctx)
 	for _, l := range limits {
 		_, exists := pipeline.Registry.Lookup(l.Identity)
-		profile, _, _ := strings.Cut(credentials[l.Credential.Resource()], "@")
+		profile := profileOf(credentials, l.Credential).Name
 		add(policy.LimitRead, l.Credential.Namespace, OldRules{}.CheckLimit(toMessage(l), profile, !exists && l.Identity != identity.Principal{}))
 	}
 	all, readErr := controls.Limits.All(ctx)

@@ -101,11 +101,14 @@ func (s *Set) statementsAbout(subject Subject) (found []statement) {
 
 // coversPrincipal reports whether the statement's scope matches the subject.
 func (s statement) coversPrincipal(subject Subject) bool {
-	entities, kind := append(subject.entities(), namespaceEntity(subject.Principal.Namespace)), s.scope.kind
+	if !s.scope.entity.IsZero() && !subject.isIn(s.scope.entity) {
+		return false
+	}
+	kind := s.scope.kind
 	if scope, ok := s.tree().Principal.(ast.ScopeTypeIsIn); ok {
 		kind = scope.Type
 	}
-	return (kind == "" || kind == entities[0].Type) && (s.scope.entity == cedar.EntityUID{} || slices.Contains(entities, s.scope.entity))
+	return kind == "" || kind == cedar.EntityType(entityTypes[subject.Principal.Kind])
 }
 
 // permitsActionOf reports whether the statement could permit one of other's actions to a principal of the kind.

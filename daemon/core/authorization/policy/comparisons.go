@@ -131,7 +131,7 @@ func (r statementReviewer) checkText(attribute, text string, alternatives ...str
 	never := fmt.Sprintf("%s is never %q", attribute, text)
 	switch attribute {
 	case "context.symbol":
-		if usual := r.Misspelling(text, r.credentialsOf(r.statement), alternatives...); usual != "" {
+		if usual := r.Misspelling(text, slices.Collect(r.credentialsOf(r.statement)), alternatives...); usual != "" {
 			r.warn(text, fmt.Sprintf("context.symbol is the symbol as the exchange writes it, which is probably never %q", text), "write "+usual)
 		}
 	case "principal.name", "principal.namespace", "resource.name", "resource.namespace":

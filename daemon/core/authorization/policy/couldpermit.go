@@ -18,6 +18,31 @@ func (s *Set) CouldPermit(r Request) bool {
 	return s.anyPermitMatches(r, func([]ast.ConditionType) []ast.ConditionType { return nil })
 }
 
+// MayPermitIn returns a quick test for the credentials in the namespace of a request's resource. It is false only if no permit's scope
+// gives one of the actions on that credential to the request's principal.
+func (s *Set) MayPermitIn(r Request, actions ...Action) func(name identity.Name) bool {
+	namespace, named := r.Resource.Namespace, map[string]bool{}
+	r.Resource, r.IsAboutKey, r.isLookedUp = placeholderResource(Credential, namespace), false, true
+	for _, r.Action = range actions {
+		r.Context = r.Action.Spec().placeholderContext()
+		q, err := s.newQuery(r)
+		if err != nil { // so it is for each credential
+			continue
+		}
+		for _, one := range q.statementsForAction() {
+			only := scopeEntity(one.tree().Resource)
+			switch {
+			case one.policy.Effect() != cedar.Permit:
+			case ResourceType(only.Type) == Credential:
+				named[string(only.ID)] = true
+			case only.IsZero(), only == namespaceEntity(namespace):
+				return func(identity.Name) bool { return true }
+			}
+		}
+	}
+	return func(name identity.Name) bool { return len(named) > 0 && named[namespace.String()+"/"+name.String()] }
+}
+
 // PossibleActions returns the names of the actions that a permit may give a subject on some resource, sorted. It ignores all forbids.
 func (s *Set) PossibleActions(of Subject) (names []string) {
 	namespaces := []identity.Name{of.Principal.Namespace}

@@ -51,6 +51,10 @@ func (e Estimate) Allows() bool { return e.IsSure && !e.Decision.Denied() }
 
 // HasSameStatements reports whether two sets decide one question by the same statements, and so in the same way.
 func (e Estimate) HasSameStatements(other Estimate) bool {
+	isSame := func(a, b statement) bool { return a.policy == b.policy } // sets share the policies that have not changed
+	if slices.EqualFunc(e.matching, other.matching, isSame) {
+		return e.IsSure == other.IsSure
+	}
 	texts := func(of Estimate) map[string]bool {
 		all := map[string]bool{}
 		for _, s := range of.matching {

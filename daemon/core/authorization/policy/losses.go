@@ -103,11 +103,7 @@ func (f *LossFinder) rulesOf(s Standing) map[rule][]documentKey {
 	if s.Policies == nil {
 		return found
 	}
-	entities := s.Workload.entities()
-	scopes := []scopeKey{{}, {kind: entities[0].Type}, {entity: namespaceEntity(s.Workload.Principal.Namespace)}}
-	for _, entity := range entities {
-		scopes = append(scopes, scopeKey{entity: entity})
-	}
+	entities, scopes := s.Workload.entities(), s.Workload.scopes()
 	for _, p := range s.Policies.partitionsOf(s.Workload.Principal.Namespace) {
 		for _, scope := range scopes {
 			for _, one := range p.index[scope] {

@@ -23,23 +23,26 @@ const PeopleNamespace ResourceType = "PeopleNamespace"
 // ExpectIdentity lets policies name an identity that their plan creates.
 func (r *Reviewer) ExpectIdentity(who identity.Principal) {
 	entity := Subject{Principal: who}.entities()[0]
-	if ids := r.ids[entity.Type]; ids != nil {
+	if ids := r.idsOf(entity.Type); ids != nil {
 		ids[string(entity.ID)] = true
 	}
-	r.ids["Identity"][string(entity.ID)] = true
-	r.ids["Namespace"][who.Namespace.String()] = true
+	r.idsOf("Identity")[string(entity.ID)] = true
+	r.idsOf("Namespace")[who.Namespace.String()] = true
 }
 
 // ExpectGroups lets policies name the groups that their plan gives to an identity of a namespace.
 func (r *Reviewer) ExpectGroups(namespace string, groups []string) {
 	for _, group := range groups {
-		r.ids["Group"][namespace+"/"+group] = true
+		r.idsOf("Group")[namespace+"/"+group] = true
 	}
 }
 
 // checkExists refuses a statement that does nothing of what its author meant, because an entity is missing. Other missing entities get
 // a warning.
 func (r statementReviewer) checkExists(uid types.EntityUID) {
+	if !r.isMissing(uid) {
+		return
+	}
 	isNeeded := r.needs(uid)
 	if !isNeeded && len(r.found.Warnings) >= maxProblems {
 		return

@@ -19,7 +19,7 @@ const onlyAnnotation = "only"
 func (s *Store) RecognizeKeys(isKey func(namespace, name identity.Name) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.isKey = isKey
+	s.isKey, s.isCompiled = isKey, false
 }
 
 // isOnlyForSecret reports whether the statement has @only or @share, and checks the former.

@@ -13,16 +13,17 @@ import (
 	"github.com/cedar-policy/cedar-go/x/exp/ast"
 
 	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/spelling"
 	"warder/internal/slicesx"
 )
 
 // Inventory says what exists in a cluster. A [Reviewer] compares policies with it.
 type Inventory struct {
-	Brokers     []string        // all values of context.broker
-	Hosts       func() []string // all values of context.host; can be nil
-	Identities  []Subject
-	Credentials []Resource
+	Brokers    []string          // all values of context.broker
+	Hosts      func() []string   // all values of context.host; can be nil
+	Identities iter.Seq[Subject] // can be nil
+	// FindIdentity is quicker than Identities. It can be nil.
+	FindIdentity func(identity.Principal) (Subject, bool)
+	Credentials  CredentialLister // can be nil
 	// Others lists the resources of the remaining types. It can be nil.
 	Others ResourceLister
 	// Planned are the resources that the reviewed request or its plan stores.
@@ -38,8 +39,8 @@ type Inventory struct {
 	IsIncomplete bool
 	// Stored has the cluster's present policies. It can be nil.
 	Stored *Set
-	// Trading has the namespaces with a key of an exchange.
-	Trading map[identity.Name]bool
+	// Trades reports whether a namespace has a key of an exchange.
+	Trades func(namespace identity.Name) bool
 	// Misspelling returns how the brokers of some credentials write a symbol, or "" if one of them may write it as it is. It ignores
 	// a broker whose spelling is among the alternatives, which the same comparison lists.
 	Misspelling func(symbol string, credentials []Resource, alternatives ...string) string
@@ -59,42 +60,15 @@ type Mistakes struct {
 // Reviewer finds mistakes that Cedar's schema cannot show.
 type Reviewer struct {
 	Inventory
-	ids map[types.EntityType]map[string]bool // of the entities that exist, for the types that the inventory covers
+	ids map[types.EntityType]map[string]bool // see [Reviewer.idsOf]
 }
 
 // NewReviewer returns a reviewer for the policies of a cluster.
 func NewReviewer(inventory Inventory) *Reviewer {
-	r := &Reviewer{inventory, map[types.EntityType]map[string]bool{
-		"Operator": {}, "Workload": {}, "Device": {}, "Identity": {}, "Group": {}, "Credential": {}, "Namespace": {System: true},
-		"Cluster": {System: true}, "Audit": {System: true},
-	}}
-	r.ids["Token"] = r.ids["Identity"] // a token has the name of its holder
-	for _, subject := range inventory.Identities {
-		entities := subject.entities()
-		for _, uid := range append(entities, types.NewEntityUID("Identity", entities[0].ID), namespaceEntity(subject.Principal.Namespace)) {
-			if ids := r.ids[uid.Type]; ids != nil {
-				ids[string(uid.ID)] = true
-			}
-		}
+	if inventory.Identities == nil {
+		inventory.Identities = slices.Values([]Subject(nil))
 	}
-	for _, credential := range inventory.Credentials {
-		r.ids["Credential"][credential.id()], r.ids["Namespace"][credential.Namespace.String()] = true, true
-	}
-	return r
-}
-
-// idsOf returns the entities of a type that exist, or nil if they are unknown. It lists a type only when a policy names it.
-func (r *Reviewer) idsOf(kind types.EntityType) map[string]bool {
-	if r.ids[kind] != nil || r.Others == nil {
-		return r.ids[kind]
-	}
-	if ids, areKnown := r.Others(ResourceType(kind)); areKnown {
-		r.ids[kind] = map[string]bool{}
-		for _, id := range ids {
-			r.ids[kind][id] = true
-		}
-	}
-	return r.ids[kind]
+	return &Reviewer{inventory, map[types.EntityType]map[string]bool{}}
 }
 
 // Check reviews a policy before it is stored. It returns the warnings, and a sentence for each statement that says whom and what it covers.
@@ -108,6 +82,9 @@ func (r *Reviewer) Check(doc Document) (warnings []Problem, coverage []string, e
 	review := r.review(compiled, r.Stored, nil)
 	if len(review.Errors) > 0 {
 		return nil, nil, &InvalidError{Policy: doc.fullName(), Problems: review.Errors}
+	}
+	if r.IsPlan { // nobody reads the coverage of its steps
+		return review.Warnings, nil, nil
 	}
 	return review.Warnings, slicesx.Map(compiled.statements, r.describe), nil
 }
@@ -182,12 +159,12 @@ func (r statementReviewer) warn(word, message, hint string) {
 // describeMissing describes an entity that does not exist. The author of a policy outside System must not learn what other namespaces
 // contain.
 func (r statementReviewer) describeMissing(uid types.EntityUID) (message, hint string, isMissing bool) {
-	id, ids, isVisible := string(uid.ID), r.idsOf(uid.Type), r.statement.sees
-	isPlanned := slices.ContainsFunc(r.Planned, func(p Resource) bool { return p.Type == ResourceType(uid.Type) && p.id() == id })
-	if ids == nil || ids[id] || isPlanned {
+	id := string(uid.ID)
+	if !r.isMissing(uid) || !r.statement.sees(id) {
 		return "", "", false
 	}
-	if !isVisible(id) || r.isMapped(uid) {
+	isPlanned := slices.ContainsFunc(r.Planned, func(p Resource) bool { return p.Type == ResourceType(uid.Type) && p.id() == id })
+	if isPlanned || r.isMapped(uid) {
 		return "", "", false
 	}
 	message, hint = uid.String()+" does not exist", "correct the name, or create it"
@@ -206,28 +183,9 @@ func (r statementReviewer) describeMissing(uid types.EntityUID) (message, hint s
 	return message, hint, true
 }
 
-// nearestTo returns the ID of an entity that exists, and that the author has probably meant, or "".
-func (r statementReviewer) nearestTo(uid types.EntityUID) string {
-	ids := slices.Sorted(maps.Keys(r.idsOf(uid.Type)))
-	return spelling.Nearest(string(uid.ID), slices.DeleteFunc(ids, func(id string) bool { return !r.statement.sees(id) }))
-}
-
 // coversNamespace reports whether a statement can apply to the identities and resources of a namespace.
 func (s statement) coversNamespace(namespace identity.Name) bool {
 	return s.document.namespace == namespace || s.document.namespace.String() == System
-}
-
-// credentialsOf returns the credentials that are in a statement's scope.
-func (r *Reviewer) credentialsOf(s statement) []Resource {
-	scope := s.tree().Resource
-	if kind := scopeType(scope); kind != "" && kind != Credential {
-		return nil
-	}
-	entity := scopeEntity(scope)
-	return slices.DeleteFunc(slices.Clone(r.Credentials), func(c Resource) bool {
-		isInScope := entity == types.EntityUID{} || entity == namespaceEntity(c.Namespace) || entity == types.NewEntityUID("Credential", types.String(c.id()))
-		return !isInScope || !s.coversNamespace(c.Namespace)
-	})
 }
 
 // scopeType returns the only type that a scope matches, or "" if it matches several.
@@ -249,7 +207,11 @@ func scopeType(scope ast.IsScopeNode) ResourceType {
 func (r *Reviewer) describe(s statement) string {
 	tree := s.tree()
 	var identities, actions []string
-	for _, subject := range r.Identities {
+	candidates := r.Identities
+	if named, exists := r.identityNamed(s.scope.entity); exists {
+		candidates = slices.Values([]Subject{named})
+	}
+	for subject := range candidates {
 		if s.coversNamespace(subject.Principal.Namespace) && s.coversPrincipal(subject) {
 			identities = append(identities, subject.Principal.String())
 		}
@@ -285,11 +247,13 @@ func (r *Reviewer) describeResources(s statement, onlyCredentials bool) string {
 	kind, entity := scopeType(scope), scopeEntity(scope)
 	if kind == Credential || kind == "" && onlyCredentials {
 		var names []string
-		for _, c := range r.credentialsOf(s) {
-			names = append(names, "credential:"+c.id())
+		count := 0
+		for c := range r.credentialsOf(s) {
+			if count++; count <= shownNames {
+				names = append(names, "credential:"+c.id())
+			}
 		}
-		slices.Sort(names)
-		return shortList(names, "no credential yet")
+		return firstOf(names, count, "no credential yet")
 	}
 	if kind != "" && kind == ResourceType(entity.Type) {
 		return strings.ToLower(string(kind)) + ":" + string(entity.ID)
@@ -301,11 +265,15 @@ func (r *Reviewer) describeResources(s statement, onlyCredentials bool) string {
 	return what + " of the namespace " + namespace
 }
 
+const shownNames = 5
+
 // shortList joins the first names of a list, and counts the others.
-func shortList(names []string, ifEmpty string) string {
-	const shown = 5
-	if len(names) > shown {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:shown], ", "), len(names)-shown)
+func shortList(names []string, ifEmpty string) string { return firstOf(names, len(names), ifEmpty) }
+
+// firstOf is shortList for a list of count names, of which only the first are given.
+func firstOf(names []string, count int, ifEmpty string) string {
+	if count > shownNames {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:shownNames], ", "), count-shownNames)
 	}
 	return cmp.Or(strings.Join(names, ", "), ifEmpty)
 }

@@ -50,6 +50,8 @@ type statement struct {
 	strict   *cedar.Policy // the result of strictPolicy, for [Set.PermitsEveryClass]
 	scope    scopeKey
 	mentions conditionReferences
+	// readsHost is the result of hasHostCondition.
+	readsHost bool
 
 	requirements     Requirements // zero unless the statement is a forbid with @second_factor or @approvals
 	shares           bool         // it is a permit with @share
@@ -120,10 +122,10 @@ func compileAt(old *Set, stored []Stored, now time.Time) *Set {
 			}
 			if s.mentions.vaultPath && !s.hasSecretChanges && s.testsVaultPath() {
 				s.policy, err = s.withoutPathInChanges()
-				p.broken = errors.Join(p.broken, err)
+				s.readsHost, p.broken = hasHostCondition(s.policy), errors.Join(p.broken, err)
 			}
 			p.all = append(p.all, s)
-			set.readsHost = set.readsHost || hasHostCondition(s.policy)
+			set.readsHost = set.readsHost || s.readsHost
 			set.readsSignIn = set.readsSignIn || s.mentions.signIn
 			set.readsChange = set.readsChange || s.mentions.change
 			set.readsVaultPath = set.readsVaultPath || s.mentions.vaultPath

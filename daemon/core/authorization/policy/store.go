@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -53,18 +54,21 @@ type Store struct {
 	db      *kv.DB
 	log     *slog.Logger
 	current atomic.Pointer[Set]
-	watcher *kv.Watcher
+	watcher *kv.Follower
 
 	mu    sync.Mutex                               // held by Reload, so that an older set never replaces a newer one
 	last  *Set                                     // the last set that was compiled; the next one reuses its policies; guarded by mu
 	isKey func(namespace, name identity.Name) bool // see [Store.RecognizeKeys]; guarded by mu
+
+	byRecord   map[kv.Target]Stored // guarded by mu
+	isCompiled bool                 // last has what byRecord has; guarded by mu
 }
 
 // New returns a store of the policies in db. Call [Store.Run]: until it has loaded the policies, every request is denied. log can be
 // nil.
 func New(db *kv.DB, log *slog.Logger) *Store {
 	log = cmp.Or(log, slog.New(slog.DiscardHandler))
-	s := &Store{Clock: time.Now, db: db, log: log, watcher: db.Watch(kv.K(keyPrefix))}
+	s := &Store{Clock: time.Now, db: db, log: log, watcher: db.Follow(kv.K(keyPrefix))}
 	s.current.Store(DenyAll(errors.New("the policies are not loaded yet")))
 	return s
 }
@@ -119,7 +123,7 @@ func (s *Store) Latest(ctx context.Context) *Set {
 
 func (s *Store) reload(ctx context.Context) error {
 	changes := s.watcher.ChangeCount()
-	stored, err := s.scan(ctx, kv.K(keyPrefix))
+	err := s.readChanged(ctx)
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
@@ -127,7 +131,11 @@ func (s *Store) reload(ctx context.Context) error {
 		s.current.Store(DenyAll(err))
 		return err
 	}
-	s.last = Compile(s.last, stored)
+	if s.isCompiled { // a write and the watcher both ask for a reload
+		s.watcher.SetSeen(changes)
+		return nil
+	}
+	s.last, s.isCompiled = Compile(s.last, slices.SortedFunc(maps.Values(s.byRecord), compareNames)), true
 	s.last.isKey = s.isKey
 	for namespace, err := range s.last.InvalidPolicies() {
 		s.log.ErrorContext(ctx, "a stored policy is invalid: every request that this namespace's policies decide is denied until you replace or delete the policy",
@@ -136,6 +144,26 @@ func (s *Store) reload(ctx context.Context) error {
 	s.current.Store(s.last)
 	s.watcher.SetSeen(changes)
 	return nil
+}
+
+// readChanged brings s.byRecord up to date. The caller holds s.mu.
+func (s *Store) readChanged(ctx context.Context) error {
+	reset := func() { s.byRecord, s.isCompiled = map[kv.Target]Stored{}, false }
+	return s.watcher.CatchUp(ctx, reset, func(_ *kv.Tx, change kv.Change) (err error) {
+		delete(s.byRecord, change.Target)
+		if change.Item != nil {
+			s.byRecord[change.Target], err = decode(*change.Item)
+		}
+		s.isCompiled = false
+		return err
+	})
+}
+
+func compareNames(a, b Stored) int {
+	if a.Namespace != b.Namespace {
+		return strings.Compare(a.Namespace.String()+"/", b.Namespace.String()+"/")
+	}
+	return strings.Compare(a.ID.String(), b.ID.String())
 }
 
 // HasUnseenChanges reports whether a policy on this node has changed since Current was compiled.
@@ -185,7 +213,7 @@ func (s *Store) scan(ctx context.Context, prefix kv.Key) ([]Stored, error) {
 // readAll returns the policies below a key prefix, sorted by namespace and name.
 func readAll(tx *kv.Tx, prefix kv.Key) ([]Stored, error) {
 	out, err := kvread.Collect(tx.Scan(prefix), decode)
-	slices.SortFunc(out, func(a, b Stored) int { return strings.Compare(a.fullName(), b.fullName()) })
+	slices.SortFunc(out, compareNames)
 	return out, err
 }
 

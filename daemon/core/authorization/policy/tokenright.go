@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"iter"
 	"slices"
 	"strings"
 
@@ -53,9 +54,9 @@ func (s *Set) isForOtherToken(one statement, asked *Question) bool {
 
 // permitsWithoutToken finds the workloads that get tokens only from permits with @only, and have further permits that need a token.
 // Before release 0.7.0, "warder secret allow" gave them any token. The result has the first such workload by the permit's ID.
-func (s *Set) permitsWithoutToken(among []Subject) map[cedar.PolicyID]identity.Principal {
+func (s *Set) permitsWithoutToken(among iter.Seq[Subject]) map[cedar.PolicyID]identity.Principal {
 	found := map[cedar.PolicyID]identity.Principal{}
-	for _, who := range among {
+	for who := range among {
 		use := Request{Principal: who.Principal, Groups: who.Groups}
 		if who.Principal.Kind != identity.Workload || !s.getsOnlyTokensForSecrets(use) {
 			continue

@@ -20,8 +20,8 @@ const (
 	maxTerms    = 4096 // terms in one statement's conditions; limited because each is checked for every action
 )
 
-// compileDocument parses and validates a document. Its errors are [InvalidError].
-func compileDocument(doc Document) (*compiledDocument, error) {
+// validateDocument is [compileDocument] without its cache.
+func validateDocument(doc Document) (*compiledDocument, error) {
 	c, err := schemaChecker()
 	if err != nil {
 		return nil, err
@@ -165,7 +165,7 @@ func (v *statementValidator) compileStatement(before []statement) statement {
 	return statement{
 		id: id, document: documentKey{v.doc.Namespace, v.doc.ID}, policy: v.policy, strict: strictPolicy(v.policy), scope: scopeOf(tree.Principal),
 		mentions: findConditionReferences(tree), requirements: v.requirements(), shares: v.shares(tree),
-		isOnlyForSecret: v.isOnlyForSecret(tree), end: v.end(),
+		isOnlyForSecret: v.isOnlyForSecret(tree), end: v.end(), readsHost: hasHostCondition(v.policy),
 	}
 }
 

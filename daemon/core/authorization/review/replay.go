@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/requests/access"
 )
@@ -25,16 +26,24 @@ type verdict struct {
 	detail  string
 }
 
-// Replay returns the recorded requests that the proposed policies decide differently than the present ones, in no order.
-// changesSystem means that the two can differ in the namespace system.
-func (n *Node) Replay(ctx context.Context, proposed *policy.Set, changesSystem bool) ([]*warderv1.ReplayDifference, error) {
+// Replay returns the recorded requests that would be decided differently after some writes, in no order.
+func (n *Node) Replay(ctx context.Context, writes ...policy.Write) ([]*warderv1.ReplayDifference, error) {
+	proposed, err := n.Policies.Propose(writes...)
+	if err != nil {
+		return nil, err
+	}
 	type key struct {
 		verdict
 		identity, action, resource string
 	}
 	found, counts := map[key]*warderv1.ReplayDifference{}, map[warderv1.ReplayOutcome]int{}
-	c := comparison{n.Policies, proposed, policy.ReadAttributes(n.Policies, proposed), changesSystem}
+	c := comparison{
+		present: n.Policies, proposed: proposed, isRead: policy.ReadAttributes(n.Policies, proposed),
+		changesSystem: slices.ContainsFunc(writes, func(w policy.Write) bool { return w.Namespace == policy.SystemNamespace() }),
+		isAffected:    n.affectedBy(policy.AffectedBy(n.Policies, proposed, writes)),
+	}
 	s := scan{Node: n, isRead: c.isRead, needsFacts: func(r *request) bool { return c.judge(r) != verdict{} }}
+	s.matters = c.isAffected
 	s.add = func(r *request) {
 		k := key{c.judge(r), n.nameOf(r.Principal), cmp.Or(string(r.Action), r.method), access.ResourceText(r.Resource)}
 		switch {
@@ -50,14 +59,30 @@ func (n *Node) Replay(ctx context.Context, proposed *policy.Set, changesSystem b
 		found[k].Requests += r.count
 		found[k].LastAt = later(found[k].GetLastAt(), r.last)
 	}
-	err := s.run(ctx)
+	err = s.run(ctx)
 	return slices.Collect(maps.Values(found)), err
+}
+
+// affectedBy returns a function that is false only if the writes decide all of an identity's own questions as before.
+func (n *Node) affectedBy(affected policy.Affected) func(identity.Principal) bool {
+	results := map[identity.Principal]bool{}
+	return func(who identity.Principal) bool {
+		isAffected, isKnown := results[who]
+		if !isKnown {
+			known, _ := n.Identities.Lookup(who)
+			subject := policy.Subject{Principal: who, Groups: known.Groups, SignIn: policy.LastSeen(known)}
+			isAffected = who.Kind == identity.Device || affected.Includes(subject) // any statement can close the renewal to devices
+			results[who] = isAffected
+		}
+		return isAffected
+	}
 }
 
 type comparison struct {
 	present, proposed *policy.Set
 	isRead            map[string]bool
-	changesSystem     bool
+	changesSystem     bool // the two can differ in the namespace system
+	isAffected        func(identity.Principal) bool
 }
 
 // answers is a check with what the present and the proposed policies say.
@@ -103,9 +128,26 @@ func (c comparison) mayDiffer(a answers) bool {
 	return a.was.Denies() != a.is.Denies() || !before.Includes(after) || !after.Includes(before)
 }
 
+// mayMatterTo is a quick test. For a caller that the change does not affect, only the rights of an identity that it manages can differ.
+func (c comparison) mayMatterTo(r *request) bool {
+	if c.isAffected(r.Principal) {
+		return true
+	}
+	return slices.ContainsFunc(r.checks(), func(one check) bool {
+		if one.role != access.Controls {
+			return false
+		}
+		unchanged := c.present.Estimate(one.Question)
+		return c.mayDiffer(answers{one, unchanged, unchanged})
+	})
+}
+
 func (c comparison) judge(r *request) verdict {
 	wasNotShared := r.reason == "namespace_foreign" && r.CrossesNamespaces()
 	if !slices.Contains(byPolicies, r.reason) && !wasNotShared {
+		return verdict{}
+	}
+	if !c.mayMatterTo(r) {
 		return verdict{}
 	}
 	var all []answers

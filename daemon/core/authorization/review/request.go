@@ -86,6 +86,16 @@ func (r *request) checks() (all []check) {
 	return all
 }
 
+// controlsIdentity reports whether an operation depends on the rights of another identity.
+func controlsIdentity(row *access.Operation) bool {
+	for role := range row.FurtherActions {
+		if role == access.Controls {
+			return true
+		}
+	}
+	return false
+}
+
 func attributesOf(action policy.Action) (names []string) {
 	for _, a := range action.Spec().Context {
 		names = append(names, a.Name)

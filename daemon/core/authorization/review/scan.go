@@ -30,8 +30,8 @@ type Source struct {
 	List func(ctx context.Context, namespace identity.Name) ([]Secret, error)
 	// Facts returns nil for the secrets of other features.
 	Facts func(ctx context.Context, secret policy.Resource) (Facts, error)
-	// Reads returns who may still hold a secret, however long ago it was read.
-	Reads func(ctx context.Context) ([]Read, error)
+	// Reads returns which of some identities may still hold a secret, however long ago it was read.
+	Reads func(ctx context.Context, selects func(identity.Principal) bool) ([]Read, error)
 	// Holdings returns what the feature has issued, and is still valid.
 	Holdings func(ctx context.Context) ([]Holding, error)
 	// Exposure returns what else an identity knows or holds, beside its Holdings.
@@ -79,6 +79,8 @@ type Node struct {
 	Sees func(namespace identity.Name) bool
 	// Coverage gets the number of requests, and what the node could not see.
 	Coverage *warderv1.ReviewCoverage
+	// Progress is that of [audit.ScanOptions].
+	Progress func(done, total uint64) error
 }
 
 // maxDistinct is how many distinct requests a scan holds before it evaluates and forgets them.
@@ -92,6 +94,10 @@ type scan struct {
 	needsFacts func(*request) bool
 	// add gets the requests with their counts. It can get equal ones several times.
 	add func(*request)
+	// matters is false for an identity whose requests need only be counted, unless they control another. If it is nil, all matter.
+	matters func(identity.Principal) bool
+
+	onlyCounted map[[2]string]bool // by identity and method
 
 	distinct map[string]*entry
 	key      []byte
@@ -104,8 +110,9 @@ type entry struct {
 }
 
 func (s *scan) run(ctx context.Context) error {
-	s.distinct, s.held = map[string]*entry{}, map[Holding]time.Time{}
-	err := s.Log.Scan(ctx, s.Since, func(record *audit.Record) error { return s.count(ctx, record) })
+	s.distinct, s.held, s.onlyCounted = map[string]*entry{}, map[Holding]time.Time{}, map[[2]string]bool{}
+	options := audit.ScanOptions{Since: s.Since, Progress: s.Progress}
+	err := s.Log.Scan(ctx, options, func(record *audit.Record) error { return s.count(ctx, record) })
 	if err = cmp.Or(err, s.flush(ctx)); err != nil {
 		return err
 	}
@@ -113,7 +120,7 @@ func (s *scan) run(ctx context.Context) error {
 		if source.Reads == nil {
 			continue
 		}
-		reads, err := source.Reads(ctx)
+		reads, err := source.Reads(ctx, func(who identity.Principal) bool { return s.matters == nil || s.matters(who) })
 		for i := 0; i < len(reads) && err == nil; i++ {
 			err = cmp.Or(ctx.Err(), s.addRead(ctx, reads[i]))
 		}
@@ -133,6 +140,9 @@ func (s *scan) count(ctx context.Context, record *audit.Record) error {
 		s.noteHolding(record)
 	}
 	on := record.Resource
+	if s.isOnlyCounted(record) {
+		on.Name = "" // so that one entry counts them all
+	}
 	s.key = appendTexts(s.key[:0], record.Principal, record.Method, record.Action, on.Type, on.Namespace, on.Name, record.Reason)
 	s.key = appendTexts(appendTexts(s.key, inputOf(record, access.NoteAlso).Text), record.Policies...)
 	found := s.distinct[string(s.key)]
@@ -164,6 +174,20 @@ func (s *scan) count(ctx context.Context, record *audit.Record) error {
 		return s.flush(ctx)
 	}
 	return nil
+}
+
+func (s *scan) isOnlyCounted(record *audit.Record) bool {
+	if s.matters == nil {
+		return false
+	}
+	key := [2]string{record.Principal, record.Method}
+	isOnlyCounted, isKnown := s.onlyCounted[key]
+	if !isKnown {
+		who, _ := identity.ParsePrincipal(record.Principal) // parse ignores the record of an invalid one
+		isOnlyCounted = !s.matters(who) && !controlsIdentity(s.rowOf(record.Method))
+		s.onlyCounted[key] = isOnlyCounted
+	}
+	return isOnlyCounted
 }
 
 func (s *scan) flush(ctx context.Context) error {

@@ -7,6 +7,9 @@ import "strings"
 func Nearest(word string, known []string) string {
 	best, least := "", 3+len(word)/6 // a word counts as similar if its distance is less than this
 	for _, k := range known {
+		if gap := min(len(word), maxCompared) - min(len(k), maxCompared); max(gap, -gap) >= least { // the distance is at least that
+			continue
+		}
 		if d := editDistance(strings.ToLower(word), strings.ToLower(k)); d < least {
 			best, least = k, d
 		}
@@ -22,9 +25,11 @@ func Hint(nearest string) string {
 	return "; did you mean " + nearest + "?"
 }
 
-// editDistance returns the Levenshtein distance of two words, in bytes. It compares only their first 64 bytes.
+const maxCompared = 64 // bytes of a word
+
+// editDistance returns the Levenshtein distance of two words, in bytes.
 func editDistance(a, b string) int {
-	a, b = a[:min(len(a), 64)], b[:min(len(b), 64)]
+	a, b = a[:min(len(a), maxCompared)], b[:min(len(b), maxCompared)]
 	row := make([]int, len(b)+1)
 	for j := range row {
 		row[j] = j

@@ -90,20 +90,37 @@ func (l *Log) Search(ctx context.Context, q Query, from uint64, limit int) (Sear
 	return found, nil
 }
 
+// ScanOptions narrow and observe a [Log.Scan].
+type ScanOptions struct {
+	Since time.Time
+	// Containing, if set, skips most of the records that lack this text, before they are decoded.
+	Containing string
+	// Progress, if set, is often called with the number of records that lie behind the scan, and of all. Its error ends the scan.
+	Progress func(done, total uint64) error
+}
+
 // Scan calls visit for each record from a time on, up to the log's present end. The record is valid only during the call. Like
 // [Log.Search], Scan skips older segments, and never blocks writers.
-func (l *Log) Scan(ctx context.Context, since time.Time, visit func(*Record) error) error {
+func (l *Log) Scan(ctx context.Context, o ScanOptions, visit func(*Record) error) error {
 	var record Record
-	first := nanoseconds(since)
-	for from, end := l.Start().Index, l.Size(); from < end; {
+	first, start, text := nanoseconds(o.Since), l.Start().Index, []byte(o.Containing)
+	for from, end := start, l.Size(); from < end; {
 		s, next := l.segmentAt(from)
 		if !s.isOutsideTimeRange(first, math.MaxInt64) {
 			err := l.readFrames(s, from, end, func(f frame) error {
 				if f.index%256 == 0 {
 					runtime.Gosched() // requests go first
 				}
-				if err := ctx.Err(); err != nil || verify.LeafTime(f.leaf) < first {
+				if f.index%256 == 0 && o.Progress != nil {
+					if err := o.Progress(f.index-start, end-start); err != nil {
+						return err
+					}
+				}
+				if err := ctx.Err(); err != nil {
 					return err
+				}
+				if verify.LeafTime(f.leaf) < first || !bytes.Contains(f.leaf, text) {
+					return nil
 				}
 				if err := record.UnmarshalBinary(f.leaf); err != nil {
 					return err

@@ -73,12 +73,14 @@ const maxExpiryNotice = 14 * 24 * time.Hour
 // renew automatically do so earlier. An expired certificate counts as expiring soon for the same time after its expiry, so that
 // an alert does not disappear at the moment when the caller is locked out.
 func (k Key) expiresSoon(now time.Time) bool {
-	return now.Sub(k.Ends).Abs() < min(maxExpiryNotice, k.Ends.Sub(k.Issued)/4)
+	return now.Sub(k.Ends).Abs() < k.expiryNotice()
 }
+
+func (k Key) expiryNotice() time.Duration { return min(maxExpiryNotice, k.Ends.Sub(k.Issued)/4) }
 
 // ExpiringSoon returns the enabled identities whose newest certificate expires soon or has expired recently, sorted by expiry.
 func (r *Registry) ExpiringSoon(now time.Time) (found []Identity) {
-	for one := range r.All() {
+	for _, one := range r.noticeCandidates(now) {
 		if newest, ok := one.NewestKey(); ok && one.State == Enabled && newest.expiresSoon(now) {
 			found = append(found, one)
 		}
@@ -126,7 +128,7 @@ const recoveryShown = 30 * 24 * time.Hour
 // RecentlyRecovered returns the identities that got a certificate over a node's local socket in the last 30 days, the latest first. It
 // includes identities that were revoked or disabled since.
 func (r *Registry) RecentlyRecovered(now time.Time) (found []Identity) {
-	for one := range r.All() {
+	for _, one := range r.noticeCandidates(now) {
 		if one.Recovered != nil && now.Sub(one.Recovered.At) < recoveryShown {
 			found = append(found, one)
 		}

@@ -119,6 +119,7 @@ type Registry struct {
 	clock func() time.Time
 	guard ChangeGuard
 
+	notices   *noticeCache
 	observers []Observer
 	caller    identity.Principal // see [Registry.By]
 }
@@ -129,9 +130,13 @@ func New(db *kv.DB, clock func() time.Time, guard ChangeGuard, observers ...Obse
 	if guard == nil {
 		guard = func(_ *kv.Tx, _ identity.Principal, change func() error) error { return change() }
 	}
-	r := &Registry{SteadyClock: clock, db: db, clock: clock, guard: guard, observers: observers}
+	r := &Registry{SteadyClock: clock, db: db, clock: clock, guard: guard, observers: observers, notices: &noticeCache{}}
 	l := &loader{records: db.Follow(recordPrefix())}
-	r.View = cache.NewView(l.records.Watcher, l.read, errors.New("the identities have not been loaded yet"))
+	read := func(ctx context.Context) (*byPrincipal, error) {
+		defer r.notices.loads.Add(1)
+		return l.read(ctx)
+	}
+	r.View = cache.NewView(l.records.Watcher, read, errors.New("the identities have not been loaded yet"))
 	return r
 }
 
