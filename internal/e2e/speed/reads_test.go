@@ -171,9 +171,14 @@ func (n *nodeSecrets) withStoring(t testing.TB, reads func() measurement) measur
 }
 
 func (n *nodeSecrets) awaitStoring(t testing.TB) {
-	request := &warderv1.ListConsumersRequest{Namespace: bulkNamespace, Name: secretName(0)}
+	awaitStoredReads(t, n.cluster, bulkNamespace, secretName(0))
+}
+
+// awaitStoredReads needs the name of any secret.
+func awaitStoredReads(t testing.TB, cluster *testcluster.Cluster, namespace, name string) {
+	request := &warderv1.ListConsumersRequest{Namespace: namespace, Name: name}
 	testcluster.Eventually(t, "the node has stored its reads", 5*time.Minute, func() error {
-		response, err := n.cluster.Client.Consumers.ListConsumers(t.Context(), request)
+		response, err := cluster.Client.Consumers.ListConsumers(t.Context(), request)
 		if doubts := strings.Join(response.GetDoubts(), "; "); strings.Contains(doubts, "has not sent its last reads") {
 			return errors.New(doubts)
 		}

@@ -121,6 +121,11 @@ func startVaultEndpoint(t testing.TB) *vaultAPI {
 	} {
 		cluster.Run(t, strings.Fields(strings.ReplaceAll(command, "DIR", dir))...)
 	}
+	return startEndpointAt(t, cluster)
+}
+
+// startEndpointAt serves the AppRoles and the secrets of the namespace shop.
+func startEndpointAt(t testing.TB, cluster *testcluster.Cluster) *vaultAPI {
 	cluster.PrepareVaultEndpoints(t)
 	endpoint := cluster.StartVaultEndpoint(t, testcluster.FreeAddress(t),
 		"--drain=0s", "--vault-auth=approle=shop", "--vault-path=secret/=shop")
