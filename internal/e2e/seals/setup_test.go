@@ -20,7 +20,7 @@ import (
 var standIns = map[string]string{
 	"runuser":       `while [ "$1" != -- ]; do shift; done; shift; exec "$@"`,
 	"systemd-creds": `tee "$MACHINE/credentials/warder-pin"`,
-	"systemctl": `case $1 in cat | daemon-reload) exit ;; esac
+	"systemctl": `case $1 in list-unit-files | daemon-reload) exit ;; esac
 eval "$(sed -n 's/^Environment=/export /p' /etc/systemd/system/warder.service.d/setup.conf)"
 exec service "$@"`,
 }

@@ -51,7 +51,8 @@ func exampleBreaks(t *testing.T) []intendedBreak {
 }
 
 func TestOnlyTheSectionOfTheReleaseCounts(t *testing.T) {
-	const page = "# Upgrade\n\n## Steps from 2.0.0\n\n### Names\n\n`halt\n  --broker` is gone.\n\n## Steps from 1.0.0\n\nThe old call is gone.\n"
+	const page = "# Upgrade\n\n## Steps from 2.0.0\n\n### Names\n\n`halt\n  --broker` is gone.\n\n" +
+		"## Steps from 1.0.0\n\nThe old call is gone.\n"
 	for release, want := range map[string][]string{"2.0.0": {"old call"}, "3.0.0": {"halt --broker", "old call"}} {
 		if got := unnamed(exampleBreaks(t), page, release); !slices.Equal(got, want) {
 			t.Errorf("%s: got %q, want %q", release, got, want)
