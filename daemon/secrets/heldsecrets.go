@@ -13,9 +13,9 @@ import (
 // heldSecrets returns [feature.Parts].HeldSecrets. Only a consumer that reports now counts.
 func heldSecrets(consumers *consumer.Tracker) func(context.Context) ([]feature.HeldSecret, error) {
 	return func(ctx context.Context) (held []feature.HeldSecret, _ error) {
-		entries, err := consumers.Running(ctx)
-		for _, e := range entries {
-			held = append(held, feature.HeldSecret{Holder: e.Identity, Secret: e.Secret.Resource(), Action: policy.CredentialReveal})
+		holdings, err := consumers.Running(ctx)
+		for _, h := range holdings {
+			held = append(held, feature.HeldSecret{Holder: h.Identity, Secret: h.Secret.Resource(), Action: policy.CredentialReveal})
 		}
 		return held, err
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/requests/effect"
 	"warder/daemon/core/storage/kvwrite"
 	"warder/daemon/secrets/credential"
@@ -92,10 +93,36 @@ func (t *Tracker) Status(ctx context.Context, h credential.Handle) (status Statu
 	}
 }
 
-// Running returns the uses of all consumers that report now, in no order.
-func (t *Tracker) Running(ctx context.Context) ([]Entry, error) {
-	entries, err := t.reportedUses(ctx, credential.Handle{})
-	return slices.DeleteFunc(entries, func(e Entry) bool { return !e.IsRunning }), err
+// Holding is a secret that at least one running consumer of an identity has.
+type Holding struct {
+	Identity identity.Principal
+	Secret   credential.Handle
+}
+
+// Running returns what the consumers hold that report now, in no order. Each revocation waits for it, so it does not describe each replica.
+func (t *Tracker) Running(ctx context.Context) (holdings []Holding, _ error) {
+	distinct := map[Holding]bool{}
+	err := t.each(ctx, func(c *record) {
+		if c.isSilent() {
+			return
+		}
+		for _, use := range c.Uses {
+			distinct[Holding{c.Identity, use.Secret}] = true
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	for holding := range distinct {
+		active, err := t.Versions.Active(ctx, holding.Secret)
+		if err != nil {
+			return nil, err
+		}
+		if active.Revision != 0 {
+			holdings = append(holdings, holding)
+		}
+	}
+	return holdings, nil
 }
 
 func (t *Tracker) reportedUses(ctx context.Context, only credential.Handle) ([]Entry, error) {
