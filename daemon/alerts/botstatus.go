@@ -157,6 +157,27 @@ func (c botCounts) Collect(to chan<- prometheus.Metric) {
 	}
 }
 
+// botsByNamespace returns the workloads that "warder bot add" has added, or that have traded. Each status calls it, so it spends little on
+// the others.
+func (s botStates) botsByNamespace(policies *policy.Set, records map[string]*botstate.Record) map[identity.Name][]registry.Identity {
+	hasTraded := map[identity.Principal]bool{}
+	for name := range records {
+		who, _ := identity.ParsePrincipal(name) // no identity has the zero value
+		hasTraded[who] = who.Kind == identity.Workload
+	}
+	found, mayBeAdded := map[identity.Name][]registry.Identity{}, bot.Candidates(policies)
+	for who := range s.node.Identities.All() {
+		isBot := hasTraded[who.Principal]
+		if !isBot && mayBeAdded(who.Principal.Name, who.Groups) {
+			_, isBot = bot.Find(new(who), policies)
+		}
+		if isBot {
+			found[who.Principal.Namespace] = append(found[who.Principal.Namespace], who)
+		}
+	}
+	return found
+}
+
 // list returns the bots of some namespaces, those that need attention first.
 func (s botStates) list(ctx context.Context, selects func(namespace identity.Name) bool) (bots []*warderv1.BotStatus, err error) {
 	records, err := kvread.View(ctx, s.db, botstate.Read)
@@ -167,14 +188,7 @@ func (s botStates) list(ctx context.Context, selects func(namespace identity.Nam
 		return nil, err
 	}
 	current := s.node.Policies.Current()
-	byNamespace := map[identity.Name][]registry.Identity{}
-	for who := range s.node.Identities.All() {
-		p := who.Principal
-		if _, isAdded := bot.Find(&who, current); isAdded || (p.Kind == identity.Workload && records[p.String()] != nil) {
-			byNamespace[p.Namespace] = append(byNamespace[p.Namespace], who)
-		}
-	}
-	for namespace, workloads := range byNamespace {
+	for namespace, workloads := range s.botsByNamespace(current, records) {
 		if !selects(namespace) {
 			continue
 		}

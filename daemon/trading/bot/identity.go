@@ -2,6 +2,7 @@ package bot
 
 import (
 	"slices"
+	"strings"
 
 	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/identity/registry"
@@ -21,6 +22,19 @@ type Added struct {
 }
 
 var group = identity.MustName(remedy.BotGroup)
+
+// Candidates returns a test that is much faster than [Find]. It is false only for an identity that is no bot.
+func Candidates(policies *policy.Set) func(name identity.Name, groups []identity.Name) bool {
+	hasPolicy := map[string]bool{}
+	for _, name := range policies.Names() {
+		if workload, isBots := strings.CutPrefix(name.String(), remedy.BotPolicyPrefix); isBots {
+			hasPolicy[workload] = true
+		}
+	}
+	return func(name identity.Name, groups []identity.Name) bool {
+		return hasPolicy[name.String()] || slices.Contains(groups, group)
+	}
+}
 
 // Find returns the bot that an identity is. It reports false for any other identity, and for a removed bot.
 func Find(who *registry.Identity, policies *policy.Set) (Added, bool) {

@@ -155,6 +155,17 @@ func DenyAll(err error) *Set { return &Set{broken: err} }
 // Err returns why the set denies every request, or nil if it does not.
 func (s *Set) Err() error { return s.broken }
 
+// Names yields the namespace and the name of each valid policy, in no order.
+func (s *Set) Names() iter.Seq2[identity.Name, identity.Name] {
+	return func(yield func(identity.Name, identity.Name) bool) {
+		for key := range s.documents {
+			if !yield(key.namespace, key.name) {
+				return
+			}
+		}
+	}
+}
+
 // InvalidPolicies yields each namespace that has an invalid stored policy, with the reason.
 func (s *Set) InvalidPolicies() iter.Seq2[identity.Name, error] {
 	return func(yield func(identity.Name, error) bool) {
