@@ -69,10 +69,10 @@ deps-clients: internal/e2e/clients/node_modules/.package-lock.json
 		rauc squashfs-tools osslsigncode u-boot-tools device-tree-compiler swtpm-tools python3-cbor2 python3-cryptography python3-jwt
 
 .PHONY: deps-workloads
-# Install PostgreSQL, Vault and its clients, sops, OpenTofu, OpenSSL 3.5, Kubernetes, nginx, rsyslog and HAProxy for the tests; needs micromamba.
+# Install PostgreSQL, Vault and its clients, sops, OpenTofu, OpenSSL 3.5, Kubernetes, Helm, nginx, rsyslog and HAProxy for the tests; needs micromamba.
 deps-workloads: deps internal/e2e/clients/openapi/node_modules/.package-lock.json
 	@internal/tools/install-packages python3-hvac rsyslog rsyslog-relp rsyslog-gnutls gunicorn haproxy systemd
-	@internal/tools/install-programs $(BIN)/programs vault=2.0.1 go-sops=3.13.1 opentofu=1.11.5 terraform-provider-vault=5.9.0 postgresql=18.6 kubernetes-server kubernetes-client etcd nginx
+	@internal/tools/install-programs $(BIN)/programs vault=2.0.1 go-sops=3.13.1 opentofu=1.11.5 terraform-provider-vault=5.9.0 postgresql=18.6 kubernetes-server kubernetes-client kubernetes-helm etcd nginx
 	@internal/tools/install-programs $(BIN)/openssl35 openssl=3.5
 
 %/node_modules/.package-lock.json: %/package-lock.json

@@ -5,7 +5,6 @@ package workloads_test
 import (
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -64,11 +63,9 @@ func TestVaultsClientsLogInAtTheEndpoint(t *testing.T) {
 		}
 		return string(text)
 	}
-	block := func(guide, heading string) string {
-		return regexp.MustCompile("(?s)## " + heading + ".*?```\\w+\n(.*?)```").FindStringSubmatch(read("../../../docs/guides/" + guide))[1]
-	}
-	s.want(0, "", "cat >writes.cedar <<'END'\n"+block("serve-vault.md", "Let a program write")+"END")
-	s.want(0, "", `cp "$(dirname "$WARDER_CONTEXT")/ca.pem" .; `+block("kubernetes.md", "Let pods sign in")+prepareVaultLogins+moveToWarder)
+	s.want(0, "", "cat >writes.cedar <<'END'\n"+manualBlock(t, "guides/serve-vault.md", "Let a program write")+"END")
+	s.want(0, "", `cp "$(dirname "$WARDER_CONTEXT")/ca.pem" .`)
+	s.want(0, "", manualBlock(t, "guides/kubernetes.md", "Let pods sign in")+prepareVaultLogins+moveToWarder)
 
 	clients, err := filepath.Abs("../clients")
 	if err != nil {
