@@ -232,6 +232,7 @@ func TestApplyNamesEachBotThatItCouldStop(t *testing.T) {
 		// Each row has the bots that the risk must name, and the edits.
 		for _, row := range [][]string{
 			{"shop/dca, shop/grid", added, anybody},
+			{"shop/dca, shop/grid", added, `permit (principal, ` + use + `, resource) when { principal.sign_in.age * 1000000000 < 5 };`},
 			{"shop/grid", own, strings.Replace(grid, "grid", "gird", 1)},
 			{"shop/grid", own, strings.Replace(grid, `, "trade"`, "", 1)},
 			{"shop/grid", own, strings.Replace(grid, "main", "other", 1)},

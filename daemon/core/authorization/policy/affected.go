@@ -34,10 +34,13 @@ func (a Affected) Includes(who Subject) bool {
 	return slices.ContainsFunc(who.scopes(), func(scope scopeKey) bool { return a.scopes[scope] })
 }
 
-// OnlyAddsPermits reports whether some writes store only new policies without a forbid. No workload loses anything by them.
+// OnlyAddsPermits reports whether some writes store only new policies that cannot deny a request. No workload loses anything by them.
 func (s *Set) OnlyAddsPermits(writes []Write) bool {
 	for _, w := range writes {
 		if w.Deletes || s.documents[documentKey{w.Namespace, w.ID}] != nil || !lacksForbid(Stored{Document: w.Document}) {
+			return false
+		}
+		if compiled, err := compileDocument(w.Document); err != nil || slices.ContainsFunc(compiled.statements, statement.calculates) {
 			return false
 		}
 	}

@@ -127,7 +127,18 @@ func (f *LossFinder) rulesOf(s Standing) map[rule][]documentKey {
 	return found
 }
 
-// rulesIn returns a statement's rule for each of the needed actions that it covers.
+// calculates reports whether a statement has arithmetic. An overflow denies the request, even if another statement permits it.
+func (s statement) calculates() bool {
+	for term := range terms(s.tree().Conditions) {
+		switch term.(type) {
+		case ast.NodeTypeAdd, ast.NodeTypeSub, ast.NodeTypeMult:
+			return true
+		}
+	}
+	return false
+}
+
+// rulesIn returns a statement's rule for each of the needed actions that it covers. A permit that calculates also counts as a forbid.
 func (f *LossFinder) rulesIn(s statement) []rule {
 	rules, isKnown := f.rules[s.policy]
 	if isKnown {
@@ -149,6 +160,9 @@ func (f *LossFinder) rulesIn(s statement) []rule {
 		if s.coversAction(cedar.NewEntityUID("Action", cedar.String(action))) && (only == "" || slices.Contains(actionSpecs()[action].Resources, only)) {
 			r.action = action
 			rules = append(rules, r)
+			if r.isPermit && s.calculates() {
+				rules = append(rules, rule{action: action, resource: r.resource, text: r.text})
+			}
 		}
 	}
 	if f.rules == nil {
