@@ -214,3 +214,18 @@ func TestAListCanLeaveTheSecretsOut(t *testing.T) {
 		}
 	})
 }
+
+func TestAnExportWaitsForOneApprovalAtATime(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewApprovalFixture(t, "credential.delete")
+		f.Pipe(`@approvals("1") forbid (principal, action == Action::"credential.reveal", resource is Credential)
+			when { resource.name like "guarded*" };
+			permit (principal in Group::"system/security", action == Action::"approval.approve", resource == Policy::"system/guard");`,
+			"policy put system/guard -")
+		f.Warder("secret put default/guarded-a --generate password")
+		f.Warder("secret put default/guarded-b --generate password")
+		result := f.Wait("secret export --namespace default", "reject")
+		f.Match("export", result, []string{"guarded-a", "can no longer be approved"})
+		f.Warder("approval list", "!pending")
+	})
+}

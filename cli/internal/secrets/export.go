@@ -162,7 +162,11 @@ func readAll(c *session.Client, namespace string, names []string) ([]client.Secr
 			return err
 		}
 		group, ctx := errgroup.WithContext(c.Context())
-		group.SetLimit(concurrentReads)
+		if c.Flags.WaitForApproval { // only a few requests of one identity may wait at once
+			group.SetLimit(1)
+		} else {
+			group.SetLimit(concurrentReads)
+		}
 		for i := 1; i < len(names) && ctx.Err() == nil; i++ {
 			group.Go(func() error { return read(ctx, i) })
 		}
