@@ -297,7 +297,7 @@ func stealLease(r *reader) {
 			jq -r '.fields[] | select(.name == "api_key") | .value | @base64d' >lease
 		warder --context thief/context.yaml agent --listen 127.0.0.1:9000 --dir agent >/dev/null 2>&1 &`)
 	r.await(r.workstation, `curl -s -H "X-MBX-APIKEY: $(<lease)" 'http://127.0.0.1:9000/x/api.binance.com/api/v3/account?timestamp=1&signature=00'; warder status`, "stolen")
-	r.workstation.Run(r.t, "warder halt --credential trading/binance") // as cancelling the open orders does
+	r.workstation.Run(r.t, "warder halt --credential trading/binance --reason stolen") // as cancelling the open orders does
 	r.values["create trading/bot"], r.values["--credential trading/bot"] = "create trading/binance", "--credential trading/binance"
 }
 
