@@ -99,7 +99,7 @@ var storedByFeature = map[string][]string{
 		`policy @until`, `policy "secret_changes"`, `policy-disallowed {}`, `identity/apps "revoked".*"ended_by"`,
 		`issuer/apps "role_id"`, `issuer-secret "accessor"`, `session "endpoint"`, `credential-deleted "offset".*"cas_required"`,
 		`database-role "tls"`, `secret-left-login "login"`, `trading-limit "lowest_price"`, `trading-account "exits"`,
-		`lowest-version \d`, `delegation-forgotten \d`,
+		`lowest-version \d`, `delegation-forgotten \d`, `secret-consumer "sign_in"`, `database-user "sign_in"`,
 	},
 }
 

@@ -14335,7 +14335,7 @@ components:
           title: ignore_silent_after
           description: |
             How long a rotation waits for a consumer that is silent, or that only reads and cannot report. It counts from the
-             new value's activation, or from the start of the silence if that is later. Absent means without a limit.
+             new value's activation, or from the start of the silence if that is later. Absent means no limit, or 30 days for a reader.
             duration.gte = 1s
             duration.gte_lt = 1s
             duration.gte_lt_exclusive = 1s

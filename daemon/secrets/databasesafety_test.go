@@ -135,6 +135,8 @@ func TestTakingADatabaseUserFromAProgramMustBeAccepted(t *testing.T) {
 		f.WantExit(2, "apply $DIR/files --yes --accept-risks", stops, "--stop-programs")
 		write(fmt.Sprintf(connects, "app"))
 		f.WantExit(2, put, stops)
+		write(strings.Replace(tokens, ";", ` when { principal.sign_in.method == "jwt" };`, 1) + fmt.Sprintf(connects, "app"))
+		f.WantExit(2, put, stops)
 		write(tokens + fmt.Sprintf(connects, "app"))
 		f.Warder(put)
 		f.WantExit(2, "identity groups workload:shop/web aps", stops)

@@ -15,7 +15,9 @@ func heldSecrets(consumers *consumer.Tracker) func(context.Context) ([]feature.H
 	return func(ctx context.Context) (held []feature.HeldSecret, _ error) {
 		holdings, err := consumers.Running(ctx)
 		for _, h := range holdings {
-			held = append(held, feature.HeldSecret{Holder: h.Identity, Secret: h.Secret.Resource(), Action: policy.CredentialReveal})
+			held = append(held, feature.HeldSecret{
+				Holder: h.Identity, SignIn: h.SignIn, Secret: h.Secret.Resource(), Action: policy.CredentialReveal,
+			})
 		}
 		return held, err
 	}
@@ -28,7 +30,7 @@ func heldRoles(databases *database.Store) func(context.Context) ([]feature.HeldS
 		for _, u := range users {
 			if u.State == database.Active && !u.Role.IsZero() {
 				role := policy.Resource{Type: policy.DatabaseRole, Namespace: u.Database.Namespace, Name: u.Role}
-				held = append(held, feature.HeldSecret{Holder: u.Holder, Secret: role, Action: databaseConnect})
+				held = append(held, feature.HeldSecret{Holder: u.Holder, SignIn: u.SignIn, Secret: role, Action: databaseConnect})
 			}
 		}
 		return held, err

@@ -1,9 +1,11 @@
 package signin_test
 
 import (
+	"context"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -29,8 +31,16 @@ func holdDB(f *testnode.Fixture, who testnode.Caller) (stop func()) {
 	config := client.SecretStoreConfig{Names: []string{"shop/db"}, Consumer: &client.ConsumerConfig{Program: "web"}}
 	store, err := client.NewSecretStore(f.T.Context(), f.Node.Dial(f.T, who), config)
 	f.Check(err)
+	ctx, cancel := context.WithCancel(f.T.Context())
+	var running sync.WaitGroup
+	running.Go(func() { store.Run(ctx, nil) })
 	time.Sleep(5 * time.Second)
-	return func() { store.Close(); time.Sleep(5 * time.Second) }
+	return func() {
+		cancel()
+		running.Wait()
+		store.Close()
+		time.Sleep(5 * time.Second)
+	}
 }
 
 func removeFile(f *testnode.Fixture, name string) (restore func()) {
@@ -167,6 +177,18 @@ func TestOnlyALostPermitIsASideEffect(t *testing.T) {
 		"other forbid in place of the permit": {
 			text:    `forbid (principal == Workload::"shop/web", action == Action::"credential.write", resource);`,
 			command: "policy put shop/web -", isRefused: true,
+		},
+		"permit for another way to sign in": {
+			text:    strings.Replace(readsByGroup, ";", ` when { principal.sign_in.method == "jwt" };`, 1),
+			command: "policy put shop/web -", isRefused: true,
+		},
+		"permit for its way to sign in": {
+			text:    strings.Replace(readsByGroup, ";", ` when { principal.sign_in.method == "certificate" };`, 1),
+			command: "policy put shop/web -",
+		},
+		"further permit that overflows": {
+			text:    strings.Replace(readsByGroup, ";", ` when { principal.sign_in.age * 1000000000 < 5 };`, 1),
+			command: "policy put shop/recent -", isRefused: true,
 		},
 		"fewer groups":   {command: "identity groups workload:shop/web apps"},
 		"no groups":      {command: "identity groups workload:shop/web --yes"},

@@ -267,6 +267,34 @@ func TestSidecarSignsInAgainWithTheCurrentToken(t *testing.T) {
 	})
 }
 
+func TestPolicyIsCheckedAgainstTheSignInOfARunningProgram(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newWorkloadFixture(t, testnode.Start(t))
+		f.addIssuer("kubernetes", "/kubernetes.io/namespace", "trading")
+		f.env["ID_TOKEN"] = f.issuer.Token(workloadAudience, stubissuer.Kubernetes("trading", "bot"))
+		const agent = "agent secrets --file $DIR/password=trading/db:password $CA --sign-in trading/kubernetes --proof env:ID_TOKEN"
+		ctx, stop := context.WithCancel(t.Context())
+		ended := make(chan int)
+		go func() { ended <- f.run(ctx, agent, new(testnode.LockedBuffer)) }()
+		defer func() {
+			stop()
+			<-ended
+		}()
+		time.Sleep(5 * time.Second)
+
+		put := func(condition string, wantCode int, patterns ...string) {
+			f.write("bot.cedar", `permit (principal, action in [Action::"token.issue", Action::"credential.reveal"], resource)
+				when { principal.sign_in.`+condition+` };`)
+			f.warder(wantCode, "policy put trading/bot $DIR/bot.cedar $ADMIN", patterns...)
+		}
+		const stops = "takes trading/db from trading/bot"
+		put(`subject == "system:serviceaccount:trading:bto"`, 2, stops, "--stop-programs")
+		put(`method == "certificate"`, 2, stops)
+		put(`subject == "system:serviceaccount:trading:bot"`, 0)
+		put(`issuer == "trading/kubernetes" && principal.sign_in.age < 600`, 0)
+	})
+}
+
 // TestPolicyOfTheGuideForBranches signs in with both forms of GitHub's subjects, and from a branch whose name is not ASCII.
 func TestPolicyOfTheGuideForBranches(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {

@@ -257,7 +257,7 @@ type SourceSettings struct {
 	// It needs every.
 	Window string `protobuf:"bytes,7,opt,name=window,proto3" json:"window,omitempty"`
 	// How long a rotation waits for a consumer that is silent, or that only reads and cannot report. It counts from the
-	// new value's activation, or from the start of the silence if that is later. Absent means without a limit.
+	// new value's activation, or from the start of the silence if that is later. Absent means no limit, or 30 days for a reader.
 	IgnoreSilentAfter *durationpb.Duration `protobuf:"bytes,8,opt,name=ignore_silent_after,json=ignoreSilentAfter,proto3" json:"ignore_silent_after,omitempty"`
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache

@@ -69,7 +69,7 @@ func (w *lossWatch) accessTo(held feature.HeldSecret, s policy.Standing) review.
 	}
 	node := review.Node{Policies: s.Policies, Identities: w.identities}
 	workload := registry.Identity{Principal: s.Workload.Principal, Groups: s.Workload.Groups, State: registry.Enabled}
-	return node.AccessOfProgram(workload, held.Action, held.Secret)
+	return node.AccessOfProgram(workload, held.SignIn, held.Action, held.Secret)
 }
 
 // nameOfHeld returns the name by which a program asks for a secret.

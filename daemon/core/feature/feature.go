@@ -69,6 +69,7 @@ type Parts struct {
 // HeldSecret is a secret or a database user that a running program of an identity holds.
 type HeldSecret struct {
 	Holder identity.Principal
+	SignIn identity.SignInSource // of the program
 	Secret policy.Resource
 	Action policy.Action // that the program needs to keep it
 }

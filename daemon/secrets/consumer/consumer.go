@@ -42,6 +42,8 @@ type Report struct {
 	Expires     bool          `json:"expires,omitempty"`
 	HasEnded    bool          `json:"ended,omitempty"`
 	Uses        []Use         `json:"uses,omitempty"`
+	// SignIn is how the sender of the report had signed in.
+	SignIn identity.SignInSource `json:"sign_in,omitzero"`
 }
 
 // Use is the oldest version of a secret that a consumer may use.

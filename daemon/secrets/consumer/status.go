@@ -96,6 +96,7 @@ func (t *Tracker) Status(ctx context.Context, h credential.Handle) (status Statu
 // Holding is a secret that at least one running consumer of an identity has.
 type Holding struct {
 	Identity identity.Principal
+	SignIn   identity.SignInSource
 	Secret   credential.Handle
 }
 
@@ -107,7 +108,7 @@ func (t *Tracker) Running(ctx context.Context) (holdings []Holding, _ error) {
 			return
 		}
 		for _, use := range c.Uses {
-			distinct[Holding{c.Identity, use.Secret}] = true
+			distinct[Holding{c.Identity, c.SignIn, use.Secret}] = true
 		}
 	})
 	if err != nil {

@@ -44,6 +44,8 @@ type User struct {
 	Expires  time.Time          `json:"expires"`
 	Failure  string             `json:"failure,omitempty"` // of the last attempt to end it
 	Session  Session            `json:"session,omitzero"`  // in which a person has got or last renewed it
+	// SignIn is how the holder had signed in when it got the user.
+	SignIn identity.SignInSource `json:"sign_in,omitzero"`
 	Origin
 }
 
@@ -64,6 +66,7 @@ type Holder struct {
 	registry.Identity
 	NotAfter time.Time // the latest expiry of the user; zero if only the role limits it
 	Session  Session
+	SignIn   identity.SignInSource
 }
 
 // limit returns the earlier of an expiry and the holder's latest one.
@@ -157,7 +160,7 @@ func (s *Store) CreateUser(ctx context.Context, role ID, holder Holder, name str
 	}
 	err = s.withConn(ctx, &d, ErrUnavailable, func(conn engine.Conn) error {
 		u, password := s.newUser(r, holder.Identity, name), rand.Text()
-		u.Expires, u.Session = holder.limit(u.Expires), holder.Session
+		u.Expires, u.Session, u.SignIn = holder.limit(u.Expires), holder.Session, holder.SignIn
 		u.Address, u.Origin = strings.Join(r.addresses(d), ","), origin
 		if err := s.admit(ctx, conn, u, int(r.MaxUsers)); err != nil {
 			return err

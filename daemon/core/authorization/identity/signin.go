@@ -1,6 +1,9 @@
 package identity
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // The values of [SignIn].Method.
 const (
@@ -35,6 +38,18 @@ type SignIn struct {
 	Endpoint Principal `json:"endpoint,omitzero"`
 	// EndpointEpoch is that workload's epoch at the sign-in, so that disabling or revoking it ends the session for good.
 	EndpointEpoch uint64 `json:"endpoint_epoch,omitempty"`
+}
+
+// SignInSource is the part of a [SignIn] that stays the same each time a program signs in. The zero value means that it is unknown.
+type SignInSource struct {
+	Method  string `json:"method"`
+	Issuer  string `json:"issuer,omitempty"`
+	Subject string `json:"subject,omitempty"`
+}
+
+// Source returns how the caller signs in.
+func (s SignIn) Source() SignInSource {
+	return SignInSource{Method: cmp.Or(s.Method, MethodCertificate), Issuer: s.Issuer, Subject: s.Subject}
 }
 
 // IsThroughEndpoint reports whether an endpoint makes the caller's requests.

@@ -32,13 +32,18 @@ func TokenQuestion(use Request) Question {
 // EstimateToken says whether the caller of a request gets the token that Warder's clients ask for. If policies permit only another
 // token, the answer is not sure.
 func (s *Set) EstimateToken(use Request) Estimate {
+	return s.EstimateTokenAfter(identity.SignInSource{}, use)
+}
+
+// EstimateTokenAfter is [Set.EstimateToken] for a caller whose way to sign in is known.
+func (s *Set) EstimateTokenAfter(signIn identity.SignInSource, use Request) Estimate {
 	asked := TokenQuestion(use)
 	usual := asked
 	usual.Context, usual.Unknown = map[string]any{"bound": true, "ttl": int64(OwnTokenTTL)}, []string{SignInAttribute}
-	if e := s.Estimate(usual); !e.Denies() {
+	if e := s.Estimate(WithSignIn(usual, signIn)); !e.Denies() {
 		return e
 	}
-	return s.Estimate(asked)
+	return s.Estimate(WithSignIn(asked, signIn))
 }
 
 // OwnTokenTTL is the lifetime, in seconds, of the tokens that clients get for their own requests.

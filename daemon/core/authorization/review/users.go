@@ -137,10 +137,13 @@ const (
 )
 
 // AccessOfProgram says whether a program can perform an action, and get the token for it. It needs only the fields Policies and Identities.
-func (n *Node) AccessOfProgram(known registry.Identity, action policy.Action, secret policy.Resource) ProgramAccess {
-	needed := []policy.Estimate{n.estimateUse(known, action, secret, nil)}
+func (n *Node) AccessOfProgram(
+	known registry.Identity, signIn identity.SignInSource, action policy.Action, secret policy.Resource,
+) ProgramAccess {
+	asked := policy.WithSignIn(n.useQuestion(known, action, secret, nil), signIn)
+	needed := []policy.Estimate{n.Policies.Estimate(asked)}
 	if use := (policy.Request{Principal: known.Principal, Groups: known.Groups, Action: action, Resource: secret}); use.NeedsToken() {
-		needed = append(needed, n.Policies.EstimateToken(use))
+		needed = append(needed, n.Policies.EstimateTokenAfter(signIn, use))
 	}
 	if slices.ContainsFunc(needed, func(e policy.Estimate) bool { return e.IsTargeted }) {
 		return Forbidden
@@ -163,6 +166,10 @@ func usesOf(all []Secret, secret policy.Resource) (actions []policy.Action) {
 }
 
 func (n *Node) estimateUse(known registry.Identity, action policy.Action, secret policy.Resource, facts map[string]any) policy.Estimate {
+	return n.Policies.Estimate(n.useQuestion(known, action, secret, facts))
+}
+
+func (n *Node) useQuestion(known registry.Identity, action policy.Action, secret policy.Resource, facts map[string]any) policy.Question {
 	who := known.Principal
 	asked := policy.Question{Request: policy.Request{Principal: who, Groups: known.Groups, Action: action, Resource: secret}}
 	asked.SignIn = n.lastSeen(known)
@@ -177,7 +184,7 @@ func (n *Node) estimateUse(known registry.Identity, action policy.Action, secret
 	if who.Kind == identity.Operator && slices.Contains(asked.Unknown, "class") { // an operator's order loosens, and a read does not
 		asked.Unknown = append(asked.Unknown, policy.LoosensAttribute)
 	}
-	return n.Policies.Estimate(asked)
+	return asked
 }
 
 func accessOf(e policy.Estimate) warderv1.SecretAccess {
