@@ -100,6 +100,7 @@ var storedByFeature = map[string][]string{
 		`issuer/apps "role_id"`, `issuer-secret "accessor"`, `session "endpoint"`, `credential-deleted "offset".*"cas_required"`,
 		`database-role "tls"`, `secret-left-login "login"`, `trading-limit "lowest_price"`, `trading-account "exits"`,
 		`lowest-version \d`, `delegation-forgotten \d`, `secret-consumer "sign_in"`, `database-user "sign_in"`,
+		`seal-removed-keys "node_key".*"keys"`, `backup/restores "plan".*"readmitted"`,
 	},
 }
 
@@ -193,6 +194,7 @@ func writeBaseline(t *testing.T) {
 	unshown, seller := newBaselineTrader(t, n, "unshown"), newBaselineTrader(t, n, "seller")
 	narrowIssuer := createBaselineIssuerChange(t, n)
 	b := baseline{Certificate: n.Operator.Certificate.Certificate, Calls: createBaselineRecords(t, n, exchange, db.Load())}
+	createBaselineHistory(t, db.Load())
 	full := f.BackUp("--socket $SOCKET", "full")
 	testnode.FailOn(t, run.End())
 

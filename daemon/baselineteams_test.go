@@ -11,6 +11,7 @@ import (
 	"warder/internal/testkit/testnode"
 	"warder/keystore"
 	"warder/keystore/kv"
+	"warder/keystore/kvjson"
 )
 
 // createBaselineAppRole stores an AppRole with a secret ID, and a session through an endpoint.
@@ -61,4 +62,15 @@ func noteBaselineRestore(t *testing.T, db *kv.DB) recordedCall {
 	}))
 	const put = `{"namespace":"apps","name":"new","profile":"static","fields":[{"name":"key","value":"a2V5"}]}`
 	return recordedCall{"CredentialService/PutCredential", put, map[string]any{"credential": map[string]any{"activeVersion": 1000.0}}}
+}
+
+// createBaselineHistory stores the record of an earlier restore, which a recovery from the baseline's backups must read.
+// A real restore would invalidate the baseline's tokens.
+func createBaselineHistory(t *testing.T, db *kv.DB) {
+	restore := map[string]any{
+		"plan": "earlier", "from": time.Now().Add(-time.Hour), "readmitted": []string{"workload:apps/web"}, "readmits_devices": true,
+	}
+	testnode.FailOn(t, db.Update(t.Context(), func(tx *kv.Tx) error {
+		return kvjson.Put(tx, kv.K("backup", "restores"), []any{restore})
+	}))
 }
