@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -325,5 +326,24 @@ func TestRevertBringsBackAWorkloadsLink(t *testing.T) {
 		restore()
 		f.Warder("apply $DIR/files --yes --prune", "done: enable workload shop/web", "done: create link")
 		f.Warder("apply $DIR/files --check", "no changes")
+	})
+}
+
+func TestPolicyOfTheGuideForManyServicesHidesExchangeKeys(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewOperatorFixture(t)
+		page, err := os.ReadFile("../../docs/guides/policies.md")
+		f.Check(err)
+		policy := regexp.MustCompile("(?s)## One permit for many services.*?```cedar(.*?)```").FindSubmatch(page)[1]
+		f.WriteFile("key", []byte(strings.Repeat("k", 64)))
+		f.Warder("credential put billing/grid --profile binance --field api_key=@$DIR/key --field secret=@$DIR/key --no-check")
+		f.Warder("secret put billing/api --generate token")
+		f.Pipe(string(policy), "policy put billing/services -")
+		for _, name := range []string{"api", "grid"} {
+			f.Warder("identity create workload:billing/" + name + " --out $DIR/" + name)
+		}
+		f.Warder("secret get billing/api token --context $DIR/api/context.yaml")
+		f.Fails("secret get billing/api token --context $DIR/grid/context.yaml", "PERMISSION_DENIED")
+		f.Fails("credential show billing/grid --reveal --context $DIR/grid/context.yaml", "PERMISSION_DENIED")
 	})
 }

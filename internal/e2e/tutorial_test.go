@@ -26,7 +26,7 @@ import (
 func TestTutorial(t *testing.T) {
 	t.Parallel()
 	enter := followPages(t, tutorialPage{"tutorial.md", ""}, tutorialPage{"guides/secrets.md", "web.cedar"})
-	enter("ln -s bots.cedar developers.cedar; ln -s bots.cedar services.cedar")
+	enter("ln -s bots.cedar services.cedar")
 	followPagesIn(t, enter, tutorialPage{"guides/policies.md", "bots.cedar"})
 }
 

@@ -200,6 +200,7 @@ func TestCaseOnlyAURL(t *testing.T) {
 func TestCaseURLWithoutTLSIsRepaired(t *testing.T) {
 	withRole(t, "postgresql", func(f *caseFixture) {
 		diagnosis := func() string { output, _, _ := f.Try("diagnose --format json", ""); return output }
+		f.Warder(putRole + "--tls unset") // like a role of release 0.8.0
 		f.Warder("secret put shop/db --generate note")
 		f.Warder(setSource+"--field DATABASE_URL", "--url-parameters sslmode=verify-full")
 		f.rotate()
