@@ -146,6 +146,7 @@ func FuzzVerify(f *testing.F) {
 	f.Fuzz(func(t *testing.T, token string, line []byte) {
 		v := newVerifier(feed.Options{})
 		_, _ = feed.ParseTrust(line)
+		_, _ = feed.TokenID(line)
 		_, _ = v.Verify(fmt.Appendf(nil, `{"token":%q}`, token))
 		if reading, _ := v.Verify(line); reading != nil && reading.Data != "reading\n<0" {
 			t.Errorf("%v was never signed", reading)

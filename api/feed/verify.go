@@ -22,6 +22,8 @@ var (
 	ErrOldTrust  = errors.New("the trust is too old to rule out a revocation")
 	// ErrGap comes with a reading that is valid, but follows missing ones.
 	ErrGap = errors.New("gap")
+	// ErrNoToken wraps [ErrToken]. It is normal for a verifier that joins a feed late: verify the reading again after its token.
+	ErrNoToken = fmt.Errorf("%w: no valid token with this reading's ID has come", ErrToken)
 )
 
 // Forever turns a check of age off, for example for an archive.
@@ -127,7 +129,7 @@ func (v *Verifier) Verify(text []byte) (*Reading, error) {
 	case err != nil:
 		return nil, err
 	case token == nil:
-		return nil, fmt.Errorf("%w: no valid token with this reading's ID has come yet; signers repeat theirs every %d readings", ErrToken, repeatAfterReadings)
+		return nil, ErrNoToken
 	case token.refusal != nil:
 		return nil, token.refusal
 	case !l.hasSignatureOf(token.Key):
@@ -144,6 +146,22 @@ func (v *Verifier) Verify(text []byte) (*Reading, error) {
 	}
 	token.uses, position.sequence, position.latest = token.uses+1, l.Sequence, max(position.latest, l.Time)
 	return &Reading{Subject: token.Subject, Stream: l.Stream, Sequence: l.Sequence, Time: at, Data: l.Data}, err
+}
+
+// TokenID returns the ID of the token that a line is, or that a reading names. It verifies nothing, and returns "" for a malformed line.
+func TokenID(text []byte) (id string, isToken bool) {
+	var l line
+	if json.Unmarshal(text, &l) != nil {
+		return "", false
+	}
+	if l.Token == "" {
+		return l.TokenID, false
+	}
+	token, err := parseToken(l.Token)
+	if err != nil {
+		return "", false
+	}
+	return token.ID, true
 }
 
 func (v *Verifier) addToken(text string) error {

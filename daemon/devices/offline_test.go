@@ -111,3 +111,34 @@ func TestExpiredDeviceEnrolsIntoItsOldDirectory(t *testing.T) {
 		f.Warder("identity renew" + asDevice)
 	})
 }
+
+func TestVerifierThatJoinsLateLosesNoReading(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newFleetFixture(t, "")
+		sign := func(device string) (token, readings string) {
+			f.Warder("feed token --out $DIR/token-" + device + f.enrol(device))
+			token, readings, _ = strings.Cut(f.Pipe("one\ntwo\n", "feed sign --token-file $DIR/token-"+device), "\n")
+			return token + "\n", readings
+		}
+		tokenOfA, readingsOfA := sign("a")
+		tokenOfB, readingsOfB := sign("b")
+		verify := func(lines string, patterns ...string) {
+			f.Warder("feed trust -n plant --out $DIR/trust")
+			stdout, stderr, code := f.Try("feed verify --trust $DIR/trust", lines)
+			f.Match("feed verify", fmt.Sprintf("%s%sexit %d", stdout, stderr, code), patterns)
+		}
+		const validOfA = `\Adevice:plant/a 1 .* one\ndevice:plant/a 2 .* two\n`
+		verify(readingsOfA+readingsOfB+tokenOfA+tokenOfB, validOfA+".*/b 1 .*\n.*/b 2 ", "line 1: waits", "!line 2", `exit 0\z`)
+		verify(readingsOfA+readingsOfB+tokenOfA, validOfA, "!plant/b", "line 4: invalid token", "problems: 2", `exit 2\z`)
+		verify(readingsOfA+readingsOfA+tokenOfA, validOfA, "line 3: repeated", "valid readings: 2,")
+		verify(strings.Replace(readingsOfA, `"two"`, `"ten"`, 1)+tokenOfA, "!ten", "line 2: wrong signature")
+		verify(readingsOfA+strings.ReplaceAll(readingsOfA, `"seq":`, `"number":`)+tokenOfA, validOfA, "line 3: malformed")
+
+		t.Log("Readings whose token never comes cannot fill the memory.")
+		large := strings.Replace(readingsOfB, `"one"`, `"`+strings.Repeat("x", 60_000)+`"`, 1)
+		verify(strings.Repeat(large, 300)+readingsOfA+tokenOfA, validOfA, "(?s)line 1: invalid token.*line 601: waits")
+
+		f.Warder("device revoke plant/b --yes")
+		verify(readingsOfB+tokenOfB, "!device:plant/b 1", "line 3: revoked token", "valid readings: 0,")
+	})
+}

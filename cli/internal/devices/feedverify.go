@@ -2,9 +2,12 @@ package devices
 
 import (
 	"bufio"
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -23,8 +26,10 @@ func newFeedVerifyCmd(sess *session.Session) *cobra.Command {
 	var trust changedFile
 	cmd := &cobra.Command{
 		Use: "verify [FILE]", Short: "Verify a feed from a file or from stdin, and print its valid readings; needs no network",
-		Long: `Print the valid readings of a feed. Report the other lines on stderr: wrong signatures, tokens and purposes, revoked tokens, and repeated
-or stale readings. Also report gaps. If there was a problem or no reading, the exit code is 2.
+		Long: `Print the valid readings of a feed. Report the other lines on stderr: wrong signatures, tokens and purposes,
+revoked tokens, and repeated or stale readings. Also report gaps. If there was a problem or no reading, the exit code is 2.
+
+Up to 16 MiB of readings wait in memory until their signer repeats its token.
 
 The command notices a new trust file by itself. With --format json, each reading is one line of JSON.`,
 		Example: "  mosquitto_sub -t 'meters/#' | warder feed verify --trust trust.json",
@@ -73,39 +78,108 @@ func verifyFeed(sess *session.Session, file *changedFile, o feed.Options, source
 	if err != nil {
 		return err
 	}
-	verifier, out := feed.NewVerifier(trust, o), bufio.NewWriter(sess.Stdout)
-	valid, problems := 0, 0
+	check := feedCheck{sess: sess, options: o, verifier: feed.NewVerifier(trust, o), out: bufio.NewWriter(sess.Stdout)}
 	err = sess.EachLines(sess.Context(), "feed", source, feed.MaxLine, func(lines []input.Line) error {
 		if file.hasChanged() {
 			if trust, err := readTrust(sess, file.path); err != nil {
 				sess.Noticef("the earlier trust stays in use: %v", err)
 			} else {
-				verifier.SetTrust(trust)
+				check.verifier.SetTrust(trust)
 			}
 		}
 		for _, line := range lines {
-			reading, err := verifier.Verify(line.Text)
-			if err != nil {
-				problems++
-				sess.Noticef("line %d: %v%s", line.Number, err, verifyHint(err, o))
-			}
-			if reading == nil {
-				continue
-			}
-			if valid++; sess.JSON() {
-				_ = output.WriteJSON(out, reading, "") // Flush returns the error
-			} else {
-				fmt.Fprintf(out, "%s %d %s %s\n", reading.Subject, reading.Sequence, reading.Time.Format(time.RFC3339), output.Safe(reading.Data))
-			}
+			check.add(line)
 		}
-		return out.Flush()
+		return check.out.Flush()
 	})
-	if err == nil && problems+valid == 0 {
+	check.rejectWaiting()
+	if err == nil && check.problems+check.valid == 0 {
 		return failure.Refusal("give the output of warder feed sign", "the input has no reading")
-	} else if err == nil && problems > 0 {
-		return failure.Refusal("trust only the readings that were printed", "valid readings: %d, problems: %d", valid, problems)
+	} else if err == nil && check.problems > 0 {
+		return failure.Refusal("trust only the readings that were printed", "valid readings: %d, problems: %d", check.valid, check.problems)
 	}
 	return err
+}
+
+// feedCheck prints the verdict on each line of a feed.
+type feedCheck struct {
+	sess            *session.Session
+	options         feed.Options
+	verifier        *feed.Verifier
+	out             *bufio.Writer
+	valid, problems int
+
+	// A verifier that starts in the middle of a live feed gets readings before their signers repeat their tokens.
+	waiting      map[string][]input.Line // by the ID of the missing token
+	waitingBytes int
+}
+
+const maxWaitingBytes = 16 << 20
+
+func (c *feedCheck) add(line input.Line) {
+	reading, err := c.verifier.Verify(line.Text)
+	if errors.Is(err, feed.ErrNoToken) {
+		c.hold(line)
+		return
+	}
+	c.report(line, reading, err)
+	if reading != nil || len(c.waiting) == 0 {
+		return
+	}
+	if id, isToken := feed.TokenID(line.Text); isToken { // a refused token ends the wait too
+		c.release(id)
+	}
+}
+
+func (c *feedCheck) hold(line input.Line) {
+	if c.waitingBytes+len(line.Text) > maxWaitingBytes {
+		c.rejectWaiting()
+	}
+	if c.waiting == nil {
+		c.waiting = map[string][]input.Line{}
+	}
+	id, _ := feed.TokenID(line.Text)
+	if len(c.waiting[id]) == 0 {
+		c.sess.Noticef("line %d: waits for its token, which signers repeat after a minute or 100 readings", line.Number)
+	}
+	line.Text = bytes.Clone(line.Text)
+	c.waiting[id] = append(c.waiting[id], line)
+	c.waitingBytes += len(line.Text)
+}
+
+// release gives the readings that wait for a token their final verdict.
+func (c *feedCheck) release(tokenID string) {
+	for _, line := range c.waiting[tokenID] {
+		reading, err := c.verifier.Verify(line.Text)
+		c.report(line, reading, err)
+		c.waitingBytes -= len(line.Text)
+	}
+	delete(c.waiting, tokenID)
+}
+
+func (c *feedCheck) rejectWaiting() {
+	lines := slices.Concat(slices.Collect(maps.Values(c.waiting))...)
+	slices.SortFunc(lines, func(a, b input.Line) int { return cmp.Compare(a.Number, b.Number) })
+	for _, line := range lines {
+		c.report(line, nil, feed.ErrNoToken)
+	}
+	c.waiting, c.waitingBytes = nil, 0
+}
+
+func (c *feedCheck) report(line input.Line, reading *feed.Reading, err error) {
+	if err != nil {
+		c.problems++
+		c.sess.Noticef("line %d: %v%s", line.Number, err, verifyHint(err, c.options))
+	}
+	if reading == nil {
+		return
+	}
+	c.valid++
+	if c.sess.JSON() {
+		_ = output.WriteJSON(c.out, reading, "") // Flush returns the error
+	} else {
+		fmt.Fprintf(c.out, "%s %d %s %s\n", reading.Subject, reading.Sequence, reading.Time.Format(time.RFC3339), output.Safe(reading.Data))
+	}
 }
 
 // verifyHint returns the next step for a problem that an honest feed can have.
