@@ -105,7 +105,6 @@ var table = [...]Row{
 	warderv1.Reason_REASON_LAST_ADMINISTRATOR:        {Code: connect.CodeFailedPrecondition, Retry: Never, Meaning: "The change would leave the cluster without an administrator.", Advice: "first create another administrator, for example with warder identity create operator:system/NAME --group admins --out DIR; then repeat the change"},
 	warderv1.Reason_REASON_BACKUP_UNUSABLE:           {Code: connect.CodeFailedPrecondition, Retry: Never, Meaning: "The backup is damaged, or needs another key or version.", Advice: "choose another backup, or the shares of its recovery key: see warder backup list"},
 	warderv1.Reason_REASON_BACKUP_STORAGE:            {Code: connect.CodeFailedPrecondition, Retry: Never, Meaning: "The node cannot use its destination for backups.", Advice: "check backup.destination in the node's configuration, its credentials and its free space"},
-	warderv1.Reason_REASON_SEALED:                    {Code: connect.CodeUnavailable, Retry: Elsewhere, Meaning: "The node is sealed.", Advice: "unseal it on its own machine: warder operator unseal"},
 	warderv1.Reason_REASON_UNINITIALISED:             {Code: connect.CodeFailedPrecondition, Retry: Elsewhere, Meaning: "The node does not belong to a cluster yet.", Advice: "run warder operator init on the first node, and warder operator join on the others"},
 	warderv1.Reason_REASON_ALREADY_INITIALISED:       {Code: connect.CodeFailedPrecondition, Retry: Never, Meaning: "The node already belongs to a cluster.", Advice: "use this cluster; a new cluster needs an empty data directory"},
 	warderv1.Reason_REASON_STALE:                     {Code: connect.CodeUnavailable, Retry: Elsewhere, Meaning: "The node is not up to date: it has not heard from a leader for too long, has not loaded its keys, policies or identities yet, or its clock is wrong.", Advice: "use another node; if this lasts, start enough nodes for a majority, and check this node's network, clock and log"},
@@ -122,6 +121,10 @@ var table = [...]Row{
 	warderv1.Reason_REASON_CANCELED:                  {Code: connect.CodeCanceled, Retry: Never, Meaning: "The caller canceled the request.", Advice: "send the request again if you still need the answer"},
 	warderv1.Reason_REASON_INTERNAL:                  {Code: connect.CodeInternal, Retry: Never, Meaning: "The server failed in an unexpected way. Its log has the details.", Advice: "search the server's log for the incident id, and report the error"},
 
+	warderv1.Reason_REASON_SEALED: {
+		Code: connect.CodeUnavailable, Retry: Elsewhere, Meaning: "The node is sealed.",
+		Advice: "if it has just started, try again in a few seconds; otherwise unseal it on its own machine: warder operator unseal",
+	},
 	warderv1.Reason_REASON_PRODUCT_OFF: {
 		Code: connect.CodeFailedPrecondition, Retry: Never, Meaning: "The request is for a product that the cluster has turned off.",
 		Advice: "warder status shows which products are off",

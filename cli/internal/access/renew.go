@@ -16,8 +16,8 @@ func newIdentityRenewCmd(sess *session.Session) *cobra.Command {
 		Use:   "renew",
 		Short: "Renew your own certificate, once or (with --daemon) whenever it is due",
 		Long: `Renew the certificate that the context names. Operators, workloads and devices may always renew their own certificate, until
-they are disabled or revoked. The new certificate has the same validity period as the old one. The certificate of a sign-in
-cannot be renewed: sign in again.
+they are disabled or revoked. The new certificate lasts as long as the old one, or as a device's profile says. The
+certificate of a sign-in cannot be renewed: sign in again.
 
 The certificate file is replaced atomically: programs that read it see either the old or the new certificate. The key stays
 the same. To get a new key as well, give --out with a new directory. The command writes the key, the certificate, the CA
