@@ -75,7 +75,7 @@ func (s consumerService) ReportUse(ctx context.Context, request *warderv1.Report
 		Key: consumer.Key{Identity: caller.Principal, ID: request.GetConsumer()}, Sequence: request.GetSequence(),
 		Host: request.GetHost(), Program: request.GetProgram(), Destination: request.GetDestination(),
 		MaxAge: request.GetMaxAge().AsDuration(), Expires: request.GetExpires(), HasEnded: request.GetEnded(),
-		SignIn: caller.SignIn.Source(),
+		SignIn: caller.SignIn.Source(caller.NotAfter()),
 	}
 	tags, err := s.consumers.Versions.TagsOf(report.Identity)
 	if err != nil {

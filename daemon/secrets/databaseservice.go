@@ -166,7 +166,7 @@ func (s databaseService) DeleteDatabaseRole(ctx context.Context, _ *warderv1.Del
 
 func callerAsHolder(ctx context.Context) database.Holder {
 	caller := rpc.CallerOf(ctx)
-	holder := database.Holder{Identity: caller.Identity, NotAfter: caller.SessionEnd(), SignIn: caller.SignIn.Source()}
+	holder := database.Holder{Identity: caller.Identity, NotAfter: caller.SessionEnd(), SignIn: caller.SignIn.Source(caller.NotAfter())}
 	isPerson := caller.Principal.Kind == identity.Operator && caller.SignIn.IsTemporary() // a workload replaces its session by itself
 	if isPerson && caller.Certificate != nil {
 		holder.Session = database.Session{Key: sha256.Sum256(caller.Certificate.RawSubjectPublicKeyInfo), Ends: caller.NotAfter()}

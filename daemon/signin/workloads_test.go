@@ -291,7 +291,11 @@ func TestPolicyIsCheckedAgainstTheSignInOfARunningProgram(t *testing.T) {
 		put(`subject == "system:serviceaccount:trading:bto"`, 2, stops, "--stop-programs")
 		put(`method == "certificate"`, 2, stops)
 		put(`subject == "system:serviceaccount:trading:bot"`, 0)
-		put(`issuer == "trading/kubernetes" && principal.sign_in.age < 600`, 0)
+		put(`factors.contains("totp")`, 2, stops)
+		put(`second_factor_age < 300`, 2, stops)
+		put(`age > 60`, 2, stops)
+		put(`age < 60`, 2, stops)
+		put(`issuer == "trading/kubernetes" && principal.sign_in.age < 3600`, 0)
 	})
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/identity/registry"
@@ -41,7 +42,8 @@ func heldSecretsOf(features func() []feature.Parts) HeldSecretsFunc {
 // "shop/db from shop/web".
 func (w *lossWatch) findStopped(who identity.Principal, before, after policy.Standing) (taken []string) {
 	for _, held := range w.held()[who] {
-		if !w.isSideEffect(held, before, after) {
+		isTakenAt := func(age time.Duration) bool { return w.isSideEffect(held, age, before, after) }
+		if !isTakenAt(0) && !isTakenAt(held.SignIn.MaxAge) { // the program needs the secret throughout its session
 			continue
 		}
 		if w.caller.Sees(who.Namespace) {
@@ -53,23 +55,23 @@ func (w *lossWatch) findStopped(who identity.Principal, before, after policy.Sta
 	return taken
 }
 
-// isSideEffect reports whether a step takes a secret away, and no forbid shows that this is its purpose.
-func (w *lossWatch) isSideEffect(held feature.HeldSecret, before, after policy.Standing) bool {
-	if w.accessTo(held, after) == review.Possible || w.accessTo(held, before) != review.Possible {
+// isSideEffect reports whether a step takes a secret from a sign-in of some age, and no forbid shows that this is its purpose.
+func (w *lossWatch) isSideEffect(held feature.HeldSecret, age time.Duration, before, after policy.Standing) bool {
+	if w.accessTo(held, age, after) == review.Possible || w.accessTo(held, age, before) != review.Possible {
 		return false
 	}
 	// The workload keeps its groups for this question, because it can leave the exception of a forbid by a typo too.
 	after.Workload.Groups = slicesx.AppendNew(slices.Clone(before.Workload.Groups), after.Workload.Groups...)
-	return w.accessTo(held, after) != review.Forbidden
+	return w.accessTo(held, age, after) != review.Forbidden
 }
 
-func (w *lossWatch) accessTo(held feature.HeldSecret, s policy.Standing) review.ProgramAccess {
+func (w *lossWatch) accessTo(held feature.HeldSecret, age time.Duration, s policy.Standing) review.ProgramAccess {
 	if s.Policies == nil {
 		return review.Unpermitted
 	}
 	node := review.Node{Policies: s.Policies, Identities: w.identities}
 	workload := registry.Identity{Principal: s.Workload.Principal, Groups: s.Workload.Groups, State: registry.Enabled}
-	return node.AccessOfProgram(workload, held.SignIn, held.Action, held.Secret)
+	return node.AccessOfProgram(workload, held.SignIn, age, held.Action, held.Secret)
 }
 
 // nameOfHeld returns the name by which a program asks for a secret.

@@ -45,11 +45,17 @@ type SignInSource struct {
 	Method  string `json:"method"`
 	Issuer  string `json:"issuer,omitempty"`
 	Subject string `json:"subject,omitempty"`
+	// MaxAge is the age that a sign-in reaches before it expires. It has whole minutes, so that replicas share one source.
+	MaxAge time.Duration `json:"max_age,omitempty"`
 }
 
-// Source returns how the caller signs in.
-func (s SignIn) Source() SignInSource {
-	return SignInSource{Method: cmp.Or(s.Method, MethodCertificate), Issuer: s.Issuer, Subject: s.Subject}
+// Source returns how the caller signs in. end is when its certificate or token expires.
+func (s SignIn) Source(end time.Time) SignInSource {
+	source := SignInSource{Method: cmp.Or(s.Method, MethodCertificate), Issuer: s.Issuer, Subject: s.Subject}
+	if !s.Time.IsZero() {
+		source.MaxAge = max(0, end.Sub(s.Time)-time.Second).Truncate(time.Minute)
+	}
+	return source
 }
 
 // IsThroughEndpoint reports whether an endpoint makes the caller's requests.

@@ -18,7 +18,7 @@ import (
 // Question is a request of which some parts are unknown. A zero Resource stands for any resource.
 type Question struct {
 	Request
-	// Unknown names attributes of the context or of the sign-in, [LoosensAttribute], or [SignInAttribute] for the whole sign-in.
+	// Unknown names attributes of the context, [LoosensAttribute] or [SignInAttribute].
 	Unknown []string
 	// OnlyScope asks what [Set.CouldPermit] asks.
 	OnlyScope bool
@@ -29,16 +29,14 @@ type Question struct {
 	within   identity.Name // the namespace of any resource; by default that of the principal
 }
 
-// WithSignIn returns a question for a caller whose way to sign in is known. A zero source changes nothing.
-func WithSignIn(asked Question, source identity.SignInSource) Question {
+// WithSignIn returns a question for a program whose sign-in has an age. Programs have no second factor. A zero source changes nothing.
+func WithSignIn(asked Question, source identity.SignInSource, age time.Duration) Question {
 	if source == (identity.SignInSource{}) {
 		return asked
 	}
 	asked.SignIn.Method, asked.SignIn.Issuer, asked.SignIn.Subject = source.Method, source.Issuer, source.Subject
+	asked.SignIn.Age = Age{Seconds: int64(age / time.Second), Known: source.Method != identity.MethodCertificate}
 	asked.Unknown = slices.DeleteFunc(slices.Clone(asked.Unknown), func(name string) bool { return name == SignInAttribute })
-	if source.Method != identity.MethodCertificate { // a certificate has neither an age nor factors
-		asked.Unknown = append(asked.Unknown, "age", "factors", "second_factor_age")
-	}
 	return asked
 }
 

@@ -4,6 +4,7 @@ import (
 	"iter"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/cedar-policy/cedar-go"
 
@@ -32,18 +33,18 @@ func TokenQuestion(use Request) Question {
 // EstimateToken says whether the caller of a request gets the token that Warder's clients ask for. If policies permit only another
 // token, the answer is not sure.
 func (s *Set) EstimateToken(use Request) Estimate {
-	return s.EstimateTokenAfter(identity.SignInSource{}, use)
+	return s.EstimateTokenAfter(identity.SignInSource{}, 0, use)
 }
 
-// EstimateTokenAfter is [Set.EstimateToken] for a caller whose way to sign in is known.
-func (s *Set) EstimateTokenAfter(signIn identity.SignInSource, use Request) Estimate {
+// EstimateTokenAfter is [Set.EstimateToken] for a program whose sign-in is known; see [WithSignIn].
+func (s *Set) EstimateTokenAfter(signIn identity.SignInSource, age time.Duration, use Request) Estimate {
 	asked := TokenQuestion(use)
 	usual := asked
 	usual.Context, usual.Unknown = map[string]any{"bound": true, "ttl": int64(OwnTokenTTL)}, []string{SignInAttribute}
-	if e := s.Estimate(WithSignIn(usual, signIn)); !e.Denies() {
+	if e := s.Estimate(WithSignIn(usual, signIn, age)); !e.Denies() {
 		return e
 	}
-	return s.Estimate(WithSignIn(asked, signIn))
+	return s.Estimate(WithSignIn(asked, signIn, age))
 }
 
 // OwnTokenTTL is the lifetime, in seconds, of the tokens that clients get for their own requests.

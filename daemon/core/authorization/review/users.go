@@ -138,12 +138,12 @@ const (
 
 // AccessOfProgram says whether a program can perform an action, and get the token for it. It needs only the fields Policies and Identities.
 func (n *Node) AccessOfProgram(
-	known registry.Identity, signIn identity.SignInSource, action policy.Action, secret policy.Resource,
+	known registry.Identity, signIn identity.SignInSource, age time.Duration, action policy.Action, secret policy.Resource,
 ) ProgramAccess {
-	asked := policy.WithSignIn(n.useQuestion(known, action, secret, nil), signIn)
+	asked := policy.WithSignIn(n.useQuestion(known, action, secret, nil), signIn, age)
 	needed := []policy.Estimate{n.Policies.Estimate(asked)}
 	if use := (policy.Request{Principal: known.Principal, Groups: known.Groups, Action: action, Resource: secret}); use.NeedsToken() {
-		needed = append(needed, n.Policies.EstimateTokenAfter(signIn, use))
+		needed = append(needed, n.Policies.EstimateTokenAfter(signIn, age, use))
 	}
 	if slices.ContainsFunc(needed, func(e policy.Estimate) bool { return e.IsTargeted }) {
 		return Forbidden
