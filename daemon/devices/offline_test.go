@@ -133,6 +133,8 @@ func TestVerifierThatJoinsLateLosesNoReading(t *testing.T) {
 		verify(readingsOfA+readingsOfA+tokenOfA, validOfA, "line 3: repeated", "valid readings: 2,")
 		verify(strings.Replace(readingsOfA, `"two"`, `"ten"`, 1)+tokenOfA, "!ten", "line 2: wrong signature")
 		verify(readingsOfA+strings.ReplaceAll(readingsOfA, `"seq":`, `"number":`)+tokenOfA, validOfA, "line 3: malformed")
+		damaged := tokenOfA[:len(tokenOfA)-20] + "AAAAAAAA" + tokenOfA[len(tokenOfA)-12:]
+		verify(readingsOfA+damaged+tokenOfA, validOfA, "line 3: invalid token", "problems: 1")
 
 		t.Log("Readings whose token never comes cannot fill the memory.")
 		large := strings.Replace(readingsOfB, `"one"`, `"`+strings.Repeat("x", 60_000)+`"`, 1)

@@ -126,7 +126,8 @@ func (c *feedCheck) add(line input.Line) {
 	if reading != nil || len(c.waiting) == 0 {
 		return
 	}
-	if id, isToken := feed.TokenID(line.Text); isToken { // a refused token ends the wait too
+	// A revoked token ends the wait too. An invalid one does not, because an intact copy may follow.
+	if id, isToken := feed.TokenID(line.Text); isToken && !errors.Is(err, feed.ErrToken) {
 		c.release(id)
 	}
 }
