@@ -257,8 +257,9 @@ func TestBotAtTradeStation(t *testing.T) {
 	b.send(post, order("BUY", 3, "AAPL", market), http.StatusForbidden, "all long positions")
 	b.send(post, order("BUY", 1, "AAPL", `"OrderType":"Limit","LimitPrice":"150"`), http.StatusOK, "Sent order")
 
-	b.refuse("limit set trading/stocks --symbols AAPL,ESH27 --markets spot,futures", "cannot read gains and losses in the market futures")
-	b.run("limit set trading/stocks --symbols AAPL,ESH27 --markets spot,futures --max-daily-loss none", "recognizes no exit")
+	const addFutures = "limit set trading/stocks --symbols AAPL,ESH27 --markets spot,futures"
+	b.refuse(addFutures, "cannot read gains and losses in the market futures")
+	b.run(addFutures+" --max-daily-loss none --max-drawdown none", "recognizes no exit")
 	b.send(post, order("BUY", 1, "ESH27", `"OrderType":"Limit","LimitPrice":"5000"`), http.StatusForbidden, "this one has 250000")
 
 	b.haltAndCancel()
