@@ -22,6 +22,7 @@ type noticeCache struct {
 
 // noticeCandidates returns at least the identities that were recovered, or whose certificate expires soon.
 func (r *Registry) noticeCandidates(now time.Time) []Identity {
+	now = now.Round(0) // certificates expire by the wall clock, which can jump
 	c := r.notices
 	c.mu.Lock()
 	defer c.mu.Unlock()
