@@ -35,8 +35,6 @@ linters:
         - (*bufio.Writer).Write
     forbidigo:
       forbid:
-        - pattern: ^synctest\.Test$
-          msg: synctest.Test can crash the race detector of Go 1.26; call virtualtime.Test
         - pattern: ^rapid\.(Check|MakeCheck)$
           msg: rapid chooses a new seed for each run; call seedtest.Check
     staticcheck:
@@ -55,8 +53,8 @@ linters:
       # These tests use deprecated names on purpose.
       - path: deprecated_test\.go
         text: SA1019
-      # These packages wrap synctest.Test and rapid.Check.
-      - path: internal/testkit/(virtualtime|seedtest)/
+      # This package wraps rapid.Check.
+      - path: internal/testkit/seedtest/
         linters: [forbidigo]
       # Closing a file that was only read loses no data.
       - source: "defer .*\\.Close\\(\\)"

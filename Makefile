@@ -15,14 +15,14 @@ CACHE := $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/warder-build
 export GOFLAGS := $(GOFLAGS) -trimpath '-gcflags=all=-dwarf=false -l' -gcflags=std=-dwarf=false
 bench benchmarks simulate simulate-rollouts race race-long: GOFLAGS += -gcflags=all=-dwarf=false
 # The versions of all tools. actionlint, ruff and mypy are from conda-forge, and the others are built from source.
-BUF            := github.com/bufbuild/buf/cmd/buf@v1.75.0
+BUF            := github.com/bufbuild/buf/cmd/buf@v1.76.0
 PROTOC_GEN_GO  := google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.12
 PROTOC_CONNECT := connectrpc.com/connect/cmd/protoc-gen-connect-go@v1.21.1
-GOLANGCI       := github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
+GOLANGCI       := github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.16.0
 GOVULNCHECK    := golang.org/x/vuln/cmd/govulncheck@v1.11.0
-VERSITYGW      := github.com/versity/versitygw/cmd/versitygw@v1.8.0
+VERSITYGW      := github.com/versity/versitygw/cmd/versitygw@v1.12.0
 LOCAL_KMS      := github.com/nsmithuk/local-kms@v0.0.0-20260228092603-2a5e92d09ab6
-TORCHWOOD      := v0.6.1
+TORCHWOOD      := v0.11.0
 ACTIONLINT     := 1.7.12
 RUFF           := 0.16.9
 MYPY           := 2.3.0
@@ -90,9 +90,8 @@ man:
 	@echo "install all: sudo install -D -m 0644 -t /usr/local/share/man/man1 $(BUILD)/man/man1/*"
 
 .PHONY: site
-# Build the manual as a site with search in .build/site, and check its links and its search; needs micromamba.
+# Build the manual as a site with search in .build/site, and check its links and its search; needs Node.js and micromamba.
 site:
-	@command -v node >/dev/null || internal/tools/install-packages nodejs
 	@internal/tools/install-programs $(BIN)/site mdbook=0.5.2 lychee=0.23.0
 	@PATH="$(BIN)/site/bin:$$PATH" internal/tools/build-site $(BUILD)/site
 

@@ -6,10 +6,10 @@ import (
 	"io"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/cli"
-	"warder/internal/testkit/virtualtime"
 )
 
 //suite:norace
@@ -47,7 +47,7 @@ func interrupt(t *testing.T, command string) (exitedAfter time.Duration, stderr 
 }
 
 func TestASignalEndsACommandThatIsStuck(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		if after, stderr := interrupt(t, "credential import - --type env"); after != 5*time.Second || !strings.Contains(stderr, "interrupted") {
 			t.Errorf("it ended after %s with %q", after, stderr)
 		}

@@ -5,18 +5,18 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/cluster"
 	"warder/cluster/clustertest"
-	"warder/internal/testkit/virtualtime"
 )
 
 // shortLog makes the nodes compact their logs after about 16 entries.
 func shortLog() cluster.Timing { return cluster.Timing{SnapshotEntries: 16} }
 
 func TestChangesReproduceTheState(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
 		c := clustertest.New(t, 3)
 		replica := clustertest.NewMachine()
@@ -54,7 +54,7 @@ func TestRetainAfter(t *testing.T) {
 		"above the limit": {retain: true, limit: 1000, want: cluster.ErrCompacted},
 	} {
 		t.Run(name, func(t *testing.T) {
-			virtualtime.Test(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				timing := shortLog()
 				timing.RetainedBytes = test.limit
 				c := clustertest.New(t, 1, clustertest.WithTiming(timing))
@@ -86,7 +86,7 @@ func TestCatchUpOnASlowLink(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			timing := shortLog()
 			timing.ReconcileInterval = reports
-			virtualtime.Test(t, func(t *testing.T) { catchUpOnASlowLink(t, timing) })
+			synctest.Test(t, func(t *testing.T) { catchUpOnASlowLink(t, timing) })
 		})
 	}
 }
@@ -109,7 +109,7 @@ func catchUpOnASlowLink(t *testing.T, timing cluster.Timing) {
 }
 
 func TestLargeEntriesOnASlowLink(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 1)
 		put(t, c, "n1", "large", strings.Repeat("x", 1<<20))
 		c.Network.LimitRate("n2", 128<<10)
@@ -120,7 +120,7 @@ func TestLargeEntriesOnASlowLink(t *testing.T) {
 }
 
 func TestLargeStateIsSavedLessOften(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 1, clustertest.WithTiming(cluster.Timing{SnapshotBytes: 1000, TrailingEntries: 1}))
 		causesSnapshot := func(key string, size int) bool {
 			before := c.Machine("n1").Applied()

@@ -5,12 +5,12 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/cluster"
 	"warder/cluster/clustertest"
 	"warder/internal/testkit/seedtest"
-	"warder/internal/testkit/virtualtime"
 )
 
 // skewedClocks sets how far each node's clock is ahead of the real time.
@@ -33,7 +33,7 @@ func (s *skewedClocks) set(id string, ahead time.Duration) {
 
 func runWithClocks(t *testing.T, n int, test func(t *testing.T, c *clustertest.Cluster, s *skewedClocks)) {
 	t.Helper()
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		s := &skewedClocks{ahead: map[string]time.Duration{}}
 		c := clustertest.New(t, n, clustertest.WithClocks(s.clock))
 		for _, id := range c.IDs() {
@@ -153,7 +153,7 @@ func TestNodeWithAWrongClockBecomesNoVoter(t *testing.T) {
 
 // Raft runs from Open on, so a node can lead before Run begins to read the clocks. Its first proposal needs a confirmed clock.
 func TestTheOnlyMemberHasAConfirmedClockWhenItLeads(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		node, err := cluster.Open(cluster.Config{
 			ID: "n1", Dir: t.TempDir(), Advertise: "n1.test:7000", Bootstrap: true,
 			Machine: clustertest.NewMachine(), Network: clustertest.NewNetwork().Connect("n1"),

@@ -2,17 +2,17 @@ package cluster_test
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/cluster"
 	"warder/cluster/clustertest"
-	"warder/internal/testkit/virtualtime"
 )
 
 // TestFollowersDoNotWaitForTheCommitDelay makes an idle leader inform its followers of commits only after two seconds. Writes and
 // linearizable reads on a follower must not wait for that. The time is virtual.
 func TestFollowersDoNotWaitForTheCommitDelay(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		const delay = 2 * time.Second
 		c := clustertest.New(t, 3, clustertest.WithTiming(cluster.Timing{CommitDelay: delay}))
 		leader := c.Leader()

@@ -3,14 +3,14 @@ package cluster_test
 import (
 	"errors"
 	"testing"
+	"testing/synctest"
 
 	"warder/cluster"
 	"warder/cluster/clustertest"
-	"warder/internal/testkit/virtualtime"
 )
 
 func TestLaggingFollowerCatchesUpAfterErase(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 3)
 		for _, round := range []string{"first", "second"} {
 			c.Stop("n3")

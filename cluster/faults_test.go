@@ -9,16 +9,16 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/cluster"
 	"warder/cluster/clustertest"
 	"warder/cluster/transport"
-	"warder/internal/testkit/virtualtime"
 )
 
 func TestMachineFailureStopsTheNode(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 3)
 		leader, follower := c.Leader(), c.Followers()[0]
 		fault := errors.New("disk is full")
@@ -40,7 +40,7 @@ func TestMachineFailureStopsTheNode(t *testing.T) {
 
 // TestLeaderWhoseMachineHangsIsReplaced also covers a disk that hangs, because both are detected in the same way.
 func TestLeaderWhoseMachineHangsIsReplaced(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 3)
 		leader, follower := c.Leader(), c.Followers()[0]
 		release := c.Machine(leader).Hang()
@@ -71,7 +71,7 @@ func TestLeaderWhoseMachineHangsIsReplaced(t *testing.T) {
 func TestNodeWithADifferentStateStops(t *testing.T) {
 	for _, role := range []string{"leader", "follower"} {
 		t.Run(role, func(t *testing.T) {
-			virtualtime.Test(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				c := clustertest.New(t, 3)
 				put(t, c, "n1", "a", "1")
 				corrupt := c.Leader()
@@ -99,7 +99,7 @@ func TestNodeWithADifferentStateStops(t *testing.T) {
 //
 //suite:race
 func TestConcurrentProposalsShareRaftEntries(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 3)
 		leader := c.Leader()
 		c.Network.Delay(time.Millisecond, 1) // virtual time passes only after all proposals are waiting
@@ -137,7 +137,7 @@ func TestConcurrentProposalsShareRaftEntries(t *testing.T) {
 // leadership, and the next leader commits the entry. Propose must therefore return ErrOutcomeUnknown: a caller that was told "not
 // proposed" would propose the entry a second time.
 func TestOutcomeIsUnknownIfTheLeaderChanges(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 3)
 		leader := c.Leader()
 		for _, id := range c.Followers() {
@@ -172,7 +172,7 @@ func TestOutcomeIsUnknownAfterATimeout(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			virtualtime.Test(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				c := clustertest.New(t, 3)
 				put(t, c, c.Followers()[0], "a", "1") // this opens the follower's stream to the leader
 				caller := block(c, c.Leader(), c.Followers())
@@ -192,7 +192,7 @@ func TestOutcomeIsUnknownAfterATimeout(t *testing.T) {
 // TestStalenessCountsFromTheStartOfABarrier checks that staleness does not count from the end of the barrier. The node can lack
 // changes that were acknowledged in between.
 func TestStalenessCountsFromTheStartOfABarrier(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 3)
 		leader, slow := c.Leader(), c.Followers()[0]
 		release := c.Machine(slow).Hang()
@@ -212,7 +212,7 @@ func TestStalenessCountsFromTheStartOfABarrier(t *testing.T) {
 }
 
 func TestIsolatedLeaderConfirmsNoReads(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 3)
 		put(t, c, "n1", "a", "old")
 		leader, others := c.Leader(), c.Followers()
@@ -235,7 +235,7 @@ func TestIsolatedLeaderConfirmsNoReads(t *testing.T) {
 
 // TestVoteThatCannotBeStoredStopsTheNode checks that the node reports the failure, where hashicorp/raft alone would panic.
 func TestVoteThatCannotBeStoredStopsTheNode(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 3)
 		broken := c.Followers()[0]
 		if err := os.Mkdir(filepath.Join(c.Dir(broken), "stable.new"), 0o700); err != nil {
@@ -252,7 +252,7 @@ func TestVoteThatCannotBeStoredStopsTheNode(t *testing.T) {
 // TestDamagedLogStopsARunningLeader changes an entry in the leader's log file. The leader must not send the damaged entry to a
 // follower.
 func TestDamagedLogStopsARunningLeader(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 3)
 		leader, behind := c.Leader(), c.Followers()[0]
 		c.Kill(behind)
@@ -298,7 +298,7 @@ func damageLog(t *testing.T, dir, text string) {
 
 // TestOnlyTheLeaderCanStopADivergedNode sends the "your state differs" request from a follower. The other nodes must ignore it.
 func TestOnlyTheLeaderCanStopADivergedNode(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 3)
 		put(t, c, "n1", "a", "1")
 		follower := c.Followers()[0]

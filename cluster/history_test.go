@@ -8,11 +8,11 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/cluster"
 	"warder/cluster/clustertest"
-	"warder/internal/testkit/virtualtime"
 )
 
 func TestNodeAheadOfDisksThatWerePutBackStopsAndKeepsItsData(t *testing.T) {
@@ -25,7 +25,7 @@ func TestNodeAheadOfDisksThatWerePutBackStopsAndKeepsItsData(t *testing.T) {
 		"both have compacted their logs": {cluster.Timing{SnapshotBytes: 300, TrailingEntries: 1}, 40, 15},
 	} {
 		t.Run(name, func(t *testing.T) {
-			virtualtime.Test(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				c := clustertest.New(t, 3, clustertest.WithTiming(test.timing))
 				count := func(id, key string, changes int) {
 					for i := range changes {

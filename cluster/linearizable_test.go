@@ -11,6 +11,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/anishathalye/porcupine"
@@ -18,7 +19,6 @@ import (
 	"warder/cluster"
 	"warder/cluster/clustertest"
 	"warder/internal/testkit/seedtest"
-	"warder/internal/testkit/virtualtime"
 )
 
 var seeds = flag.Int("seeds", 0, "number of histories that TestLinearizable checks; by default 8, or 2 with -short")
@@ -159,7 +159,7 @@ func history(t *testing.T, seed uint64, barrier bool) []porcupine.Operation {
 func TestLinearizable(t *testing.T) {
 	total, histories := 0, cmp.Or(*seeds, seedtest.Size(2, 8))
 	for seed := range uint64(histories) {
-		virtualtime.Test(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			events := history(t, seed, true)
 			total += len(events)
 			if !porcupine.CheckOperations(registers, events) {
@@ -174,7 +174,7 @@ func TestLinearizable(t *testing.T) {
 func TestCheckerDetectsStaleReads(t *testing.T) {
 	for seed := range uint64(20) {
 		stale := false
-		virtualtime.Test(t, func(t *testing.T) { stale = !porcupine.CheckOperations(registers, history(t, seed, false)) })
+		synctest.Test(t, func(t *testing.T) { stale = !porcupine.CheckOperations(registers, history(t, seed, false)) })
 		if stale {
 			return
 		}

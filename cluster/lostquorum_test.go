@@ -5,15 +5,15 @@ import (
 	"fmt"
 	"os"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/cluster"
 	"warder/cluster/clustertest"
-	"warder/internal/testkit/virtualtime"
 )
 
 func TestConfirmLostQuorum(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 3)
 		check := func(situation, id string, want error) {
 			t.Helper()
@@ -42,7 +42,7 @@ func TestContinueAlone(t *testing.T) {
 		"with a snapshot": {clustertest.WithTiming(shortLog())},
 	} {
 		t.Run(name, func(t *testing.T) {
-			virtualtime.Test(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				c := clustertest.New(t, 2, options...)
 				c.Join("n3")
 				c.Await("n3 accepts writes", func() bool { return c.Node("n3").CheckClock() == nil })
@@ -80,7 +80,7 @@ func TestFormerMembersCannotDisturbTheSurvivor(t *testing.T) {
 }
 
 func testFormerMembers(t *testing.T, startAlone func(*testing.T, *clustertest.Cluster)) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 3)
 		put(t, c, "n1", "a", "before")
 		c.StopAll()

@@ -15,11 +15,10 @@ import (
 	"warder/cluster"
 	"warder/cluster/clustertest"
 	"warder/internal/testkit/seedtest"
-	"warder/internal/testkit/virtualtime"
 )
 
 func TestRemoveAndAdmitAgain(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 3)
 		leader, removed := c.Leader(), c.Followers()[0]
 		put(t, c, leader, "a", "1")
@@ -49,7 +48,7 @@ func TestRemoveAndAdmitAgain(t *testing.T) {
 
 // A non-voting member has all data and accepts changes, and the others do not need it.
 func TestNonVotingMember(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 1, clustertest.WithNonVoting("n2"))
 		c.Join("n2")
 		time.Sleep(time.Minute)
@@ -66,7 +65,7 @@ func TestNonVotingMember(t *testing.T) {
 }
 
 func TestRemoveTheLeaderFromAFollower(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 3)
 		leader, follower := c.Leader(), c.Followers()[0]
 		if err := c.Node(follower).Remove(contextFor(t, 10*time.Second), leader); err != nil {
@@ -86,7 +85,7 @@ func TestRemoveTheLeaderFromAFollower(t *testing.T) {
 //
 //suite:race
 func TestParallelRemovalsKeepAMajority(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 4)
 		leader, followers := c.Leader(), c.Followers()
 		c.Stop(followers[0])
@@ -106,7 +105,7 @@ func TestParallelRemovalsKeepAMajority(t *testing.T) {
 // TestRemoveKeepsAMajority tries to remove a running node while another one is down. This must fail, because only one of the two
 // remaining nodes responds, which is no majority.
 func TestRemoveKeepsAMajority(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 3)
 		leader, followers := c.Leader(), c.Followers()
 		down, up := followers[0], followers[1]
@@ -128,7 +127,7 @@ func TestRemoveKeepsAMajority(t *testing.T) {
 }
 
 func TestLastVoterCannotBeRemoved(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 1)
 		c.Leader()
 		if err := c.Node("n1").Remove(contextFor(t, time.Second), "n1"); !errors.Is(err, cluster.ErrLastVoter) {
@@ -139,7 +138,7 @@ func TestLastVoterCannotBeRemoved(t *testing.T) {
 }
 
 func TestStepDownFromAFollower(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 3)
 		leader, follower := c.Leader(), c.Followers()[0]
 		if err := c.Node(follower).StepDown(contextFor(t, 10*time.Second)); err != nil {
@@ -153,7 +152,7 @@ func TestStepDownFromAFollower(t *testing.T) {
 
 // TestStoppingLeaderTransfersLeadership checks that no election is needed when the leader stops normally.
 func TestStoppingLeaderTransfersLeadership(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 3)
 		leader, follower := c.Leader(), c.Followers()[0]
 		began := time.Now()
@@ -169,7 +168,7 @@ func TestStoppingLeaderTransfersLeadership(t *testing.T) {
 // Followers forward proposals to a stopping leader until they learn of the new term. None of these proposals may fail.
 func TestStoppingLeaderFailsNoForwardedProposal(t *testing.T) {
 	for seed := range seedtest.Size[uint64](4, 20) {
-		virtualtime.Test(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			c := clustertest.New(t, 3)
 			leader, followers := c.Leader(), c.Followers()
 			c.Network.Delay(15*time.Millisecond, seed)
@@ -197,7 +196,7 @@ func TestStoppingLeaderFailsNoForwardedProposal(t *testing.T) {
 // TestNodeRecoversFromALostDisk starts a member with an empty disk. The leader must demote it, bring it up to date and promote
 // it.
 func TestNodeRecoversFromALostDisk(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 3)
 		for i := range 50 {
 			put(t, c, "n1", fmt.Sprint(i), "x")
@@ -240,7 +239,7 @@ func votes(c *clustertest.Cluster, at, id string) bool {
 // The second node loses its disk, and the leader is down. The third node lacks the write, so it must not be elected with the vote
 // of the second, which hashicorp/raft would give.
 func TestNodeWithAnEmptyDiskDoesNotVote(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 3)
 		leader := c.Leader()
 		behind, lost := c.Followers()[0], c.Followers()[1]
@@ -269,7 +268,7 @@ func TestNodeWithAnEmptyDiskDoesNotVote(t *testing.T) {
 // TestNodeWithAPartOfTheLogDoesNotElectItself separates the cluster's first node from the others after it has lost its disk and
 // received the first log entries again. In these entries, it is the only member, and so a majority.
 func TestNodeWithAPartOfTheLogDoesNotElectItself(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 1)
 		for i := range 100 {
 			put(t, c, "n1", fmt.Sprint(i), "x")
@@ -315,7 +314,7 @@ func TestNodeWithAPartOfTheLogDoesNotElectItself(t *testing.T) {
 func TestLeaderFailsWhileAVoterIsAdded(t *testing.T) {
 	for after := 0; after < 12; after += seedtest.Size(3, 1) {
 		t.Run(fmt.Sprint(after, "ms"), func(t *testing.T) {
-			virtualtime.Test(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				c := clustertest.New(t, 3)
 				leader := c.Leader()
 				c.Network.Delay(4*time.Millisecond, uint64(after))
@@ -351,7 +350,7 @@ func frequentSnapshots() clustertest.Option {
 }
 
 func TestLaggingAndNewNodesGetASnapshot(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 3, frequentSnapshots())
 		behind := c.Followers()[0]
 		c.Kill(behind)
@@ -384,7 +383,7 @@ func TestLaggingAndNewNodesGetASnapshot(t *testing.T) {
 // TestNodeStopsIfItCannotRestoreASnapshot makes restoring a received snapshot fail. Raft has stored the snapshot by then
 // and counts its entries as applied, so the node must stop. Its next start restores the snapshot.
 func TestNodeStopsIfItCannotRestoreASnapshot(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 3, frequentSnapshots())
 		behind := c.Followers()[0]
 		c.Kill(behind)
@@ -425,7 +424,7 @@ func TestMissingFilesAreDetected(t *testing.T) {
 		"log is missing":         func(t *testing.T, c *clustertest.Cluster) { remove(t, filepath.Join(c.Dir("n1"), "log")) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			virtualtime.Test(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				c := clustertest.New(t, 1)
 				put(t, c, "n1", "a", "1")
 				c.Stop("n1")
@@ -452,7 +451,7 @@ func TestStopDuringProposals(t *testing.T) {
 	for _, hang := range []time.Duration{time.Second, 7 * time.Second, 30 * time.Second} {
 		t.Run(hang.String(), func(t *testing.T) {
 			for range seedtest.Size(3, 10) {
-				virtualtime.Test(t, func(t *testing.T) { stopDuringProposals(t, hang) })
+				synctest.Test(t, func(t *testing.T) { stopDuringProposals(t, hang) })
 			}
 		})
 	}
@@ -496,7 +495,7 @@ func stopDuringProposals(t *testing.T, hang time.Duration) {
 
 // Under the race detector, this also checks that Raft does not read a member's record while its address changes.
 func TestAddressChangesDuringReplication(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 2)
 		leader, moved := c.Leader(), c.Followers()[0]
 		var writing sync.WaitGroup

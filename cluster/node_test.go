@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/cluster"
 	"warder/cluster/clustertest"
-	"warder/internal/testkit/virtualtime"
 )
 
 func contextFor(t *testing.T, limit time.Duration) context.Context {
@@ -41,7 +41,7 @@ func checkRead(t *testing.T, c *clustertest.Cluster, id, key, want string) {
 }
 
 func TestClusterOfOneNode(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 1)
 		put(t, c, "n1", "a", "1")
 		checkRead(t, c, "n1", "a", "1")
@@ -53,7 +53,7 @@ func TestClusterOfOneNode(t *testing.T) {
 }
 
 func TestClusterOfThreeNodes(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 3)
 		for i, id := range c.IDs() {
 			put(t, c, id, "a", fmt.Sprint(i))
@@ -67,7 +67,7 @@ func TestClusterOfThreeNodes(t *testing.T) {
 }
 
 func TestFailover(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 3)
 		put(t, c, "n1", "a", "1")
 		leader := c.Leader()
@@ -95,7 +95,7 @@ func TestFailoverTakesLessThanASecond(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			virtualtime.Test(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				c := clustertest.New(t, 3)
 				var took []time.Duration
 				for i := range 51 { // election timeouts are random, so the median of a few rounds varies too much
@@ -128,7 +128,7 @@ func TestFailoverTakesLessThanASecond(t *testing.T) {
 
 // TestSlowNetwork delays every message by up to 150 ms. With a matching Timing.RoundTrip, the cluster must keep its leader.
 func TestSlowNetwork(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 3, clustertest.WithTiming(cluster.Timing{RoundTrip: 300 * time.Millisecond}))
 		leader := c.Leader()
 		c.Network.Delay(150*time.Millisecond, 1)
@@ -145,7 +145,7 @@ func TestSlowNetwork(t *testing.T) {
 }
 
 func TestLargeEntryIsRefused(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 1)
 		if _, err := c.Node("n1").Propose(contextFor(t, time.Second), make([]byte, cluster.MaxEntry+1)); !errors.Is(err, cluster.ErrTooLarge) {
 			t.Errorf("got %v, want ErrTooLarge", err)

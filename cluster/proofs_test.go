@@ -7,13 +7,13 @@ import (
 	"slices"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/cluster"
 	"warder/cluster/clustertest"
 	"warder/cluster/transport"
 	"warder/internal/testkit/memnet"
-	"warder/internal/testkit/virtualtime"
 )
 
 // fakeProver has a proof once ready is closed.
@@ -95,7 +95,7 @@ func TestALeaderWithoutAProofConfirmsNothing(t *testing.T) {
 }
 
 func TestAResponseCannotUseUpTheTerms(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 3)
 		c.Stop("n3")
 		network := c.Network.Connect("n3")

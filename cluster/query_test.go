@@ -11,7 +11,6 @@ import (
 
 	"warder/cluster"
 	"warder/cluster/clustertest"
-	"warder/internal/testkit/virtualtime"
 )
 
 func handleTestQuery(ctx context.Context, id string, request []byte) ([]byte, error) {
@@ -29,7 +28,7 @@ func handleTestQuery(ctx context.Context, id string, request []byte) ([]byte, er
 }
 
 func TestQuery(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 2, clustertest.WithQueryHandler(handleTestQuery))
 		node := c.Node("n1")
 		for _, id := range c.IDs() {
@@ -55,7 +54,7 @@ func TestQuery(t *testing.T) {
 }
 
 func TestQueryDoesNotDelayOtherRequests(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 2, clustertest.WithQueryHandler(handleTestQuery))
 		c.Network.LimitRate("n2", 1<<20)
 		var querying sync.WaitGroup

@@ -5,14 +5,14 @@ import (
 	"net"
 	"os"
 	"testing"
+	"testing/synctest"
 
 	"warder/cluster"
 	"warder/cluster/clustertest"
-	"warder/internal/testkit/virtualtime"
 )
 
 func TestSeed(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 1)
 		c.Stop("n1")
 		cfg := cluster.SeedConfig{Dir: c.Dir("n1"), ID: "n1", Advertise: "n1.test:7000", Machine: c.Machine("n1")}

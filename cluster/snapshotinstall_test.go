@@ -4,18 +4,18 @@ import (
 	"errors"
 	"fmt"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
 
 	"warder/cluster/clustertest"
 	"warder/cluster/logstore"
-	"warder/internal/testkit/virtualtime"
 )
 
 // A leader dies with many entries that it has sent to nobody. It returns when the others have a snapshot that ends among them.
 func TestFollowerWithALongerLogThanItsSnapshotCatchesUp(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 3, frequentSnapshots())
 		former := c.Leader()
 		c.Kill(former)

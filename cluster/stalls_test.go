@@ -4,11 +4,11 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/cluster"
 	"warder/cluster/clustertest"
-	"warder/internal/testkit/virtualtime"
 )
 
 // stallReplication gives the leader an entry that no follower stores, although they respond to heartbeats, as with stalled disks.
@@ -31,7 +31,7 @@ func awaitWrite(t *testing.T, c *clustertest.Cluster, id string) {
 }
 
 func TestLeaderThatCannotCommitGivesWay(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 3)
 		defer c.Network.Heal()
 		for range 2 {
@@ -46,7 +46,7 @@ func TestLeaderThatCannotCommitGivesWay(t *testing.T) {
 }
 
 func TestLeaderThatRefusesEntriesGivesWay(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 3)
 		leader := c.Leader()
 		c.Node(leader).LeaveTransferUnfinished()
@@ -64,7 +64,7 @@ func TestLeaderThatRefusesEntriesGivesWay(t *testing.T) {
 
 // The test also fails if a goroutine of a transfer stays blocked.
 func TestFailedStepDownsLeaveAWorkingLeader(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 3)
 		for range 4 { // Raft's fault depends on a random choice
 			leader := c.Leader()
@@ -84,7 +84,7 @@ func TestFailedStepDownsLeaveAWorkingLeader(t *testing.T) {
 }
 
 func TestIdleOrSlowLeaderStays(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 2)
 		leader := c.Leader()
 		term := c.Node(leader).Term()
@@ -98,7 +98,7 @@ func TestIdleOrSlowLeaderStays(t *testing.T) {
 }
 
 func TestOnlyTheMainLoopTakesTheTermOfAHeartbeat(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 3)
 		leader, sender := c.Leader(), c.Node(c.Followers()[0])
 		term := c.Node(leader).Term()
@@ -118,7 +118,7 @@ func TestOnlyTheMainLoopTakesTheTermOfAHeartbeat(t *testing.T) {
 }
 
 func TestBusyFollowerRespondsToHeartbeats(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 2)
 		leader := c.Leader()
 		release := c.Node(c.Followers()[0]).BlockMainLoop()
@@ -132,7 +132,7 @@ func TestBusyFollowerRespondsToHeartbeats(t *testing.T) {
 }
 
 func TestStandbyNeverStopsAVoter(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, 1, clustertest.WithNonVoting("n2"))
 		c.Join("n2")
 		for range 4 {

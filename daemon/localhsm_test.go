@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/daemon"
@@ -16,7 +17,6 @@ import (
 	"warder/daemon/core/lifecycle/config"
 	"warder/hsm"
 	"warder/hsm/pkcs11"
-	"warder/internal/testkit/virtualtime"
 )
 
 // hsmChild starts this test binary as the child process that loads the HSM's library, as the daemon does with its own binary.
@@ -55,7 +55,7 @@ func TestRefusedPINIsNotSentAgain(t *testing.T) {
 	}
 	starts := filepath.Join(t.TempDir(), "starts")
 	program := daemon.Program{HSMChild: []string{"/bin/sh", "-c", fmt.Sprintf("echo started >>%s; exec %s %s", starts, os.Args[0], hsmChild)}}
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		open, end := daemon.Hardware(cfg, program)
 		write("654321")
 		for range 10 {

@@ -32,7 +32,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 300
     container:
-      image: golang:1.26-bookworm # the Makefile installs packages of Debian 12
+      image: golang:1.27-bookworm # the Makefile installs packages of Debian 12
       options: --init --privileged # some suites create namespaces, and run containers
     steps:
       - uses: actions/checkout@v5
@@ -40,6 +40,9 @@ jobs:
           fetch-depth: 0 # some suites build the last release from the history
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 26
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

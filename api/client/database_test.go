@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/internal/testkit/virtualtime"
 )
 
 // oneRole is a cluster with one database role.
@@ -58,7 +58,7 @@ func (c *oneRole) ReleaseDatabaseUser(_ context.Context, request *warderv1.Relea
 }
 
 func TestStoreKeepsADatabaseUserUnlessItIsRefused(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		const name, gone, denied = "database/shop/app", warderv1.Reason_REASON_NOT_FOUND, warderv1.Reason_REASON_PERMISSION_DENIED
 		const down, full = warderv1.Reason_REASON_DATABASE_UNAVAILABLE, warderv1.Reason_REASON_LIMIT_REACHED
 		cluster := &oneRole{}
@@ -101,7 +101,7 @@ func TestStoreKeepsADatabaseUserUnlessItIsRefused(t *testing.T) {
 }
 
 func TestStoreKnowsWhichVersionsOfAUserStillWork(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		const name = "database/shop/app"
 		cluster := &oneRole{addresses: []string{"a:1"}}
 		store, err := NewSecretStore(t.Context(), &Client{Databases: cluster}, SecretStoreConfig{Names: []string{name}})
@@ -132,7 +132,7 @@ func TestStoreKnowsWhichVersionsOfAUserStillWork(t *testing.T) {
 }
 
 func TestSlowCallbackDelaysNoRenewal(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		cluster := &oneRole{replace: true}
 		store, err := NewSecretStore(t.Context(), &Client{Databases: cluster}, SecretStoreConfig{Names: []string{"database/shop/app"}, Spread: -1})
 		if err != nil {

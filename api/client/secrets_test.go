@@ -10,11 +10,11 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/internal/testkit/virtualtime"
 	"warder/internal/wait"
 )
 
@@ -69,7 +69,7 @@ func runStore(t *testing.T, cluster *oneCredential) (expectAfter func(time.Durat
 }
 
 func TestSecretOutlivesARevocationByOneRefresh(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		cluster := &oneCredential{version: 1}
 		expectAfter := runStore(t, cluster)
 		cluster.set(2, nil)
@@ -88,7 +88,7 @@ func TestSecretOutlivesARevocationByOneRefresh(t *testing.T) {
 
 func TestSecretOutlivesAnOutage(t *testing.T) {
 	for _, why := range []warderv1.Reason{warderv1.Reason_REASON_UNSPECIFIED, warderv1.Reason_REASON_SEALED, warderv1.Reason_REASON_INTERNAL, warderv1.Reason_REASON_TOKEN_EXPIRED} {
-		virtualtime.Test(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			cluster := &oneCredential{version: 1}
 			expectAfter := runStore(t, cluster)
 			cluster.set(2, &Error{Reason: why})
@@ -101,7 +101,7 @@ func TestSecretOutlivesAnOutage(t *testing.T) {
 
 func TestStoresThatStartTogetherReadApart(t *testing.T) {
 	for spread, earliest := range map[time.Duration]time.Duration{0: 0, 5 * time.Second: 25 * time.Second} {
-		virtualtime.Test(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			began, reads := time.Now(), make([]time.Duration, 20)
 			var running sync.WaitGroup
 			for i := range reads {
@@ -122,7 +122,7 @@ func TestStoresThatStartTogetherReadApart(t *testing.T) {
 }
 
 func TestOnlyTheFirstReadTrustsAFollower(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		cluster := &oneCredential{version: 2, noLeader: true}
 		expectAfter := runStore(t, cluster)
 		cluster.set(1, nil)
@@ -131,7 +131,7 @@ func TestOnlyTheFirstReadTrustsAFollower(t *testing.T) {
 }
 
 func TestExpiryIsReportedWhileAReadHangs(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		cluster := &oneCredential{version: 1}
 		store, err := NewSecretStore(t.Context(), &Client{Credentials: cluster}, SecretStoreConfig{Names: []string{"shop/db"}, MaxAge: time.Minute})
 		if err != nil {
@@ -187,7 +187,7 @@ func TestReadsOfADay(t *testing.T) {
 		"waiting refused": {&confirmingNode{failure: &Error{Reason: warderv1.Reason_REASON_PERMISSION_DENIED}}, false, polls, polls + 6},
 		"own token":       {&confirmingNode{}, true, polls, polls + 6},
 	} {
-		virtualtime.Test(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			cluster := &Client{Credentials: c.node, Consumers: c.node}
 			if c.hasToken {
 				cluster.config.Token = func(context.Context) (string, error) { return "token", nil }
@@ -208,7 +208,7 @@ func TestReadsOfADay(t *testing.T) {
 }
 
 func TestOverloadedClusterIsNotPolledAtOnce(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		node, failures := &confirmingNode{failure: &Error{Reason: warderv1.Reason_REASON_OVERLOADED}}, atomic.Int64{}
 		store, err := NewSecretStore(t.Context(), &Client{Credentials: node, Consumers: node},
 			SecretStoreConfig{Names: []string{"shop/db"}, OnError: func(error) { failures.Add(1) }})

@@ -5,17 +5,16 @@ import (
 	"os"
 	"syscall"
 	"testing"
+	"testing/synctest"
 
 	"github.com/hashicorp/raft"
-
-	"warder/internal/testkit/virtualtime"
 )
 
 // TestMarkIsLoweredBeforeEntriesAreDeleted makes writing the mark fail while the end of the log is being deleted. The entries
 // must still be there. If they were deleted first, a crash before the mark is lowered would leave a mark above the end of the
 // log, and the node would refuse to start.
 func TestMarkIsLoweredBeforeEntriesAreDeleted(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		store, err := Open(Config{Dir: dir})
 		if err != nil {

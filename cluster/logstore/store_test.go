@@ -8,12 +8,12 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"testing/synctest"
 
 	"github.com/hashicorp/raft"
 
 	"warder/cluster/logstore"
 	"warder/internal/format"
-	"warder/internal/testkit/virtualtime"
 )
 
 func open(t testing.TB, dir string) (*logstore.Store, error) {
@@ -129,7 +129,7 @@ func TestReopenedStoreHasTheSameContent(t *testing.T) {
 
 // TestDamage damages every file at many positions. The store must open with exactly the stored content, or return ErrDamaged.
 func TestDamage(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		original := t.TempDir()
 		want := fill(t, original)
 		detected, harmless := 0, 0
@@ -219,7 +219,7 @@ func write(t *testing.T, path string, data []byte) {
 // TestStoreOpensAfterACrash copies a store's files after each write, without closing the store. The copy must open and have all
 // acknowledged entries.
 func TestStoreOpensAfterACrash(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		store := mustOpen(t, dir)
 		for i := uint64(1); i <= 30; i++ {
@@ -244,7 +244,7 @@ func TestStoreOpensAfterACrash(t *testing.T) {
 // TestCrashBeforeTheOldLogIsDeleted stores a snapshot that is newer than the whole log, and does not delete the log. The next
 // entry must still be accepted.
 func TestCrashBeforeTheOldLogIsDeleted(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		store := mustOpen(t, dir)
 		must(t, store.Log.StoreLogs(entries(1, 10, 1)))

@@ -1,13 +1,12 @@
 package secrets_test
 
 import (
+	"crypto/mldsa"
+	"crypto/x509"
 	"encoding/base64"
 	"encoding/pem"
 	"strings"
 	"testing"
-
-	"filippo.io/mldsa"
-	mldsax509 "filippo.io/mldsa/x509"
 
 	"warder/internal/testkit/testnode"
 )
@@ -20,7 +19,7 @@ func TestMLDSAKeysRotateAndOutlastARestore(t *testing.T) {
 		signAll := func(flags, version string) {
 			t.Helper()
 			block, _ := pem.Decode([]byte(f.Warder("key show boot --public --version " + version)))
-			public, err := mldsax509.ParsePKIXPublicKey(block.Bytes)
+			public, err := x509.ParsePKIXPublicKey(block.Bytes)
 			f.Check(err)
 			for name, text := range files {
 				f.WriteFile(name, []byte(text))
@@ -52,7 +51,7 @@ func TestWhatCannotUseMLDSASaysSo(t *testing.T) {
 		const flags = " --purpose firmware --owner workload:default/build"
 		key, err := mldsa.GenerateKey(mldsa.MLDSA44())
 		f.Check(err)
-		der, err := mldsax509.MarshalPKCS8PrivateKey(key)
+		der, err := x509.MarshalPKCS8PrivateKey(key)
 		f.Check(err)
 		f.WriteFile("key", der)
 		f.Warder("key import boot $DIR/key --custody sealed"+flags, "ml-dsa-44")

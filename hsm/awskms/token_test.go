@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/hsm"
@@ -18,7 +19,6 @@ import (
 	"warder/internal/kmsnames"
 	"warder/internal/testkit/seedtest"
 	"warder/internal/testkit/usertexttest"
-	"warder/internal/testkit/virtualtime"
 )
 
 // newMock returns an account whose role has the printed policy for n1 and n2, and the configuration of n1.
@@ -40,7 +40,7 @@ func newMock(t *testing.T) (*mock, awskms.Config) {
 func withMock(t *testing.T, test func(*testing.T, *mock, awskms.Config)) {
 	t.Helper()
 	m, c := newMock(t)
-	virtualtime.Test(t, func(t *testing.T) { test(t, m, c) })
+	synctest.Test(t, func(t *testing.T) { test(t, m, c) })
 }
 
 func must(t *testing.T, err error) {

@@ -9,11 +9,11 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/hsm"
 	"warder/hsm/pkcs11"
-	"warder/internal/testkit/virtualtime"
 )
 
 // proxiedToken is an open SoftHSM token behind the proxy, with a root key.
@@ -212,7 +212,7 @@ func TestRefusedPINIsNotTriedADayLater(t *testing.T) {
 	librariesDir(t) // compiling needs real time
 	for login, want := range map[string]error{"C_Login rv 0xa0": hsm.ErrPINRefused, "C_Login rv 0xa4": hsm.ErrPINLocked} {
 		for _, fault := range []string{"C_Decrypt crash 0", "C_DecryptInit rv 0x101"} { // only the first fault needs a new child
-			virtualtime.Test(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				b := newProxiedToken(t, nil)
 				logins := b.count(t, "C_Login")
 				b.fail(t, login, fault)

@@ -4,10 +4,10 @@ import (
 	"net"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/internal/connlimit"
-	"warder/internal/testkit/virtualtime"
 )
 
 type conn struct {
@@ -36,7 +36,7 @@ func TestWhichConnectionGivesWay(t *testing.T) {
 		"a burst":                           {[]string{b, b}, 0, 0, b, refused},
 		"one IPv6 network":                  {[]string{"2001:db8::1", "2001:db8::2"}, 0, time.Second, "2001:db8::3", 0},
 	} {
-		virtualtime.Test(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			limiter := connlimit.New(3, 2)
 			var open []*conn
 			for i, ip := range row.open {

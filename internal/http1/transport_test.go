@@ -19,7 +19,6 @@ import (
 	"warder/internal/http1"
 	"warder/internal/sockets"
 	"warder/internal/testkit/memnet"
-	"warder/internal/testkit/virtualtime"
 )
 
 const okResponse = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"
@@ -209,7 +208,7 @@ func answerAll(conn net.Conn, delay time.Duration) {
 }
 
 func TestIdleConnectionIsClosed(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		closed := make(chan time.Time)
 		transport := pipeTransport(func(conn net.Conn) {
 			answerAll(conn, 0)
@@ -228,7 +227,7 @@ func TestIdleConnectionIsClosed(t *testing.T) {
 // The connection must be closed, because the server may expect the rest. But Response.Close says only what the server has said: the API's
 // client repeats a refused request if the server closes the connection.
 func TestRefusalOfALongRequestArrives(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		conns := make(chan net.Conn, 1)
 		transport := pipeTransport(func(conn net.Conn) {
 			conns <- conn
@@ -247,7 +246,7 @@ func TestRefusalOfALongRequestArrives(t *testing.T) {
 }
 
 func TestSlowHandshakes(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		const handshake = 10 * time.Second
 		transport := pipeTransport(func(conn net.Conn) { answerAll(conn, time.Second) })
 		defer transport.CloseIdleConnections()
@@ -280,7 +279,7 @@ func TestSlowHandshakes(t *testing.T) {
 
 // The first request gives up during the handshake, so its connection is spare. The server would close that one when the second request arrives.
 func TestSpareConnectionIsClosedEarly(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		transport, dials := pipeTransport(func(conn net.Conn) { answerAll(conn, 0) }), 0
 		defer transport.CloseIdleConnections()
 		dial := transport.Dial

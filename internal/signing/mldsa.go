@@ -1,11 +1,10 @@
 package signing
 
 import (
+	"crypto/mldsa"
 	"crypto/sha3"
+	"crypto/x509"
 	"errors"
-
-	"filippo.io/mldsa"
-	mldsax509 "filippo.io/mldsa/x509"
 )
 
 // MuSize is the size of ML-DSA's message representative μ, in bytes.
@@ -20,7 +19,7 @@ type Mu struct{ *sha3.SHAKE }
 
 // NewMu begins a message for the ML-DSA key with this DER SubjectPublicKeyInfo.
 func NewMu(spki []byte) (Mu, error) {
-	parsed, _ := mldsax509.ParsePKIXPublicKey(spki)
+	parsed, _ := x509.ParsePKIXPublicKey(spki)
 	public, ok := parsed.(*mldsa.PublicKey)
 	if !ok || public == nil {
 		return Mu{}, errors.New("the public key is not one of ML-DSA")

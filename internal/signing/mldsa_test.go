@@ -1,16 +1,15 @@
 package signing_test
 
 import (
+	"crypto/mldsa"
 	"crypto/sha256"
 	"crypto/sha3"
+	"crypto/x509"
 	"encoding/hex"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
-
-	"filippo.io/mldsa"
-	mldsax509 "filippo.io/mldsa/x509"
 
 	"warder/internal/signing"
 )
@@ -57,7 +56,7 @@ func TestASignatureOfMuIsOneOfTheMessage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	spki, _ := mldsax509.MarshalPKIXPublicKey(key.Public())
+	spki, _ := x509.MarshalPKIXPublicKey(key.Public())
 	for _, message := range []string{"", strings.Repeat("image", 100)} {
 		mu, err := signing.NewMu(spki)
 		if err != nil {

@@ -7,6 +7,7 @@ import (
 	"crypto/ecdsa"
 	"crypto/ed25519"
 	"crypto/elliptic"
+	"crypto/mldsa"
 	"crypto/rand"
 	"crypto/rsa"
 	_ "crypto/sha256" // for crypto.Hash.New
@@ -17,10 +18,6 @@ import (
 	"fmt"
 	"math/big"
 	"slices"
-
-	"filippo.io/mldsa"
-	"filippo.io/mldsa/mldsacrypto"
-	mldsax509 "filippo.io/mldsa/x509"
 )
 
 // Algorithm is a type of key with its signature scheme.
@@ -102,7 +99,7 @@ func (a Algorithm) Fits(public crypto.PublicKey) bool {
 
 // ParsePrivateKey parses a key in PKCS #8 that must fit the algorithm. Its error contains nothing of the key.
 func (a Algorithm) ParsePrivateKey(der []byte) (crypto.Signer, error) {
-	parsed, _ := mldsax509.ParsePKCS8PrivateKey(der)
+	parsed, _ := x509.ParsePKCS8PrivateKey(der)
 	if key, ok := parsed.(crypto.Signer); ok && a.Fits(key.Public()) {
 		return key, nil
 	}
@@ -121,7 +118,7 @@ func (a Algorithm) WithSalt(length int) (Algorithm, error) {
 // Options returns the options for [crypto.Signer.Sign].
 func (a Algorithm) Options() crypto.SignerOpts {
 	if a.IsMLDSA() {
-		return mldsacrypto.MLDSAMu
+		return crypto.MLDSAMu
 	}
 	if a.PSS {
 		return &rsa.PSSOptions{Hash: a.Hash, SaltLength: cmp.Or(a.Salt, a.Hash.Size())}

@@ -53,14 +53,9 @@ e2e-faults: demo-programs deps-test deps-s3 deps-clients
 	$(ROOT) unshare --mount $(E2E) -tags e2e,root -count 1 -p 1 -parallel 1 -v -timeout $(if $(RUN),150m,10h) \
 		-run '$(RUN)' $(or $(PKG),$(FAULT_PACKAGES))
 
-# Debian's Node.js ignores the agent as its proxy.
-WITH_NODE_24 := PATH="$(BIN)/node24/bin:$$PATH"
-
-# Run unmodified MCP servers from npm at the simulated exchange; needs micromamba.
-e2e-mcp: demo-programs deps
-	@internal/tools/install-programs $(BIN)/node24 nodejs=24
-	$(WITH_NODE_24) npm ci --prefix internal/e2e/clients/mcp --ignore-scripts --prefer-offline --no-audit --no-fund
-	$(WITH_NODE_24) $(E2E) -marked mcp -tags e2e,mcp -count 1 ./internal/e2e
+# Run unmodified MCP servers from npm at the simulated exchange.
+e2e-mcp: demo-programs deps internal/e2e/clients/mcp/node_modules/.package-lock.json
+	$(E2E) -marked mcp -tags e2e,mcp -count 1 ./internal/e2e
 
 # Build a release twice, install it and run it, as root; SHORT=1 uses the build cache.
 e2e-release-test: deps deps-release

@@ -5,14 +5,14 @@ import (
 	"errors"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
-	"warder/internal/testkit/virtualtime"
 	"warder/internal/wait"
 )
 
 func TestSleepEndsAfterItsDurationOrWithItsContext(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
 		ctx, cancel := context.WithTimeout(t.Context(), 90*time.Second)
 		defer cancel()
@@ -26,7 +26,7 @@ func TestSleepEndsAfterItsDurationOrWithItsContext(t *testing.T) {
 }
 
 func TestRepeatStepsAtOnceOnChangesAndInEachInterval(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
 		ctx, cancel := context.WithTimeout(t.Context(), 150*time.Second)
 		defer cancel()
@@ -51,7 +51,7 @@ func TestRepeatReturnsTheErrorOfAStep(t *testing.T) {
 }
 
 func TestOnEachStepsOnceForEachSignalUntilItsContextEnds(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		signals, steps := make(chan int, 2), 0

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"testing"
+	"testing/synctest"
 	"time"
 
-	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keyring"
 	"warder/keystore/kv"
 )
@@ -120,7 +120,7 @@ func TestStaleKeyIsRetriedWithNewKeyring(t *testing.T) {
 		}, 16, kv.ErrStaleKey},
 	} {
 		t.Run(name, func(t *testing.T) {
-			virtualtime.Test(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				db, log, held := openDB(t)
 				n := node{db: db, keys: held, first: held.ring.Load()}
 				n.second = withNewKey(t, n.first)
@@ -148,7 +148,7 @@ func TestStaleKeyIsRetriedWithNewKeyring(t *testing.T) {
 // TestWaitForNewKeyringEndsWithContext cancels the context of a change that waits for a new keyring. The error must say that
 // the change was not made.
 func TestWaitForNewKeyringEndsWithContext(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		db, log, held := openDB(t)
 		next := withNewKey(t, held.ring.Load())
 		update(t, db, func(tx *kv.Tx) { tx.SetMinDataKeyID(next.ActiveKeyID()) })

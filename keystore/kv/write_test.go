@@ -15,7 +15,6 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
 )
@@ -204,7 +203,7 @@ func keyringBatch(sealed string) kv.Batch {
 // TestKeyringIsOnDiskBeforeItIsVisible changes the keyring while another change waits in the write buffer.
 func TestKeyringIsOnDiskBeforeItIsVisible(t *testing.T) {
 	dir := keystoretest.TempDir(t)
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		var s *kv.Store
 		writing := false
 		s, err := kv.OpenStore(kv.StoreConfig{Dir: dir, Free: func(string) (uint64, error) {
@@ -238,7 +237,7 @@ func TestKeyringIsOnDiskBeforeItIsVisible(t *testing.T) {
 // immediately. That change must fail too.
 func TestNoChangeIsWrittenWithoutEarlierOnes(t *testing.T) {
 	dir := keystoretest.TempDir(t)
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		full := false
 		s, err := kv.OpenStore(kv.StoreConfig{Dir: dir, Free: func(string) (uint64, error) {
 			if full {
@@ -268,7 +267,7 @@ func TestNoChangeIsWrittenWithoutEarlierOnes(t *testing.T) {
 // must wait for the disk.
 func TestChangeDuringTheLastFlushIsWritten(t *testing.T) {
 	dir := keystoretest.TempDir(t)
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		var s *kv.Store
 		var ending atomic.Bool
 		var late sync.WaitGroup
@@ -304,7 +303,7 @@ func TestChangeDuringTheLastFlushIsWritten(t *testing.T) {
 // the first change would go unnoticed.
 func TestMarkCountsOnlyWrittenChanges(t *testing.T) {
 	dir := keystoretest.TempDir(t)
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		var duringWrite func()
 		s, err := kv.OpenStore(kv.StoreConfig{Dir: dir, Free: func(string) (uint64, error) {
 			if change := duringWrite; change != nil {
@@ -335,7 +334,7 @@ func TestMarkCountsOnlyWrittenChanges(t *testing.T) {
 // version, and an older view the previous one.
 func TestViewsDuringFlush(t *testing.T) {
 	dir := keystoretest.TempDir(t)
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		var duringWrite func()
 		s, err := kv.OpenStore(kv.StoreConfig{Dir: dir, Free: func(string) (uint64, error) {
 			if check := duringWrite; check != nil {
@@ -381,7 +380,7 @@ func TestViewsDuringFlush(t *testing.T) {
 // TestWriteBufferIsLimited blocks the disk. After some megabytes, Apply must wait for it.
 func TestWriteBufferIsLimited(t *testing.T) {
 	dir := keystoretest.TempDir(t)
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		release := make(chan struct{})
 		var blocked atomic.Bool
 		s, err := kv.OpenStore(kv.StoreConfig{Dir: dir, Free: func(string) (uint64, error) {

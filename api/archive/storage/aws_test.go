@@ -11,12 +11,12 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 
 	"github.com/minio/minio-go/v7"
 
 	"warder/api/archive/storage"
 	"warder/internal/testkit/usertexttest"
-	"warder/internal/testkit/virtualtime"
 )
 
 // cloud responds to all HTTP requests of the process, so that none opens a socket. It records their hosts and access keys.
@@ -209,7 +209,7 @@ func TestFailureIsFinal(t *testing.T) {
 		{"ENDPOINT_URL=http://localhost" + keys, "closed?region=eu-west-1", "localhost=FILE; .*host is from AWS_ENDPOINT_URL"},
 		{keys, "ipv6?region=eu-west-1", `(ipv6.s3.eu-west-1.amazonaws.com=FILE ?)+; .*unreachable`},
 	} {
-		virtualtime.Test(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			newCloud(t, c.variables).want(t, storage.Config{Location: "s3://" + c.bucket}, c.want)
 		})
 	}

@@ -3,9 +3,8 @@ package botagent
 import (
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
-
-	"warder/internal/testkit/virtualtime"
 )
 
 func TestABotThatIgnoresTheProxyGetsOneWarning(t *testing.T) {
@@ -16,7 +15,7 @@ func TestABotThatIgnoresTheProxyGetsOneWarning(t *testing.T) {
 	}{
 		"it runs on": {time.Hour, false, 1, 1}, "it ends at once": {time.Second, false, 0, 1}, "it uses the agent": {time.Hour, true, 0, 0},
 	} {
-		virtualtime.Test(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			var warnings atomic.Int32
 			end := warnIfUnused(func() bool { return c.isUsed }, func(string) { warnings.Add(1) })
 			time.Sleep(c.runs)

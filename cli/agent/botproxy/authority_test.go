@@ -4,14 +4,13 @@ import (
 	"crypto/x509"
 	"os"
 	"testing"
+	"testing/synctest"
 	"time"
-
-	"warder/internal/testkit/virtualtime"
 )
 
 // TestBotTrustsTheAgentForDecades verifies the agent's certificates with a copy of the CA file from the first day.
 func TestBotTrustsTheAgentForDecades(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		const host = "api.broker.example"
 		s, err := openStore(t.TempDir(), "bot")
 		if err != nil {

@@ -18,7 +18,6 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/testkit/virtualtime"
 )
 
 func FuzzParseTarget(f *testing.F) {
@@ -65,7 +64,7 @@ func FuzzFindLease(f *testing.F) {
 
 // TestLeasesInUseAreRenewed lets a bot use one lease daily, and another one only once.
 func TestLeasesInUseAreRenewed(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		const ttl = 72 * time.Hour
 		renewals := map[string][]time.Duration{} // how long the lease was still valid
 		expires := map[string]time.Time{}
@@ -119,7 +118,7 @@ func TestLeasesInUseAreRenewed(t *testing.T) {
 // The bot's machine can be switched off at any moment, and its agent with it.
 func TestLeaseOutlastsEveryUseByItsTTL(t *testing.T) {
 	for _, ttl := range []time.Duration{10 * time.Minute, 72 * time.Hour, 30 * 24 * time.Hour} {
-		virtualtime.Test(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			var expires time.Time
 			renewals := 0
 			l := newLeaseRenewer(ttl, nil)

@@ -5,9 +5,8 @@ import (
 	"net"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
-
-	"warder/internal/testkit/virtualtime"
 )
 
 // exchange sends bytes to an agent's HTTP server, and returns what the server sends until it closes the connection.
@@ -31,7 +30,7 @@ func TestSilentClientIsDisconnected(t *testing.T) {
 		"": idleTimeout, "\r\n": idleTimeout, "GET / HT": headerTimeout,
 		"POST /x/api.broker.test/" + halfABody: bodyTimeout, "POST /x/other.test/" + halfABody: bodyTimeout,
 	} {
-		virtualtime.Test(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			start := time.Now()
 			if exchange(t, refused+sent); time.Since(start).Truncate(time.Second) != want {
 				t.Errorf("after %q, the connection stayed open for %s, want %s", sent, time.Since(start), want)
@@ -41,7 +40,7 @@ func TestSilentClientIsDisconnected(t *testing.T) {
 }
 
 func TestLongHeadersAreRefused(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		if got := exchange(t, "GET / HTTP/1.1\r\nHost: localhost\r\nA: "+strings.Repeat("a", 2*maxHeader)+"\r\n\r\n"); !strings.HasPrefix(got, "HTTP/1.1 431 ") {
 			t.Errorf("the agent answered %.80q", got)
 		}
@@ -50,7 +49,7 @@ func TestLongHeadersAreRefused(t *testing.T) {
 }
 
 func TestAnnouncedLongBodyIsRefusedUnread(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		got := exchange(t, "POST /x/api.broker.test/ HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1000000000\r\n\r\nabc")
 		if !strings.HasPrefix(got, "HTTP/1.1 413 ") || !strings.Contains(got, "longer than 8 MiB") {
 			t.Errorf("the agent answered %q", got)

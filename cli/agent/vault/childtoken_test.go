@@ -5,14 +5,14 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/cli/agent/vault"
-	"warder/internal/testkit/virtualtime"
 )
 
 func TestAChildTokenEndsAndNeverShowsItsParent(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		// Each call meets a new server, as after a restart. It returns the token that the answer hands out.
 		call := func(token, path, body string, wantStatus int) string {
 			t.Helper()

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -20,7 +21,6 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/agent/vault"
-	"warder/internal/testkit/virtualtime"
 	"warder/internal/vaultorigin"
 )
 
@@ -97,7 +97,7 @@ func (f *folder) List(ctx context.Context, _, _, _ string) (keys []string, err e
 
 // withFolder runs a test in virtual time, which begins on 2000-01-01. expect returns how long the answer has taken.
 func withFolder(t *testing.T, test func(f *folder, expect func(path, pattern string) time.Duration)) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		f, server := &folder{paths: map[string]string{"shop/a": "a", "shop/b": "b", "shop/c": "c"}, refused: map[string]bool{}}, vault.NewServer("the-token")
 		if err := server.Mount("secret", &vault.KV{Credentials: f, Folders: map[string]string{"": "shop"}, MaxAge: time.Hour}); err != nil {
 			t.Fatal(err)

@@ -3,7 +3,7 @@ package apply
 import (
 	"slices"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	warderv1 "warder/api/warder/v1"
 )

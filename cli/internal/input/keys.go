@@ -9,8 +9,6 @@ import (
 	"encoding/pem"
 	"strings"
 
-	mldsax509 "filippo.io/mldsa/x509"
-
 	"warder/cli/internal/failure"
 	"warder/internal/usertext"
 )
@@ -88,7 +86,7 @@ func (r *Reader) ReadPrivateKey(path string) (crypto.Signer, error) {
 		if strings.Contains(block.Type+block.Headers["Proc-Type"], "ENCRYPTED") {
 			return nil, failure.New("pipe it in, and give - as the file: openssl pkey -in "+path, "private key %s is encrypted", path)
 		}
-		parsed, err := mldsax509.ParsePKCS8PrivateKey(block.Bytes)
+		parsed, err := x509.ParsePKCS8PrivateKey(block.Bytes)
 		if err != nil && strings.Contains(err.Error(), "ML-DSA") { // OpenSSL also writes the expanded key by default
 			return nil, failure.New("pipe it in, and give - as the file: openssl pkey -provparam ml-dsa.output_formats=seed-only -in "+path,
 				"the ML-DSA key in %s must consist of only its seed", path)

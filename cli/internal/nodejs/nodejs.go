@@ -25,7 +25,7 @@ func ProxyWarning(ctx context.Context, searchPath string) string {
 			return ""
 		}
 		return fmt.Sprintf("%s is Node %d.%d, which ignores the proxy: a server that runs on it calls the exchange directly, which rejects the lease; "+
-			"install Node 24, or see docs/reference/libraries.md#other-servers", program, major, minor)
+			"install Node 26, or see docs/reference/libraries.md#other-servers", program, major, minor)
 	}
 	return ""
 }

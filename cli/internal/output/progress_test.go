@@ -3,14 +3,14 @@ package output_test
 import (
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/cli/internal/output"
-	"warder/internal/testkit/virtualtime"
 )
 
 func TestOnlyALongSearchAtATerminalShowsItsProgress(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		for isTerminal, want := range map[bool]string{true: "searching the audit logs: 70 of 300 records\n", false: ""} {
 			var stderr strings.Builder
 			progress := (&output.Printer{Stderr: &stderr}).NewSearchProgress(isTerminal)

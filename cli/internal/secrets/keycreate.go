@@ -1,10 +1,10 @@
 package secrets
 
 import (
+	"crypto/x509"
 	"slices"
 	"strings"
 
-	mldsax509 "filippo.io/mldsa/x509"
 	"github.com/spf13/cobra"
 
 	warderv1 "warder/api/warder/v1"
@@ -130,7 +130,7 @@ numbers, so existing ciphertext still decrypts. Repeat the command after Vault h
 			} else if !slices.Contains(fitting, o.algorithm) {
 				return failure.New("give --algorithm "+strings.Join(fitting, " or "), "--algorithm is missing, or does not fit the key")
 			}
-			der, err := mldsax509.MarshalPKCS8PrivateKey(key)
+			der, err := x509.MarshalPKCS8PrivateKey(key)
 			if err != nil {
 				return err
 			}

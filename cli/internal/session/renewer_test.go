@@ -5,9 +5,8 @@ import (
 	"crypto/x509"
 	"errors"
 	"testing"
+	"testing/synctest"
 	"time"
-
-	"warder/internal/testkit/virtualtime"
 )
 
 // renewals simulates a certificate in virtual time and records its renewals.
@@ -44,7 +43,7 @@ func (r *renewals) renewer() *Renewer {
 // minute.
 func TestCertificatesAreRenewedInTime(t *testing.T) {
 	for _, life := range []time.Duration{30 * 24 * time.Hour, time.Hour, time.Minute} {
-		virtualtime.Test(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			r := &renewals{life: life}
 			ctx, cancel := context.WithTimeout(t.Context(), 20*life)
 			defer cancel()
@@ -66,7 +65,7 @@ func TestCertificatesAreRenewedInTime(t *testing.T) {
 // TestRenewalSucceedsAfterAnOutage makes the cluster unreachable until one day before the certificate expires. The renewer must keep
 // trying and renew it then.
 func TestRenewalSucceedsAfterAnOutage(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		r := &renewals{life: 30 * 24 * time.Hour}
 		back := time.Now().Add(29 * 24 * time.Hour)
 		r.down = func() bool { return time.Now().Before(back) }
@@ -82,7 +81,7 @@ func TestRenewalSucceedsAfterAnOutage(t *testing.T) {
 }
 
 func TestTheRenewerStopsWhenTheCertificateExpires(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		r := &renewals{life: time.Hour, down: func() bool { return true }}
 		began := time.Now()
 		if err := r.renewer().run(t.Context()); err == nil || time.Since(began) > time.Hour+5*time.Minute {
@@ -92,7 +91,7 @@ func TestTheRenewerStopsWhenTheCertificateExpires(t *testing.T) {
 }
 
 func TestAgentSignsInAgainAfterALongOutage(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
 		simulated := renewals{life: time.Hour, down: func() bool { return time.Since(start) < 3*time.Hour }}
 		r := simulated.renewer()
@@ -106,7 +105,7 @@ func TestAgentSignsInAgainAfterALongOutage(t *testing.T) {
 }
 
 func TestAMachineRenewsWithinAMinuteOfWaking(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		simulated := renewals{life: 30 * 24 * time.Hour}
 		r, wakes := simulated.renewer(), time.Now().Add(time.Second)
 		r.clock = func() time.Time {
@@ -127,7 +126,7 @@ func TestAFastClockNeitherRepeatsNorStopsRenewals(t *testing.T) {
 	const life = 24 * time.Hour
 	for _, ahead := range []time.Duration{20 * time.Hour, 400 * life} {
 		for _, correctedAfter := range []time.Duration{time.Hour, 10 * life} {
-			virtualtime.Test(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				simulated := renewals{life: life}
 				r, start := simulated.renewer(), time.Now()
 				r.AfterExpiry = true

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"warder/daemon/alerts/uptime"
-	"warder/internal/testkit/virtualtime"
 )
 
 type node struct {
@@ -114,7 +113,7 @@ func TestOutages(t *testing.T) {
 		}, "crashed", 3 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
-			virtualtime.Test(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				n := &node{t: t, dir: t.TempDir()}
 				n.start()
 				c.happen(n)

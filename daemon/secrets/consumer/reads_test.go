@@ -9,7 +9,6 @@ import (
 	"warder/daemon/core/authorization/identity"
 	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"
-	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keystoretest"
 )
 
@@ -45,7 +44,7 @@ func FuzzHeader(f *testing.F) {
 // A caller can disconnect while its audit record is written. A read that ended twice would also end another one, or crash the node.
 func TestCancelledReadEndsOnce(t *testing.T) {
 	db, _ := keystoretest.Open(t)
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		defer func() {
 			if cause := recover(); cause != nil {
 				t.Errorf("the end of a cancelled read panics: %v", cause)

@@ -11,8 +11,6 @@ import (
 	"io"
 	"time"
 
-	mldsax509 "filippo.io/mldsa/x509"
-
 	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/custody/backup"
 	"warder/hsm"
@@ -62,10 +60,10 @@ func (k *Keys) NewPair(ctx context.Context, spec Spec, pkcs8 []byte) (Pair, erro
 }
 
 func (p *Pair) encode(private crypto.Signer) (err error) {
-	if p.public, err = mldsax509.MarshalPKIXPublicKey(private.Public()); err != nil {
+	if p.public, err = x509.MarshalPKIXPublicKey(private.Public()); err != nil {
 		return fmt.Errorf("encode a public key: %w", err)
 	}
-	der, err := mldsax509.MarshalPKCS8PrivateKey(private)
+	der, err := x509.MarshalPKCS8PrivateKey(private)
 	p.material = keystore.NewSecret(der)
 	return err
 }

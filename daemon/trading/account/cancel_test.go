@@ -6,9 +6,9 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"warder/daemon/trading/account"
-	"warder/internal/testkit/virtualtime"
 )
 
 func TestCancelOpenCancelsEveryList(t *testing.T) {
@@ -48,7 +48,7 @@ func TestCancelOpenFindsTheLastOrderOfAStrategy(t *testing.T) {
 
 // A list that lags must not make Warder use up the rate limit with one request for each order.
 func TestCancelOpenWaitsForAListThatLags(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		open := orders("A-B", "1", "2")
 		c, e := newClient(t, answers{"/read/open": {open, open, open, `[]`}})
 		if _, err := c.CancelOpen(t.Context(), account.Filter{}); err != nil {
@@ -59,7 +59,7 @@ func TestCancelOpenWaitsForAListThatLags(t *testing.T) {
 }
 
 func TestCancelOpenWaitsWhileTheListGetsShorter(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		ids, grids := strings.Fields("1 2 3 4 5 6 7 8 9"), []string{}
 		for ; len(ids) > 0; ids = ids[1:] {
 			grids = append(grids, `{"`+strings.Join(ids, `":{"symbol":"B","kind":"x"},"`)+`":{"symbol":"B","kind":"x"}}`)
@@ -99,7 +99,7 @@ func TestCancelOpenReportsWhatStaysOpen(t *testing.T) {
 		"single ones at last": {answers{"/read/open": {orders("A-B", "1")}}, "still open", `/cancel {"symbol":"A-B","ids":["1"]}`},
 	} {
 		t.Run(name, func(t *testing.T) {
-			virtualtime.Test(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				c, e := newClient(t, test.answers)
 				_, err := c.CancelOpen(t.Context(), account.Filter{})
 				wantError(t, err, test.says)

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/daemon/exchange/broker"
@@ -19,7 +20,6 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/exchange/wire"
 	"warder/daemon/trading/account"
-	"warder/internal/testkit/virtualtime"
 )
 
 func TestOpenOrderHasAllFacts(t *testing.T) {
@@ -143,7 +143,7 @@ func TestMarketWithoutAccessIsEmptyUnlessAllAre(t *testing.T) {
 }
 
 func TestListsAreReadAtTheSameTime(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c, e := newClient(t, nil)
 		var arrived sync.WaitGroup
 		arrived.Add(2)

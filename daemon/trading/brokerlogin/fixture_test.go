@@ -21,7 +21,6 @@ import (
 	"warder/daemon/trading/brokerlogin"
 	"warder/daemon/trading/exchangekey"
 	"warder/internal/testkit/stubexchange"
-	"warder/internal/testkit/virtualtime"
 	"warder/keystore"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
@@ -70,7 +69,7 @@ type node struct {
 func inCluster(t *testing.T, profile string, test func(*testing.T, *cluster)) {
 	builtin, err := catalog.Builtin()
 	must(t, err)
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := &cluster{t: t, profile: profile, key: stubexchange.Key{ID: "real-client-id", Secret: "real+secret/1=", Passphrase: "real-user"}}
 		c.db, c.log = keystoretest.Open(t)
 		c.credentials = exchangekey.New(c.db, builtin)

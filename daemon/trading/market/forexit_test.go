@@ -7,15 +7,15 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/trading/market"
-	"warder/internal/testkit/virtualtime"
 )
 
 func TestExitGetsAPriceFromTheExitsShare(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		e := &exchanges{Prices: market.New(market.Config{Logger: slog.New(slog.DiscardHandler), Fetch: func(ctx context.Context, _ string) ([]byte, time.Time, error) {
 			if !market.IsForExit(ctx) {
 				return nil, time.Time{}, fmt.Errorf("nearly used up: %w", &ratelimit.LimitedError{RetryAfter: time.Minute})
@@ -37,7 +37,7 @@ func TestExitGetsAPriceFromTheExitsShare(t *testing.T) {
 
 func TestPricesReturnWithinASecondAfterTheRateLimit(t *testing.T) {
 	for _, length := range []time.Duration{1500 * time.Millisecond, 20 * time.Second, 2 * time.Minute} {
-		virtualtime.Test(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			end := time.Now().Add(length)
 			e := &exchanges{Prices: market.New(market.Config{Logger: slog.New(slog.DiscardHandler), Fetch: func(context.Context, string) ([]byte, time.Time, error) {
 				if wait := time.Until(end); wait > time.Minute { // the longest case begins with failures of the exchange
@@ -60,7 +60,7 @@ func TestPricesReturnWithinASecondAfterTheRateLimit(t *testing.T) {
 }
 
 func TestAPriceIsRenewedAtMostOnceASecond(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		api, m := &publicAPI{body: keyedPrices}, keyedMarket()
 		m.Ticker.Refresh = 5 * time.Second
 		prices := runPrices(t, api)

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/daemon/exchange/catalog"
@@ -20,7 +21,6 @@ import (
 	"warder/daemon/exchange/wire"
 	"warder/daemon/trading/market"
 	"warder/internal/testkit/stubexchange"
-	"warder/internal/testkit/virtualtime"
 )
 
 // roundTrip is how long an exchange needs for a response.
@@ -189,7 +189,7 @@ func TestValue(t *testing.T) {
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			order := parse(t, c.profile, c.target, c.body)
-			virtualtime.Test(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				e := open(t)
 				for _, symbol := range symbols {
 					e.SetPrice(symbol, "50000")
@@ -206,7 +206,7 @@ func TestValue(t *testing.T) {
 // Only the first order waits for the price. An order never has an old price: if the exchange does not answer, the order has no value.
 func TestPricesAreFresh(t *testing.T) {
 	order := binance(t, "side=BUY&type=MARKET&quantity=1")
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		e := open(t)
 		value := func(want int64, wait time.Duration) {
 			t.Helper()
@@ -257,7 +257,7 @@ func TestRateOfRequests(t *testing.T) {
 	for i := range orders {
 		orders[i] = parse(t, "bybit", "api.bybit.com/v5/order/create", fmt.Sprintf(`{"category":"spot","symbol":"C%dUSDT","side":"Sell","orderType":"Market","qty":"2"}`, i))
 	}
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		e := open(t)
 		for _, order := range orders {
 			e.SetPrice(order.Symbol, "1")
@@ -277,7 +277,7 @@ func TestRateOfRequests(t *testing.T) {
 // An order that comes before the node reads prices must not keep later ones from getting a price.
 func TestOrderBeforeRun(t *testing.T) {
 	order := binance(t, "side=BUY&type=MARKET&quantity=1")
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		e := newExchanges(t)
 		e.SetPrice("BTCUSDT", "100")
 		if got, err := e.Value(t.Context(), order, money.Amount{}); !errors.Is(err, market.ErrUnknown) {
@@ -293,7 +293,7 @@ func TestOrderBeforeRun(t *testing.T) {
 // A response from a cache can be older than the request.
 func TestCachedPricesAreOld(t *testing.T) {
 	order := binance(t, "side=BUY&type=MARKET&quantity=1")
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		e := open(t)
 		e.SetPrice("BTCUSDT", "100")
 		e.age = 5 * time.Second
@@ -312,7 +312,7 @@ func TestContractsAreFetchedAgain(t *testing.T) {
 		return parse(t, "okx", "www.okx.com/api/v5/trade/order", fmt.Sprintf(`{"instId":%q,"tdMode":"cross","side":"buy","ordType":"limit","px":"100","sz":"1"}`, symbol))
 	}
 	known, unknown := order("BTC-USDT-SWAP"), order("NEW-USDT-SWAP")
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		e := open(t)
 		check := func(o trade.OrderFacts, isKnown bool, requests int) {
 			t.Helper()
@@ -350,7 +350,7 @@ func TestDeviation(t *testing.T) {
 		"side=BUY&price=100000000000&" + limitOrder:                                       math.MaxInt64,
 	} {
 		order := binance(t, params)
-		virtualtime.Test(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			e := open(t)
 			e.SetPrice("BTCUSDT", "100")
 			if got, err := e.Deviation(t.Context(), order); err != nil || got.Units() != want {
@@ -386,7 +386,7 @@ func TestTrailingStopWithLimitHasNoDeviation(t *testing.T) {
 	} {
 		path, params, _ := strings.Cut(target, "?")
 		order := parse(t, "binance", "api.binance.com/api/v3/"+path, "symbol=BTCUSDT&"+params)
-		virtualtime.Test(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			e := open(t)
 			e.SetPrice("BTCUSDT", "100")
 			_, err := e.Deviation(t.Context(), order)
@@ -403,7 +403,7 @@ func TestUnusualPrices(t *testing.T) {
 	for price, want := range map[string]int64{
 		"0": 0, "-1": 0, "": 0, "NaN": 0, "1e999999999": 0, "0x10": 0, "1/3": 0, "1e-3": 1e8, "0.000000000001": 1, "1e30": math.MaxInt64, "92233720368": math.MaxInt64,
 	} {
-		virtualtime.Test(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			e := open(t)
 			e.SetPrice("BTCUSDT", price)
 			if got, err := e.Value(t.Context(), order, money.Amount{}); got.Units() != want || errors.Is(err, market.ErrUnknown) != (want == 0) {

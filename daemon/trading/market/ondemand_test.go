@@ -3,14 +3,13 @@ package market_test
 import (
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
-
-	"warder/internal/testkit/virtualtime"
 )
 
 // Some brokers allow 30 reads in a minute, which polling alone would use up.
 func TestPricesOnDemand(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		api, m := &publicAPI{body: keyedPrices}, keyedMarket()
 		m.Ticker.OnDemand, m.Ticker.Refresh = true, 5*time.Second
 		prices := runPrices(t, api)

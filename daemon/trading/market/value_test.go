@@ -8,12 +8,12 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/market"
-	"warder/internal/testkit/virtualtime"
 )
 
 // publicAPI answers every request for prices with the same body, and notes when the requests arrive.
@@ -124,7 +124,7 @@ func TestValueAndDeviationOfPartsAndTriggers(t *testing.T) {
 		{"the same take-profit for a changed order", coins("buy", "80", with(coins("sell", "90", when(rises, "90"))), func(o *trade.OrderFacts) { o.Amends = true }), 160, 10},
 		{"a stop that is attached to an alternative", coins("buy", "90", or(coins("buy", "100", with(coins("sell", "50"))))), 200, 50},
 	}
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		prices := runPrices(t, &publicAPI{body: keyedPrices})
 		for _, c := range cases {
 			value, err := prices.Value(t.Context(), c.order, money.FromUnits(5*percent))
@@ -139,7 +139,7 @@ func TestValueAndDeviationOfPartsAndTriggers(t *testing.T) {
 func TestSaleWithoutAMarketPrice(t *testing.T) {
 	stated := func(o *trade.OrderFacts) { o.Notional = money.Int(2) }
 	noMarket := func(o *trade.OrderFacts) { o.Market = nil }
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		prices := runPrices(t, &publicAPI{body: "{}"})
 		for _, c := range []struct {
 			name            string
@@ -171,7 +171,7 @@ func TestCheapCoinsAreRoundedOnce(t *testing.T) {
 		`"side":"sell","amount":"5000000000000","type":"market"}`:       3000,
 	} {
 		order := parse(t, "gate", "api.gateio.ws/api/v4/spot/orders", `{"currency_pair":"CHEAP_USDT",`+body)
-		virtualtime.Test(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			value, err := runPrices(t, &publicAPI{body: `[{"last":"0.0000000006"}]`}).Value(t.Context(), order, money.Amount{})
 			checkResult(t, body, value, err, want)
 		})
@@ -180,7 +180,7 @@ func TestCheapCoinsAreRoundedOnce(t *testing.T) {
 
 func TestWorthAndPrice(t *testing.T) {
 	contracts := func(o *trade.OrderFacts) { o.QtyInCoins = false }
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		prices := runPrices(t, &publicAPI{body: keyedPrices})
 		for _, c := range []struct {
 			name  string
@@ -207,7 +207,7 @@ func TestWorthAndPrice(t *testing.T) {
 // A broker that reports errors with the status 200 keeps its last price while that is fresh, and gets fewer and fewer requests.
 func TestBackOffAfterErrors(t *testing.T) {
 	for _, failure := range []string{`{"error":["Too many requests"],"result":{"COIN":{"last":"1"}}}`, `{"error":[],"result":{}}`} {
-		virtualtime.Test(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			api := &publicAPI{body: keyedPrices}
 			prices := runPrices(t, api)
 			check := func(name, symbol string, want float64) {
@@ -247,7 +247,7 @@ func (n credentialName) String() string { return string(n) }
 func TestPricesThatNeedAKey(t *testing.T) {
 	shares := keyedMarket()
 	shares.Ticker.NeedsKey, shares.Ticker.Refresh = true, 3*time.Second
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		public, private := &publicAPI{body: keyedPrices}, &publicAPI{body: keyedPrices}
 		prices := runPrices(t, public)
 		price, err := prices.Price(t.Context(), shares, "COIN")
@@ -290,7 +290,7 @@ func TestPendingOrderIsValuedAfterItsWorkingOrder(t *testing.T) {
 		"pendingSide=BUY&pendingType=STOP_LOSS&pendingStopPrice=210":   210,
 	} {
 		orders := parseAll(t, "binance", "api.binance.com/api/v3/orderList/oto", working+pending)
-		virtualtime.Test(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			e := open(t)
 			e.SetPrice("BTCUSDT", "100")
 			if got, err := e.Value(t.Context(), orders[1], money.Amount{}); err != nil || got != money.Int(want) {

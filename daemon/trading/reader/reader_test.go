@@ -18,7 +18,6 @@ import (
 	"warder/daemon/trading/market"
 	"warder/daemon/trading/reader"
 	"warder/internal/testkit/memnet"
-	"warder/internal/testkit/virtualtime"
 )
 
 var errDown = errors.New("the exchange is down")
@@ -113,7 +112,7 @@ func TestShareServesOnlyFreshAnswers(t *testing.T) {
 }
 
 func TestASharedReadOutlastsItsCallerButNotItsDeadline(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		for longest, want := range map[time.Duration]time.Duration{time.Second: time.Second, time.Hour: time.Minute} {
 			began := time.Now()
 			caller, leave := context.WithTimeout(t.Context(), time.Minute)
@@ -129,7 +128,7 @@ func TestASharedReadOutlastsItsCallerButNotItsDeadline(t *testing.T) {
 }
 
 func TestAnExitPassesAFullQueue(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		e, r := open()
 		var callers sync.WaitGroup
 		var reads, busy atomic.Int32

@@ -13,7 +13,6 @@ import (
 	"warder/daemon/exchange/money"
 	"warder/daemon/trading/risk"
 	"warder/internal/testkit/memnet"
-	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keystoretest"
 )
 
@@ -60,7 +59,7 @@ func TestCancelRatio(t *testing.T) {
 //
 //suite:race
 func TestCancelRatioCountsAllNodes(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		db, _ := keystoretest.Open(t)
 		one, two := newNamedNode(t, db, "one"), newNamedNode(t, db, "two")
 		limitCancelRatio(t, two)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/daemon/exchange/broker"
@@ -14,7 +15,6 @@ import (
 	prices "warder/daemon/trading/market"
 	"warder/daemon/trading/reader"
 	"warder/daemon/trading/risk"
-	"warder/internal/testkit/virtualtime"
 )
 
 // slowExchange delays its reads, and the prices for the collar.
@@ -115,7 +115,7 @@ func TestAllWaitsOfAnExitShareOneDeadline(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			virtualtime.Test(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				e, n := openSlowExchange(t, c.limit)
 				r := c.prepare(e, n)
 				time.Sleep(c.idle)
@@ -131,7 +131,7 @@ func TestAllWaitsOfAnExitShareOneDeadline(t *testing.T) {
 }
 
 func TestAnExitWaitsBeyondTheDeadlineForAnAnswerThatItNeeds(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		e, n := openSlowExchange(t, risk.Limit{MaxPosition: money.Int(100)})
 		if _, err := n.Halts.Halt(t.Context(), risk.Halt{ReduceOnly: true, Reason: "test"}); err != nil {
 			t.Fatal(err)
@@ -142,7 +142,7 @@ func TestAnExitWaitsBeyondTheDeadlineForAnAnswerThatItNeeds(t *testing.T) {
 }
 
 func TestAnEntryAfterAClosedPositionWaitsForTheWholeReading(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		e, n := openSlowExchange(t, risk.Limit{MaxPosition: money.Int(100)})
 		e.fill(e.place(reducing(futures("sell", 10)))) // a stop at the exchange
 		time.Sleep(10 * time.Minute)

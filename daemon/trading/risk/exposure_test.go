@@ -22,7 +22,6 @@ import (
 	"warder/daemon/trading/risk"
 	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/seedtest"
-	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keystoretest"
 )
 
@@ -232,7 +231,7 @@ func TestHugeOpenOrderDoesNotDamageTheLimit(t *testing.T) {
 //
 //suite:race
 func TestFloodOfOrdersCausesOneListing(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		n, _ := exposureNodes(t)
 		var sending sync.WaitGroup
 		var busy atomic.Int32

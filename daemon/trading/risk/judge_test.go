@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/daemon/core/authorization/identity"
@@ -18,7 +19,6 @@ import (
 	"warder/internal/limitfield"
 	"warder/internal/testkit/judgetest"
 	"warder/internal/testkit/seedtest"
-	"warder/internal/testkit/virtualtime"
 )
 
 // settings describe a limit, by the flags of its fields. Lists have commas, and SYMBOL=VALUE is for one symbol.
@@ -184,7 +184,7 @@ func TestRequestsReachEachFieldOfALimit(t *testing.T) {
 	behaviourUnder := func(limit settings) judgetest.Behaviour {
 		key := fmt.Sprint(limit)
 		if known[key] == nil {
-			virtualtime.Test(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				known[key] = situation{exchange: "binance", limits: [3]settings{limit}}.open(t).observe(nil)
 			})
 		}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/daemon/core/authorization/identity"
@@ -22,7 +23,6 @@ import (
 	prices "warder/daemon/trading/market"
 	"warder/daemon/trading/risk"
 	"warder/internal/testkit/judgetest"
-	"warder/internal/testkit/virtualtime"
 	"warder/internal/version"
 	"warder/keystore/kv"
 )
@@ -57,7 +57,7 @@ type world struct {
 // try makes each change that the judge finds neutral, and returns what it admits besides exits, by the change's index.
 func (s situation) try(t *testing.T, changes ...limitChange) map[int][]string {
 	gains := map[int][]string{}
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := s.open(t)
 		before := w.observe(nil)
 		var neutral []int

@@ -12,7 +12,6 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
 	"warder/internal/testkit/memnet"
-	"warder/internal/testkit/virtualtime"
 )
 
 const byLossLimit = "the daily loss"
@@ -199,7 +198,7 @@ func TestLossDuringAHalt(t *testing.T) {
 //
 //suite:race
 func TestRunningNode(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		e, _ := openExchange(t)
 		e.now = time.Now
 		n, other := e.node(), e.node()

@@ -17,7 +17,6 @@ import (
 	"warder/daemon/trading/risk"
 	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/seedtest"
-	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
 )
@@ -416,7 +415,7 @@ func TestReleaseAfterTheLimitWasReplaced(t *testing.T) {
 //
 //suite:race
 func TestIdleNodeReturnsItsPart(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		db, log := keystoretest.Open(t)
 		one, two := newNode(t, db), newNamedNode(t, db, "two")
 		limitRates(t, one, map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(100)})

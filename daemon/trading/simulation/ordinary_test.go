@@ -7,13 +7,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
 	"warder/internal/testkit/seedtest"
-	"warder/internal/testkit/virtualtime"
 )
 
 // ordinaryBot sends only orders that fit its budget. Its quantities are in coins, whose price stays near 100.
@@ -41,7 +41,7 @@ func TestOrdinaryDay(t *testing.T) {
 }
 
 func tradeForADay(t *testing.T, account string, round func(*ordinaryBot), lag time.Duration) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC)))
 		h := history{setup: setup{Account: account, Fees: "quote", Turnover: 1e8, Loss: 50_000, Drawdown: 50_000}}
 		b := &ordinaryBot{world: newWorld(t.Context(), h, t.TempDir()), random: seedtest.Rand(t)}

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/daemon/core/authorization/identity"
@@ -19,7 +20,6 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/bot"
 	"warder/daemon/trading/risk"
-	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
 )
@@ -130,7 +130,7 @@ type runOptions struct {
 // run plays a history, lets all faults end, and checks what is left.
 func run(t *testing.T, h history, options runOptions) (result outcome) {
 	t.Helper()
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC)))
 		w := newWorld(t.Context(), h, options.dir)
 		defer func() { result = w.outcome }()

@@ -22,7 +22,7 @@ import (
 	"testing"
 	"time"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"warder/api/client"
 	"warder/api/gateway"

@@ -21,7 +21,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"warder/api/gateway"
 	"warder/cli"

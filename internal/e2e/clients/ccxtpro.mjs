@@ -3,12 +3,9 @@
 // The argument is the run in JSON. The script prints the methods that have worked, and then waits for the end of standard input.
 import ccxt from 'ccxt'
 import assert from 'node:assert/strict'
-import { webcrypto } from 'node:crypto'
 import dns from 'node:dns'
 import http from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
-
-globalThis.crypto ??= webcrypto // Node 18 has no global crypto
 
 /**
  * @typedef {Record<string, any>} Params

@@ -2,9 +2,6 @@
 //
 //	node ccxttasks.mjs > ../../../daemon/exchange/broker/testdata/ccxt.tsv
 import ccxt from 'ccxt'
-import { webcrypto } from 'node:crypto'
-
-globalThis.crypto ??= webcrypto // Node 18 has no global crypto
 
 /** @typedef {Record<string, any>} Params */
 

@@ -4,10 +4,7 @@
 // The argument is the run in JSON. The script prints a line of JSON for each failed call, and for each step that the test must take.
 // After a step, it waits for a line on standard input.
 import ccxt from 'ccxt'
-import { webcrypto } from 'node:crypto'
 import { createInterface } from 'node:readline'
-
-globalThis.crypto ??= webcrypto // Node 18 has no global crypto
 
 /**
  * @typedef {'buy' | 'sell'} Side

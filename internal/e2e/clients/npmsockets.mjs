@@ -1,12 +1,9 @@
 // Trades with the unmodified npm packages binance and okx-api, over a WebSocket and REST. The argument is the run in JSON.
 import assert from 'node:assert/strict'
-import { webcrypto } from 'node:crypto'
 import dns from 'node:dns'
 import { once } from 'node:events'
 import binance from 'binance'
 import * as okx from 'okx-api'
-
-globalThis.crypto ??= webcrypto // Node 18 has no global crypto
 
 const { agent, lease, exchange, step, instIdCode } = JSON.parse(process.argv[2])
 // Every URL must lead to the agent, whose address needs no lookup.

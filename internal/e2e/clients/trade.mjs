@@ -2,9 +2,6 @@
 // agent, and its address. Standard input is a JSON array of accounts. For each call, the script prints a line of JSON with its result.
 import ccxt from 'ccxt'
 import { readFileSync } from 'node:fs'
-import { webcrypto } from 'node:crypto'
-
-globalThis.crypto ??= webcrypto // Node 18 has no global crypto, which ccxt needs for Coinbase
 
 const [price, entryPoint, address] = process.argv.slice(2)
 

@@ -19,11 +19,12 @@ import (
 	"net/netip"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/internal/http1"
 	"warder/internal/sockets"
-	"warder/internal/testkit/virtualtime"
+	_ "warder/internal/testkit/virtualtime" // lets programs call signal.Notify in virtual time
 )
 
 // Start is the time at which each [Test] begins: a Wednesday, while the stock markets of New York are open.
@@ -41,7 +42,7 @@ func Test(t *testing.T, test func(*testing.T)) {
 // TestAt is like [Test], but begins at another time. Pass time.Now() if another program, such as openssl, checks the test's dates.
 func TestAt(t *testing.T, start time.Time, test func(*testing.T)) {
 	t.Helper()
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(start.Round(0)))
 		n := newNetwork()
 		networks.Store(t.Name(), n)

@@ -3,10 +3,10 @@ package stubexchange_test
 import (
 	"net/http"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/internal/testkit/stubexchange"
-	"warder/internal/testkit/virtualtime"
 )
 
 const ticker = "https://fapi.binance.com/fapi/v1/ticker/price"
@@ -33,7 +33,7 @@ func wantAnswer(t *testing.T, s *stubexchange.Server, url string, want int) http
 }
 
 func TestFaultsEnd(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		s := newServer(t)
 		s.AddFault(stubexchange.Fault{Endpoints: stubexchange.Prices, Failure: stubexchange.Busy, Count: 1})
 		s.AddFault(stubexchange.Fault{Endpoints: stubexchange.Prices, Failure: stubexchange.RateLimited, Delay: 3 * time.Second, For: 3 * time.Second})
@@ -72,7 +72,7 @@ func TestKindsOfEndpoints(t *testing.T) {
 }
 
 func TestServersShareTheWeightsOfAnAddress(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		one, other, address := newServer(t), newServer(t), &stubexchange.Weights{}
 		one.Weights, other.Weights = address, address
 		address.Add(stubexchange.BinanceFutures, 2397)

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"warder/internal/testkit/stubexchange"
-	"warder/internal/testkit/virtualtime"
 )
 
 // published is an answer in JSON.
@@ -95,7 +94,7 @@ var bitcoinMarkets = []struct{ ticker, last, book, bid, ask, candles, rows strin
 }
 
 func TestPricesStandStillByDefault(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		s := newServer(t)
 		time.Sleep(time.Hour)
 		for _, m := range bitcoinMarkets {
@@ -109,7 +108,7 @@ func TestPricesStandStillByDefault(t *testing.T) {
 }
 
 func TestCandlesBooksAndTickersFollowTheMovingPrice(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		s := newServer(t)
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()
@@ -138,7 +137,7 @@ func TestCandlesBooksAndTickersFollowTheMovingPrice(t *testing.T) {
 }
 
 func TestPeriodsOfCandles(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		s, now := newServer(t), time.Now().Truncate(time.Hour)
 		hoursAgo := func(n int) int64 { return now.Add(-time.Duration(n) * time.Hour).UnixMilli() }
 		for _, c := range []struct {
@@ -160,7 +159,7 @@ func TestPeriodsOfCandles(t *testing.T) {
 }
 
 func TestFundingTiersAndErrorsOfMarketData(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		s, funded := newServer(t), float64(time.Now().Truncate(8*time.Hour).UnixMilli())
 		s.Account("binance").SetStrict()
 		for _, c := range []struct {

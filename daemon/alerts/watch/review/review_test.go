@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/daemon/alerts/watch"
@@ -27,7 +28,6 @@ import (
 	"warder/daemon/trading/account"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/stubexchange/engine"
-	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
 )
@@ -63,7 +63,7 @@ func must(t *testing.T, err error) {
 
 // at runs a test in virtual time.
 func at(t *testing.T, exchange string, test func(*testing.T, *fixture)) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(time.Date(2027, 1, 5, 15, 0, 0, 0, time.UTC))) // profiles take no time of the year 2000
 		f := &fixture{t: t, account: review.Account{Credential: handle, KeyStored: time.Now(), Symbols: []string{"BTC/USDT"}}}
 		f.db, _ = keystoretest.Open(t)

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
-	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
 )
@@ -72,7 +72,7 @@ func TestWhatAWorkloadLoosensNeedsTheApproversOfItsPermit(t *testing.T) {
 }
 
 func TestAnUpgradeGivesAStoredPermitNoPower(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		db, _ := keystoretest.Open(t)
 		store, ctx := policy.New(db, nil), t.Context()
 		record, err := json.Marshal(map[string]string{"text": readsAndRotates})
@@ -106,7 +106,7 @@ func TestAnUpgradeGivesAStoredPolicyNoPowerOverChangesOfSecrets(t *testing.T) {
 }
 
 func TestPoliciesAreWrittenTogetherOrNotAtAll(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		db, _ := keystoretest.Open(t)
 		store, ctx := policy.New(db, nil), t.Context()
 		const text = `permit (principal, action, resource);`

@@ -8,15 +8,15 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/daemon/core/authorization/token"
-	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keystoretest"
 )
 
 func TestMadeUpKeyIDsCauseFewBarriers(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		other := c.serve(t, "cluster-a", 0)
 		raw, _ := c.issue(t, newRequest())

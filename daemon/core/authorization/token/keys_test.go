@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"warder/daemon/core/authorization/token"
-	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keyring"
 )
 
@@ -133,7 +132,7 @@ func TestSealedNodeRefusesTokens(t *testing.T) {
 
 // TestOtherNodesSeeRevocationsAndNewKeys uses two services, like two nodes.
 func TestOtherNodesSeeRevocationsAndNewKeys(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		other := c.serve(t, "cluster-a", 0)
 		var running sync.WaitGroup

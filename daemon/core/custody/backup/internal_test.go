@@ -3,10 +3,10 @@ package backup
 import (
 	"bytes"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/cluster"
-	"warder/internal/testkit/virtualtime"
 )
 
 // The tests in package daemon use this package on complete nodes.
@@ -59,7 +59,7 @@ func TestJobPausesOnlyWhileItKeepsUp(t *testing.T) {
 		"many writes": {5000, 5000, time.Second, false},
 		"long job":    {500, 1, time.Hour, false},
 	} {
-		virtualtime.Test(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			var requests, entries uint64
 			j := &job{load: newLoadMeter(func() uint64 { return requests }, func() uint64 { return entries })}
 			j.begin("work", 0, bytesUnit)

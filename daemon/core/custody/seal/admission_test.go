@@ -12,18 +12,18 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/custody/seal"
-	"warder/internal/testkit/virtualtime"
 	"warder/keystore/kv"
 )
 
 // TestNodeJoinsAgainAfterALostResponse admits a node that does not receive the response. The node must be able to join again until
 // it has opened the keyring. Another HSM must not be able to take its place.
 func TestNodeJoinsAgainAfterALostResponse(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		cluster, n1 := newTestCluster(t)
 		c := cluster.newNode(t, "n2")
 		admit := func(c *testMember) (seal.JoinRequest, error) {
@@ -93,7 +93,7 @@ func TestJoinSignatureCoversEveryField(t *testing.T) {
 // TestShortRootKeyIsRefused checks that a node with a root key of 3,071 bits cannot join. The keyring is only as safe as the weakest
 // key that it is sealed to.
 func TestShortRootKeyIsRefused(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		cluster, n1 := newTestCluster(t)
 		c := cluster.newNode(t, "n2")
 		request, _ := c.joinRequestThrough(t, n1, time.Minute)
@@ -112,7 +112,7 @@ func TestShortRootKeyIsRefused(t *testing.T) {
 
 // TestExpiredJoinTokenIsRefused checks a token at its expiry time and 1 ns later.
 func TestExpiredJoinTokenIsRefused(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		cluster, n1 := newTestCluster(t)
 		request, expires := cluster.newNode(t, "n2").joinRequestThrough(t, n1, time.Minute)
 		time.Sleep(time.Until(expires))
@@ -129,7 +129,7 @@ func TestExpiredJoinTokenIsRefused(t *testing.T) {
 }
 
 func TestJoinTokenAdmitsOneNodeOnce(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		cluster, n1 := newTestCluster(t)
 		c := cluster.newNode(t, "n2")
 		good, _ := c.joinRequestThrough(t, n1, time.Minute)

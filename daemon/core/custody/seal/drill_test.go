@@ -5,13 +5,13 @@ import (
 	"crypto/rsa"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/api/recovery"
 	"warder/daemon/core/custody/seal"
 	"warder/hsm"
 	"warder/hsm/hsmtest"
-	"warder/internal/testkit/virtualtime"
 	"warder/keystore/kv"
 )
 
@@ -61,7 +61,7 @@ func (s separateCustody) ExportKEK(ctx context.Context, id hsm.KEKID, to *rsa.Pu
 }
 
 func TestDrillProofWorksOnce(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		cluster, n1 := newTestCluster(t)
 		key, setup := newRecoverySetup(t)
 		n1.setUpRecovery(t, setup)
@@ -92,7 +92,7 @@ func TestDrillProofWorksOnce(t *testing.T) {
 }
 
 func TestDrillMustOpenTheCurrentKeyring(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		cluster, n1 := newTestCluster(t)
 		key, setup := newRecoverySetup(t)
 		n1.setUpRecovery(t, setup)
@@ -110,7 +110,7 @@ func TestDrillMustOpenTheCurrentKeyring(t *testing.T) {
 }
 
 func TestDrillDetectsAWrongBackupKey(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		_, n1 := newTestCluster(t)
 		key, setup := newRecoverySetup(t)
 		setup.BackupKey[0] ^= 1
@@ -120,7 +120,7 @@ func TestDrillDetectsAWrongBackupKey(t *testing.T) {
 }
 
 func TestDrillDetectsAWrongCustodyKey(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		_, n1 := newTestCluster(t)
 		key, setup := newRecoverySetup(t)
 		n1.setUpRecovery(t, setup)
@@ -132,7 +132,7 @@ func TestDrillDetectsAWrongCustodyKey(t *testing.T) {
 }
 
 func TestDrillDoesNotDecryptTheTransportKeyForTheNode(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		_, n1 := newTestCluster(t)
 		key, setup := newRecoverySetup(t)
 		n1.setUpRecovery(t, setup)

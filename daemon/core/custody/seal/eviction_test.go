@@ -10,7 +10,6 @@ import (
 
 	"warder/daemon/core/custody/seal"
 	"warder/hsm"
-	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keyring"
 	"warder/keystore/kv"
 )
@@ -30,7 +29,7 @@ func checkNoSharedKeys(c *testMember, known *keyring.Keyring) error {
 }
 
 func TestEvictingAnUnknownNodeFails(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		_, n1 := newTestCluster(t)
 		before := n1.keeper.Epoch()
 		if err := n1.keeper.Evict(t.Context(), "n9"); !errors.Is(err, seal.ErrNoMember) {
@@ -56,7 +55,7 @@ func TestEvictionDuringRotation(t *testing.T) {
 		{seal.RotateData, seal.PhaseDistribute, "n2"}, {seal.RotateData, seal.PhaseActivate, "n3"}, {seal.RotateData, seal.PhaseDrop, "n2"},
 	} {
 		t.Run(fmt.Sprintf("%s %s %s", c.kind, c.phase, c.name), func(t *testing.T) {
-			virtualtime.Test(t, func(t *testing.T) { evictInPhase(t, c.kind, c.phase, c.name) })
+			synctest.Test(t, func(t *testing.T) { evictInPhase(t, c.kind, c.phase, c.name) })
 		})
 	}
 }
@@ -94,7 +93,7 @@ func evictInPhase(t *testing.T, kind seal.RotationKind, phase seal.Phase, name s
 // another node joins with the same name. The confirmation must not count for the new node: otherwise the new node could not join
 // again after a lost response.
 func TestEvictedNodeCannotConfirmForNewNode(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		cluster, n1 := newTestCluster(t)
 		n2 := cluster.join(t, n1, "n2")
 		pause()
@@ -128,7 +127,7 @@ func TestEvictedNodeCannotConfirmForNewNode(t *testing.T) {
 // TestNewNodeWithSameNameGetsCustodyKey evicts a member while the custody key is being wrapped for its HSM, and admits
 // another node with the same name. The new node's HSM cannot unwrap that copy of the key, so it must get one of its own.
 func TestNewNodeWithSameNameGetsCustodyKey(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		cluster, n1 := newTestCluster(t)
 		n1.stop()
 		n1.keyExports = newGate()
@@ -158,7 +157,7 @@ func TestNewNodeWithSameNameGetsCustodyKey(t *testing.T) {
 // TestConcurrentKeyringChangesAreBothKept delays an eviction by one node while another node adds a data key to the keyring. The
 // eviction must not remove that data key.
 func TestConcurrentKeyringChangesAreBothKept(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		cluster, n1 := newTestCluster(t)
 		n2 := cluster.join(t, n1, "n2")
 		cluster.join(t, n1, "n3").stop()
@@ -216,7 +215,7 @@ func TestEvictedSince(t *testing.T) {
 }
 
 func TestRotationDoesNotWaitForEvictedNode(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		cluster, n1 := newTestCluster(t)
 		n2 := cluster.join(t, n1, "n2")
 		n2.stop()
@@ -243,7 +242,7 @@ func TestRotationDoesNotWaitForEvictedNode(t *testing.T) {
 // Another node adds a data key while an eviction runs, so the eviction runs again. During that second run, the evicting node opens the new
 // keyring. It must not write the keyring that it had open before.
 func TestEvictionKeepsADataKeyThatIsAddedMeanwhile(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		cluster, n1 := newTestCluster(t)
 		n2 := cluster.join(t, n1, "n2")
 		cluster.join(t, n1, "n3").stop()

@@ -3,17 +3,17 @@ package seal_test
 import (
 	"errors"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/daemon/core/custody/seal"
 	"warder/hsm"
 	"warder/hsm/hsmtest"
-	"warder/internal/testkit/virtualtime"
 )
 
 // An HSM may log or bill each health check. One that has failed is checked more often, so that its return is noticed soon.
 func TestWorkingHSMIsCheckedOnceAMinute(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		_, n1 := newTestCluster(t)
 		before := n1.hsm.Calls("Check")
 		time.Sleep(10 * time.Minute)
@@ -32,7 +32,7 @@ func TestWorkingHSMIsCheckedOnceAMinute(t *testing.T) {
 }
 
 func TestHSMThatKeepsTheNodeSealedIsNotHealthy(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		_, n1 := newTestCluster(t)
 		n1.stop()
 		n1.hsm.Fail("RootKey", hsmtest.Fault{Err: hsm.ErrMechanism})
@@ -48,7 +48,7 @@ func TestHSMThatKeepsTheNodeSealedIsNotHealthy(t *testing.T) {
 }
 
 func TestNewNodeSaysThatItLacksTheKeyring(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		n2 := newEmptyCluster(t).newNode(t, "n2")
 		n2.start(t)
 		if time.Sleep(2 * time.Second); !errors.Is(n2.keeper.WhySealed(), seal.ErrNoKeyring) || n2.keeper.HSMError() != nil {

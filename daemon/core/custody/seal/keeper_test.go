@@ -13,7 +13,6 @@ import (
 	"warder/daemon/core/custody/seal"
 	"warder/hsm"
 	"warder/internal/testkit/seedtest"
-	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keyring"
 	"warder/keystore/kv"
 )
@@ -51,7 +50,7 @@ func TestConcurrentUnsealsLogInOnce(t *testing.T) {
 
 // TestSealWhileHSMCloses stops a node whose HSM takes long to close. Operators and requests must not wait for the HSM.
 func TestSealWhileHSMCloses(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		cluster, n1 := newTestCluster(t)
 		n2 := cluster.join(t, n1, "n2")
 		n2.stop()
@@ -114,7 +113,7 @@ func TestConcurrentUnsealsOfDifferentKeyrings(t *testing.T) {
 
 // TestOlderKeyringIsRefused writes back a sealed keyring from before an eviction. The evicted node could open it.
 func TestOlderKeyringIsRefused(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		cluster, n1 := newTestCluster(t)
 		cluster.join(t, n1, "n2").stop()
 		older, _, err := cluster.store.SealedKeyring()
@@ -155,7 +154,7 @@ func TestNodeStaysSealedIfSealedDuringUnseal(t *testing.T) {
 	for _, step := range []string{"login", "decryption"} {
 		for _, who := range []string{"operator", "keeper"} {
 			t.Run(step+" by the "+who, func(t *testing.T) {
-				virtualtime.Test(t, func(t *testing.T) { sealDuring(t, step, who) })
+				synctest.Test(t, func(t *testing.T) { sealDuring(t, step, who) })
 			})
 		}
 	}
@@ -201,7 +200,7 @@ func sealDuring(t *testing.T, step, who string) {
 // TestSealNotifiesWatchers checks that sealing a node notifies the components that keep decrypted records in memory. They must drop
 // these records.
 func TestSealNotifiesWatchers(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		_, n1 := newTestCluster(t)
 		pause()
 		watcher := n1.db.Watch(kv.K("test"))
@@ -216,7 +215,7 @@ func TestSealNotifiesWatchers(t *testing.T) {
 // TestForgedKeyringIsRefused replaces the sealed keyring by one that an attacker made and sealed to the node's public root key. An
 // attacker with access to the disk can do this.
 func TestForgedKeyringIsRefused(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		_, n1 := newTestCluster(t)
 		forged, err := keyring.New(rand.Reader)
 		if err != nil {
@@ -243,7 +242,7 @@ func TestForgedKeyringIsRefused(t *testing.T) {
 }
 
 func TestRefusedPINIsTriedOnce(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		cluster, n1 := newTestCluster(t)
 		n2 := cluster.newNode(t, "n2")
 		refused := fmt.Errorf("%w: test", hsm.ErrPINRefused)
@@ -273,7 +272,7 @@ func TestRefusedPINIsTriedOnce(t *testing.T) {
 // TestRefusedPINIsNotTriedLater checks that the keeper does not send a refused PIN again, even after hours. An HSM locks its PIN
 // after about three wrong attempts, however much time passes between them.
 func TestRefusedPINIsNotTriedLater(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		_, n1 := newTestCluster(t)
 		n1.stop()
 		for _, refused := range []error{hsm.ErrPINRefused, hsm.ErrPINLocked} {
@@ -290,7 +289,7 @@ func TestRefusedPINIsNotTriedLater(t *testing.T) {
 }
 
 func TestNodeUnsealsAfterALockout(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		_, n1 := newTestCluster(t)
 		n1.stop()
 		n1.logins.Store(0)

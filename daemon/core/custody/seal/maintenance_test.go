@@ -4,18 +4,18 @@ import (
 	"errors"
 	"strconv"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/custody/seal"
 	"warder/hsm"
-	"warder/internal/testkit/virtualtime"
 	"warder/keystore/kv"
 )
 
 // TestDataKeyIsRotatedAtItsLimit reaches the limit only with the sum of two members' encryptions.
 func TestDataKeyIsRotatedAtItsLimit(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		const limit = 200
 		cluster, n1 := newTestCluster(t)
 		n2 := cluster.join(t, n1, "n2")
@@ -44,7 +44,7 @@ func TestDataKeyIsRotatedAtItsLimit(t *testing.T) {
 }
 
 func TestExpiredJoinTokensAreDeleted(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		_, n1 := newTestCluster(t)
 		for _, ttl := range []time.Duration{time.Nanosecond, time.Nanosecond, time.Hour} {
 			if _, _, err := n1.keeper.CreateJoinToken(t.Context(), identity.Creator{}, "n2", hsm.Fingerprint{}, ttl, false); err != nil {
@@ -69,7 +69,7 @@ func TestExpiredJoinTokensAreDeleted(t *testing.T) {
 }
 
 func TestMemberHasOnlyItsReportedTLSKey(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		_, n1 := newTestCluster(t)
 		if err := n1.keeper.ReportTLS(t.Context(), seal.TLSReport{Key: "own"}); err != nil {
 			t.Fatal(err)

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/api/recovery"
@@ -18,7 +19,6 @@ import (
 	"warder/hsm"
 	"warder/hsm/hsmtest"
 	"warder/hsm/pkcs11"
-	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keyring"
 )
 
@@ -75,7 +75,7 @@ func (c *testCluster) openWith(t *testing.T, key recovery.Key) (*keyring.Keyring
 }
 
 func TestRecoveryKeyOpensEveryLaterKeyring(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		cluster, n1 := newTestCluster(t)
 		key, setup := newRecoverySetup(t)
 		checkAfter := func(event string) {
@@ -105,7 +105,7 @@ func TestRecoveryKeyOpensEveryLaterKeyring(t *testing.T) {
 
 // The key is replaced while a root rotation runs. The rotation of the data keys must follow that rotation.
 func TestReplacedRecoveryKeyKnowsNoDataKey(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		cluster, n1 := newTestCluster(t)
 		oldKey, setup := newRecoverySetup(t)
 		n1.setUpRecovery(t, setup)
@@ -132,7 +132,7 @@ func TestReplacedRecoveryKeyKnowsNoDataKey(t *testing.T) {
 }
 
 func TestInvalidRecoverySetupsAreRefused(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		cluster, n1 := newTestCluster(t)
 		key, first := newRecoverySetup(t)
 		n1.setUpRecovery(t, first)
@@ -158,7 +158,7 @@ func TestInvalidRecoverySetupsAreRefused(t *testing.T) {
 }
 
 func TestRecoveryCanExcludeTheCustodyKey(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		_, n1 := newTestCluster(t)
 		key, setup := newRecoverySetup(t)
 		setup.TransportKey = nil

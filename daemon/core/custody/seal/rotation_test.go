@@ -15,7 +15,6 @@ import (
 	"warder/hsm"
 	"warder/hsm/hsmtest"
 	"warder/internal/testkit/seedtest"
-	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keyring"
 	"warder/keystore/kv"
 )
@@ -35,7 +34,7 @@ func (m *testMember) waitPhase(t *testing.T, phase seal.Phase, voters ...string)
 // TestNewRootKeyIsGeneratedOnce lets a member fail to publish its new root key several times. The member must not generate a key for
 // each attempt, because that would fill its HSM.
 func TestNewRootKeyIsGeneratedOnce(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		cluster, n1 := newTestCluster(t)
 		n2 := cluster.join(t, n1, "n2")
 		before := n2.hsm.Calls("CreateRootKey")
@@ -62,7 +61,7 @@ func TestNewRootKeyIsGeneratedOnce(t *testing.T) {
 // TestRotationWaitsForDestructionOfReplacedKey lets a member fail to destroy its replaced root key. The next rotation must wait until
 // the key is destroyed, and then both replaced keys must be gone.
 func TestRotationWaitsForDestructionOfReplacedKey(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		cluster, n1 := newTestCluster(t)
 		n2 := cluster.join(t, n1, "n2")
 		first := n2.keeper.RootFingerprint()
@@ -114,7 +113,7 @@ func hsmFingerprint(root seal.RootKey) []byte {
 
 // TestConcurrentStartsBeginOneRotation starts many rotations at the same time on two nodes.
 func TestConcurrentStartsBeginOneRotation(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		cluster, n1 := newTestCluster(t)
 		n2 := cluster.join(t, n1, "n2")
 		cluster.join(t, n1, "n3").stop() // without n3, no rotation can end
@@ -210,7 +209,7 @@ func (m *testMember) members(t *testing.T) map[string]seal.Member {
 // TestOldRootKeysRemainUntilRotationIsDone blocks a root rotation in each phase. The old root keys must open the keyring until every
 // member has opened it with its new key. No HSM may destroy its old key before the rotation is complete.
 func TestOldRootKeysRemainUntilRotationIsDone(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		cluster, n1 := newTestCluster(t)
 		n2, n3 := cluster.join(t, n1, "n2"), cluster.joinBlocking(t, n1, "n3")
 		all := []*testMember{n1, n2, n3.testMember}
@@ -255,7 +254,7 @@ func TestOldRootKeysRemainUntilRotationIsDone(t *testing.T) {
 
 // TestRotationOfOneRootKeyKeepsTheOthers checks that a rotation of one node's root key does not replace the other members' keys.
 func TestRotationOfOneRootKeyKeepsTheOthers(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		cluster, n1 := newTestCluster(t)
 		n2 := cluster.join(t, n1, "n2")
 		kept, replaced := n1.keeper.RootFingerprint(), n2.keeper.RootFingerprint()
@@ -276,7 +275,7 @@ func TestRotationOfOneRootKeyKeepsTheOthers(t *testing.T) {
 // TestRotationWaitsUntilNewRootKeyWorks lets a member open the keyring with its old root key, because its HSM does not
 // find the new one yet. The rotation must wait until the member has opened the keyring with the new key.
 func TestRotationWaitsUntilNewRootKeyWorks(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		cluster, n1 := newTestCluster(t)
 		n2 := cluster.join(t, n1, "n2")
 		old := n1.members(t)["n2"].Root.Fingerprint()
@@ -308,7 +307,7 @@ func TestRotationWaitsUntilNewRootKeyWorks(t *testing.T) {
 // until the new one is active everywhere. Later writes must be refused, because they would become unreadable when the old key
 // is destroyed.
 func TestOldDataKeysRemainUntilNoRecordUsesThem(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		cluster, n1 := newTestCluster(t)
 		n2 := cluster.joinBlocking(t, n1, "n2")
 		n1.writeRecord(t, "early", "value")
@@ -369,7 +368,7 @@ func TestOldDataKeysRemainUntilNoRecordUsesThem(t *testing.T) {
 }
 
 func TestRotationsReplaceEveryKey(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		cluster, n1 := newTestCluster(t)
 		n2 := cluster.join(t, n1, "n2")
 		for i := range 40 {
@@ -419,7 +418,7 @@ func (m *testMember) checkRotated(t *testing.T, kind seal.RotationKind, before s
 }
 
 func TestRotationWaitsForEveryVoter(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		cluster, n1 := newTestCluster(t)
 		n2 := cluster.join(t, n1, "n2")
 		for kind, phase := range map[seal.RotationKind]seal.Phase{seal.RotateRoot: seal.PhaseCollect, seal.RotateData: seal.PhaseDistribute} {
@@ -456,7 +455,7 @@ func TestRotationWaitsForEveryVoter(t *testing.T) {
 }
 
 func TestRotationForANonVoterWaitsForIt(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		cluster, first := newTestCluster(t)
 		standby, bystander := cluster.join(t, first, "n2"), cluster.join(t, first, "n3")
 		old := standby.keeper.RootFingerprint()

@@ -3,12 +3,12 @@ package seal_test
 import (
 	"context"
 	"testing"
+	"testing/synctest"
 
 	"warder/daemon/core/custody/inventory"
 	"warder/daemon/core/custody/seal"
 	"warder/daemon/core/storage/kvread"
 	"warder/hsm"
-	"warder/internal/testkit/virtualtime"
 	"warder/keystore/kv"
 )
 
@@ -45,7 +45,7 @@ func startOnOneToken(t *testing.T) (*testCluster, []*testMember) {
 }
 
 func TestNodesOnOneTokenRotateWithTheirOwnKeys(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		_, members := startOnOneToken(t)
 		rotateRoot(t, members[0])
 		for _, m := range members {
@@ -57,7 +57,7 @@ func TestNodesOnOneTokenRotateWithTheirOwnKeys(t *testing.T) {
 }
 
 func TestRemovedNodeIsExposedUntilThePINChanges(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		cluster, members := startOnOneToken(t)
 		n1 := members[0]
 		members[2].stop()

@@ -7,17 +7,17 @@ import (
 	"math/big"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/custody/seal"
 	"warder/hsm"
 	"warder/internal/testkit/rocatest"
-	"warder/internal/testkit/virtualtime"
 )
 
 func TestWeakerNodeJoinsOnlyIfAccepted(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		cluster, first := newTestCluster(t)
 		join := func(name string, bits int, accepts bool) (err error) {
 			m := cluster.newNode(t, name)
@@ -52,7 +52,7 @@ func (smallKeys) Info() hsm.Info { return hsm.Info{SmallRootKeys: true} }
 
 // A node may get the setting after the rotation has begun.
 func TestRotationWaitsForNodeWithWeakerSetting(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		_, m := newTestCluster(t)
 		m.keeper.SetHSMToken(smallKeys{testToken{m.hsm, m}})
 		if _, err := m.keeper.StartRootRotation(t.Context(), "", false); err != nil {
@@ -70,7 +70,7 @@ func TestRotationWaitsForNodeWithWeakerSetting(t *testing.T) {
 
 // A node of an earlier release does not check its own keys.
 func TestNodeWithROCAIsNotAdmitted(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		cluster, first := newTestCluster(t)
 		m := cluster.newNode(t, "n2")
 		key, _ := rocatest.NewKey()

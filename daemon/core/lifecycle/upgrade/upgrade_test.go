@@ -6,12 +6,12 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/cluster"
 	"warder/daemon/core/lifecycle/upgrade"
 	"warder/internal/format"
-	"warder/internal/testkit/virtualtime"
 	"warder/internal/version"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
@@ -49,7 +49,7 @@ func (f *fixture) Descriptions(context.Context) map[string][]byte {
 }
 
 func withFixture(t *testing.T, test func(*fixture)) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		db, log := keystoretest.Open(t)
 		test(&fixture{T: t, db: db, log: log, build: newBuild(), voter: true, answer: describe(newBuild(), true)})
 	})

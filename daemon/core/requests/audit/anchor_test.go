@@ -15,7 +15,6 @@ import (
 	"warder/api/verify"
 	"warder/daemon/core/requests/audit"
 	"warder/internal/testkit/memnet"
-	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
 )
@@ -128,7 +127,7 @@ func TestRewrittenLogIsDetected(t *testing.T) {
 func TestLastRecordsAreAnchoredWhenNodeStops(t *testing.T) {
 	for name, failingBarriers := range map[string]int{"with a leader": 0, "without a leader until now": 1} {
 		t.Run(name, func(t *testing.T) {
-			virtualtime.Test(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				db, log := keystoretest.Open(t)
 				log.FailBarriers(failingBarriers)
 				store, l := audit.NewAnchorStore(db), open(t, testConfig(keystoretest.TempDir(t)))
@@ -276,7 +275,7 @@ func TestLossCanBeAcknowledgedAtAnOutdatedMember(t *testing.T) {
 }
 
 func TestLossCanBeAcknowledgedAfterAwaitFirstAnchor(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		db, log := keystoretest.Open(t)
 		store, l := audit.NewAnchorStore(db), open(t, testConfig(keystoretest.TempDir(t)))
 		defer closeLog(t, l)

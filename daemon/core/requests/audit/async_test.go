@@ -6,14 +6,13 @@ import (
 	"testing/synctest"
 	"time"
 
-	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keystoretest"
 )
 
 // An asynchronous record must not start an fsync at once, because the next request would have to wait for it.
 func TestAsyncRecordsWaitForTheNextSync(t *testing.T) {
 	dir := keystoretest.TempDir(t)
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		l := open(t, testConfig(dir))
 		defer closeLog(t, l)
 		appendAsyncAndWait := func(wait time.Duration, wantOnDisk uint64) {

@@ -20,7 +20,6 @@ import (
 	"warder/daemon/core/requests/audit"
 	"warder/daemon/core/requests/problem"
 	"warder/internal/testkit/memnet"
-	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keystoretest"
 )
 
@@ -291,7 +290,7 @@ func TestTailWaitsForNewRecords(t *testing.T) {
 
 func TestCheckpointIsSignedEverySecondIfLogHasGrown(t *testing.T) {
 	dir := keystoretest.TempDir(t)
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		l := open(t, testConfig(dir))
 		fill(t, l, 3)
 		time.Sleep(1100 * time.Millisecond) // virtual time
@@ -385,7 +384,7 @@ func flipBit(t testing.TB, path string, offset int64) {
 // TestHangingDiskIsReported blocks a sync. Append must return when its context ends, and Healthy must return an error.
 func TestHangingDiskIsReported(t *testing.T) {
 	dir := keystoretest.TempDir(t)
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		cfg := testConfig(dir)
 		release := make(chan struct{})
 		cfg.SetProbe(func(step string) error {

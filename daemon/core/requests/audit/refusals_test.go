@@ -16,7 +16,6 @@ import (
 	"warder/api/verify"
 	"warder/daemon/core/requests/audit"
 	"warder/internal/testkit/memnet"
-	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keystoretest"
 )
 
@@ -49,7 +48,7 @@ func records(t testing.TB, l *audit.Log) (all []audit.Record) {
 }
 
 func TestRefusalsShareRecords(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		dir := keystoretest.TempDir(t)
 		l := open(t, testConfig(dir))
 		began := time.Now()
@@ -103,7 +102,7 @@ func TestRefusalsShareRecords(t *testing.T) {
 // TestManyRefusalsUseLittleSpace refuses requests from many addresses for many reasons during an hour. The log must grow only a
 // little, and its records must count every refusal.
 func TestManyRefusalsUseLittleSpace(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		dir := keystoretest.TempDir(t)
 		cfg := testConfig(dir)
 		cfg.CheckpointEvery = 24 * time.Hour
@@ -145,7 +144,7 @@ func TestManyRefusalsUseLittleSpace(t *testing.T) {
 // TestRefusalsAreNotWrittenToAlmostFullDisk checks that an almost full disk still gets the records of known callers. Refusals
 // of unknown callers must stay in memory until there is space again.
 func TestRefusalsAreNotWrittenToAlmostFullDisk(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		cfg, free := testConfig(keystoretest.TempDir(t)), &atomic.Uint64{} // the log reads it in the background
 		free.Store(500 << 20)
 		cfg.SetFree(free.Load)

@@ -8,12 +8,12 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"golang.org/x/sys/unix"
 
 	"warder/daemon/core/requests/audit"
-	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keystoretest"
 )
 
@@ -26,7 +26,7 @@ func spend(l *audit.Log, share audit.Share, each func(audit.Record)) (count int)
 }
 
 func TestEachBotHasItsOwnSharesOfTheReserve(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		var free atomic.Uint64
 		cfg := testConfig(keystoretest.TempDir(t))
 		cfg.SetFree(free.Load)
@@ -68,7 +68,7 @@ func TestReserveOutlastsAFullDisk(t *testing.T) {
 			}
 		}
 	}
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		cfg := testConfig(filepath.Join(disk, "audit"))
 		cfg.SegmentBytes = 64 << 10
 		l := open(t, cfg)

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 
 	"time"
 
@@ -18,7 +19,6 @@ import (
 	"warder/daemon/core/requests/audit"
 	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/seedtest"
-	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keystoretest"
 )
 
@@ -232,7 +232,7 @@ func TestDeletionCannotHideALoss(t *testing.T) {
 }
 
 func TestCrashDuringDeletion(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		r := newRetained(t)
 		var copies []string
 		closeLog(t, r.Log)

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"warder/daemon/core/requests/ratelimit"
-	"warder/internal/testkit/virtualtime"
 )
 
 // smallLanes returns two lanes with 2 slots and a queue of 3.
@@ -43,7 +42,7 @@ func expectRefusal(t *testing.T, lanes *ratelimit.Lanes, lane ratelimit.Lane, af
 
 // TestAFullLaneRefusesAfterAWait fills one lane. The other must still have slots.
 func TestAFullLaneRefusesAfterAWait(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		lanes := smallLanes()
 		acquire(t, lanes, ratelimit.Local, 2)
 		expectRefusal(t, lanes, ratelimit.Local, 250*time.Millisecond)
@@ -56,7 +55,7 @@ func TestAFullLaneRefusesAfterAWait(t *testing.T) {
 
 // TestTheQueueKeepsItsOrder queues as many requests as a lane allows, and frees its slots one by one.
 func TestTheQueueKeepsItsOrder(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		lanes := smallLanes()
 		acquire(t, lanes, ratelimit.Local, 2)
 		order, all := make(chan int, 3), sync.WaitGroup{}
@@ -83,7 +82,7 @@ func TestTheQueueKeepsItsOrder(t *testing.T) {
 
 // TestCanceledRequestUsesNoSlot lets a request time out while it waits.
 func TestCanceledRequestUsesNoSlot(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		lanes := smallLanes()
 		acquire(t, lanes, ratelimit.Local, 2)
 		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
@@ -105,7 +104,7 @@ func TestCanceledRequestUsesNoSlot(t *testing.T) {
 // TestOverloadInVirtualTime sends ten times as many requests as a node can process. The node must never be idle, requests that get a
 // slot must get it soon, and administration must never be refused.
 func TestOverloadInVirtualTime(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		const duration, pause, count = 10 * time.Millisecond, 500 * time.Microsecond, 20000 // 200 a second are possible; 2000 arrive
 		lanes := smallLanes()
 		var all sync.WaitGroup

@@ -3,17 +3,17 @@ package kvread_test
 import (
 	"context"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/daemon/core/storage/kvread"
-	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
 
 func TestAwaitAnyWaitsOnlyWhileNoRecordHasThePrefix(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		db, _ := keystoretest.Open(t)
 		put := func(key kv.Key) {
 			if err := db.Update(t.Context(), func(tx *kv.Tx) error { return kvjson.Put(tx, key, 1) }); err != nil {

@@ -3,11 +3,11 @@ package fix_test
 import (
 	"net/http"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/daemon/trading/gateway/gatewaytest"
 	"warder/daemon/trading/risk"
-	"warder/internal/testkit/virtualtime"
 )
 
 const cancelAll = "35=q|11=all|530=7"
@@ -85,7 +85,7 @@ func TestAnOrderThatMayBeAnExitHasTwoMinutes(t *testing.T) {
 }
 
 func TestAClockThatIsSetBackMakesNoOrderOld(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		_, bot, exchange := logOnAtCoinbase(t, "Y", http.Header{})
 		bot.behind = 20 * time.Second
 		bot.send(order("a"))

@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"net/http"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	protocol "warder/api/gateway"
 	"warder/daemon/trading/gateway/gatewaytest"
-	"warder/internal/testkit/virtualtime"
 )
 
 const missedNews = "35=B|148=Warder: reports may be missing|33=1|58~ask for the status"
@@ -167,7 +167,7 @@ func TestTheNextConnectionAsksForAGapThatASilentExchangeHasLeft(t *testing.T) {
 }
 
 func TestReportsBehindAGapReachTheBotIfNoConnectionCanAskAgain(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		_, bot, exchange := logOnAtCoinbase(t, "Y", http.Header{})
 		exchange.send(fill + "|34=3")
 		exchange.expect("35=2|7=2|16=2")
@@ -179,7 +179,7 @@ func TestReportsBehindAGapReachTheBotIfNoConnectionCanAskAgain(t *testing.T) {
 }
 
 func TestAQueuedEntryKeepsItsAge(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		_, bot, exchange := logOnAtCoinbase(t, "Y", http.Header{})
 		time.Sleep(55 * time.Second)
 		bot.send("35=0|34=5")

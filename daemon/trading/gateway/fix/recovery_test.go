@@ -8,13 +8,13 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	protocol "warder/api/gateway"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/gateway/gatewaytest"
 	"warder/daemon/trading/risk"
-	"warder/internal/testkit/virtualtime"
 	"warder/keystore"
 )
 
@@ -24,7 +24,7 @@ func journaled(position protocol.FIXPosition, passed uint32) http.Header {
 }
 
 func inMemory(t *testing.T, test func(*memoryNode, gatewaytest.Lease)) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		n := newMemoryNode(t)
 		test(n, n.Issue(time.Hour))
 	})
@@ -164,7 +164,7 @@ func TestCoinbaseResumesASession(t *testing.T) {
 		"that is unknown":       {protocol.FIXPosition{}, 2, 3},
 	} {
 		t.Run(name, func(t *testing.T) {
-			virtualtime.Test(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				_, bot, exchange := logOnAtCoinbase(t, "N", journaled(c.previous, 0))
 				if c.previous.BotSent != 0 {
 					bot.expect("35=4|34=2|!43|123=Y|36=21")
@@ -183,7 +183,7 @@ func TestCoinbaseResumesASession(t *testing.T) {
 func sentAgo(age time.Duration) string { return "|52=" + inFIX(time.Now().Add(-age)) }
 
 func TestTheExchangeSeesTheAgeOfAnOrder(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		_, bot, exchange := logOnAtCoinbase(t, "Y", http.Header{})
 		const exit = "35=D|11=exit|55=BTC-USD|54=2|38=1|40=1"
 		time.Sleep(3 * time.Second)
@@ -205,7 +205,7 @@ func TestTheExchangeSeesTheAgeOfAnOrder(t *testing.T) {
 }
 
 func TestTheTimeInsideTheNodeAgesOnlyEntries(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		n, bot, exchange := logOnAtCoinbase(t, "Y", http.Header{})
 		n.slowDownOrders()
 		bot.send(order("a"), "35=D|11=exit|55=BTC-USD|54=2|152=10|40=1")

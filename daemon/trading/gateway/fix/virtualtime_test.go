@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/coder/websocket"
@@ -22,7 +23,6 @@ import (
 	"warder/daemon/trading/gateway/gatewaytest"
 	"warder/daemon/trading/risk"
 	"warder/internal/fixwire"
-	"warder/internal/testkit/virtualtime"
 )
 
 // memoryNode is a relay without a network, for tests in virtual time.
@@ -138,7 +138,7 @@ func TestOnlyOrdersCanWaitTooLong(t *testing.T) {
 		"status request":    "35=H|11=30|55=BTC-USD|54=1",
 	} {
 		t.Run(name, func(t *testing.T) {
-			virtualtime.Test(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				n := newMemoryNode(t)
 				n.slowDownOrders()
 				bot, exchange := n.logOn(n.Issue(time.Hour))
@@ -160,7 +160,7 @@ func TestOnlyOrdersCanWaitTooLong(t *testing.T) {
 
 //suite:race
 func TestAFullQueueHasRoomForCancellations(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		n := newMemoryNode(t)
 		n.slowDownOrders()
 		bot, exchange := n.logOn(n.Issue(time.Hour))
@@ -174,7 +174,7 @@ func TestAFullQueueHasRoomForCancellations(t *testing.T) {
 }
 
 func TestAfterTheBotHasLeftOnlyItsCancellationsAreSent(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		n := newMemoryNode(t)
 		n.slowDownOrders()
 		bot, exchange := n.logOn(n.Issue(time.Hour))
@@ -192,7 +192,7 @@ func TestTheNodeRecordsAnAnswerThatComesAfterTheBotHasLeft(t *testing.T) {
 		"without a Logout": func(bot *peer) { bot.close() },
 	} {
 		t.Run(name, func(t *testing.T) {
-			virtualtime.Test(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				n := newMemoryNode(t)
 				bot, exchange := n.logOn(n.Issue(time.Hour))
 				bot.send(order("a"))
@@ -210,7 +210,7 @@ func TestTheNodeRecordsAnAnswerThatComesAfterTheBotHasLeft(t *testing.T) {
 }
 
 func TestRevokingALeaseEndsExactlyItsSessions(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		n := newMemoryNode(t)
 		revoked := n.Issue(time.Hour)
 		bot, exchange := n.logOn(revoked)

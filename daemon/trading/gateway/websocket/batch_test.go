@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/daemon/trading/risk"
-	"warder/internal/testkit/virtualtime"
 )
 
 func TestExitOfABatchPassesAHalt(t *testing.T) {
@@ -19,7 +19,7 @@ func TestExitOfABatchPassesAHalt(t *testing.T) {
 		const text = `{"reqId":"mine","header":{"X-BAPI-TIMESTAMP":"%d"},"op":"order.create-batch","args":[{"category":"linear","request":[%s]}]}`
 		return fmt.Sprintf(text, time.Now().UnixMilli(), strings.Join(orders, ","))
 	}
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		n := newNode(t)
 		c := n.logIn(n.Issue(time.Hour))
 		if _, err := n.Risk.Halts.Halt(t.Context(), risk.Halt{ReduceOnly: true, Reason: "test"}); err != nil {

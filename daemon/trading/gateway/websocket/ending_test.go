@@ -3,6 +3,7 @@ package websocket_test
 import (
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/coder/websocket"
@@ -11,7 +12,6 @@ import (
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/gateway/gatewaytest"
 	"warder/daemon/trading/lease"
-	"warder/internal/testkit/virtualtime"
 )
 
 func (n *node) revoke(l gatewaytest.Lease) {
@@ -31,7 +31,7 @@ func (n *node) expectOutcomes(message string, want ...string) {
 }
 
 func TestRevokingALeaseClosesExactlyItsConnections(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		n := newNode(t)
 		revoked, kept := n.Issue(time.Hour), n.Issue(time.Hour)
 		ofRevoked, ofKept := []connection{n.logIn(revoked), n.logIn(revoked)}, []connection{n.logIn(kept), n.logIn(kept)}
@@ -52,7 +52,7 @@ func TestRevokingALeaseClosesExactlyItsConnections(t *testing.T) {
 }
 
 func TestAnExpiredLeaseClosesOnlyTheConnectionsWithoutItsRenewal(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		n := newNode(t)
 		short := n.Issue(time.Minute)
 		expiring, renewed, other := n.logIn(short), n.logIn(short), n.logIn(n.Issue(time.Hour))
@@ -75,7 +75,7 @@ func TestTheNodeRecordsAnswersThatComeAfterTheBotsSideHasEnded(t *testing.T) {
 		"the lease is revoked":  func(n *node, _ connection, l gatewaytest.Lease) { n.revoke(l) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			virtualtime.Test(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				n := newNode(t)
 				l := n.Issue(time.Hour)
 				c := n.logIn(l)
@@ -97,7 +97,7 @@ func TestTheNodeRecordsAnswersThatComeAfterTheBotsSideHasEnded(t *testing.T) {
 }
 
 func TestAnOrderRightBeforeTheBotClosesIsSentAndRecorded(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		n := newNode(t)
 		c := n.logIn(n.Issue(time.Hour))
 		c.bot.send(order("a"))
@@ -110,7 +110,7 @@ func TestAnOrderRightBeforeTheBotClosesIsSentAndRecorded(t *testing.T) {
 }
 
 func TestTheNodeGivesUpOnAnAnswerAfterTheBotHasLeft(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		n := newNode(t)
 		c := n.logIn(n.Issue(time.Hour))
 		c.bot.send(order("a"))
@@ -123,7 +123,7 @@ func TestTheNodeGivesUpOnAnAnswerAfterTheBotHasLeft(t *testing.T) {
 
 // A refusal would make the bot repeat an order that the exchange may have placed.
 func TestTheBotGetsNoRefusalIfTheExchangeDoesNotAnswer(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		n := newNode(t)
 		c := n.logIn(n.Issue(time.Hour))
 		c.bot.send(order("a"))
@@ -135,7 +135,7 @@ func TestTheBotGetsNoRefusalIfTheExchangeDoesNotAnswer(t *testing.T) {
 }
 
 func TestTheBotsSideEndsIfTheExchangeLeavesWithoutAnAnswer(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		n := newNode(t)
 		c := n.logIn(n.Issue(time.Hour))
 		c.bot.send(order("a"))

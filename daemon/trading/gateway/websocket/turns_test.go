@@ -3,6 +3,7 @@ package websocket_test
 import (
 	"context"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/coder/websocket"
@@ -10,7 +11,6 @@ import (
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
-	"warder/internal/testkit/virtualtime"
 )
 
 // slowPrices is a market in which each order is worth what it states, after five seconds.
@@ -34,7 +34,7 @@ func logInWithSlowOrders(t *testing.T) connection {
 const namedOrder = `"side":"Buy","orderType":"Limit","qty":"0.001","price":"50000","orderLinkId":"waits"`
 
 func TestACancellationOvertakesWaitingOrdersUnlessItNamesOne(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := logInWithSlowOrders(t)
 		c.bot.send(message("7", "order.create", namedOrder))
 		c.bot.send(message("b", "order.cancel", `"orderLinkId":"waits"`))
@@ -51,7 +51,7 @@ func TestACancellationOvertakesWaitingOrdersUnlessItNamesOne(t *testing.T) {
 
 // On its next connection, the bot could learn that the order does not exist.
 func TestOnlyExitsAreSentLongAfterTheBotHasLeft(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := logInWithSlowOrders(t)
 		c.bot.send(order("a"))
 		c.bot.send(message("b", "order.create", `"side":"Sell","orderType":"Limit","qty":"0.001","price":"50000","reduceOnly":true`))

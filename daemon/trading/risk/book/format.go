@@ -1,13 +1,12 @@
 package book
 
 import (
+	jsonv1 "encoding/json"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"fmt"
 	"math"
 	"time"
-
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
-	jsonv1 "github.com/go-json-experiment/json/v1"
 
 	"warder/daemon/exchange/money"
 )
@@ -69,7 +68,7 @@ func (b *Book) Encode() ([]byte, error) {
 	return json.Marshal(record{b, b.storedOrders()}, encodingOptions)
 }
 
-// Decode is the reverse of [Book.Encode]. This decoder is faster than encoding/json.
+// Decode is the reverse of [Book.Encode]. It is faster without the errors of encoding/json v1.
 func Decode(text []byte) (*Book, error) {
 	b := record{Book: &Book{}}
 	if err := json.Unmarshal(text, &b, jsonv1.DefaultOptionsV1(), jsonv1.ReportErrorsWithLegacySemantics(false)); err != nil {

@@ -22,7 +22,6 @@ import (
 	"warder/daemon/trading/risk/deadman"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/stubexchange/engine"
-	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keystoretest"
 )
 
@@ -160,7 +159,7 @@ func TestOrdersEndWithTheBotAtEachExchange(t *testing.T) {
 		"kraken-futures": {{"futures", "PF_XBTUSD"}}, "kucoin": {{"spot", "BTC-USDT"}}, "okx": {{"SWAP", "BTC-USDT-SWAP"}},
 	} {
 		t.Run(exchange, func(t *testing.T) {
-			virtualtime.Test(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				c, all := startCluster(t, exchange), len(instruments)
 				restAll := func() {
 					for _, i := range instruments {
@@ -192,7 +191,7 @@ func TestOrdersEndWithTheBotAtEachExchange(t *testing.T) {
 }
 
 func TestRareRequestsKeepTheOrders(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, "kraken")
 		c.rest("spot", "XBTUSD")
 		for i, pause := range []time.Duration{timeout - time.Second, time.Second, timeout - time.Second, 3 * time.Second, timeout - time.Second} {
@@ -203,7 +202,7 @@ func TestRareRequestsKeepTheOrders(t *testing.T) {
 }
 
 func TestANewLeaderTakesOver(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, "kraken")
 		c.rest("spot", "XBTUSD")
 		c.isConnected.Store(true)
@@ -222,7 +221,7 @@ func TestANewLeaderTakesOver(t *testing.T) {
 }
 
 func TestANewLeaderDisarmsTheTimerOfARemovedSymbol(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, "binance")
 		c.rest("um", "BTCUSDT")
 		c.rest("um", "ETHUSDT")
@@ -240,7 +239,7 @@ func TestANewLeaderDisarmsTheTimerOfARemovedSymbol(t *testing.T) {
 }
 
 func TestFailuresAreReportedOnEveryNode(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, "kraken")
 		check := func(wait time.Duration, want string) {
 			t.Helper()

@@ -4,10 +4,10 @@ import (
 	"errors"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/internal/testkit/stubexchange/engine"
-	"warder/internal/testkit/virtualtime"
 )
 
 func (a account) balance(wallet, asset string) float64 {
@@ -66,7 +66,7 @@ func TestDelistingKeepsTheBalance(t *testing.T) {
 }
 
 func TestPositionsLag(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		a := newAccount(t)
 		a.SetPositionLag(5 * time.Second)
 		a.place(engine.Order{Instrument: linear, Side: engine.Buy, Qty: 3})

@@ -13,7 +13,6 @@ import (
 	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/identity/registry"
 	"warder/internal/testkit/seedtest"
-	"warder/internal/testkit/virtualtime"
 	"warder/keystore/keyring"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
@@ -209,7 +208,7 @@ func TestConcurrentChanges(t *testing.T) {
 
 // TestOtherNodesSeeChanges uses two registries, like two nodes. While a node is sealed, its registry must be empty.
 func TestOtherNodesSeeChanges(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		r, db, log := open(t)
 		other := registry.New(db, func() time.Time { return noon }, nil)
 		ctx, stop := context.WithCancel(t.Context())

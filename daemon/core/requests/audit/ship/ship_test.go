@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -22,7 +23,6 @@ import (
 	"warder/daemon/core/requests/audit"
 	"warder/daemon/core/requests/audit/ship"
 	"warder/internal/testkit/memnet"
-	"warder/internal/testkit/virtualtime"
 )
 
 func must(t *testing.T, err error) {
@@ -44,7 +44,7 @@ func twoRecords() []ship.Record {
 }
 
 func TestOutagesAndRestartsLoseNothing(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		_, key, _ := ed25519.GenerateKey(nil)
 		cursors, folder := t.TempDir(), filepath.Join(t.TempDir(), "receiver")
 		path := filepath.Join(folder, "audit.jsonl")

@@ -13,13 +13,13 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"warder/api/verify"
 	"warder/daemon/core/requests/audit"
 	"warder/daemon/core/requests/audit/ship"
 	"warder/internal/testkit/memnet"
-	"warder/internal/testkit/virtualtime"
 )
 
 const syslogHeader = "<109>1 1970-01-01T00:00:01.000000Z one warder - audit - "
@@ -240,7 +240,7 @@ func TestSlowServersGetAllRecords(t *testing.T) {
 		"slow to read and to end": {habits{readTime: 20 * time.Millisecond, closeTime: 5 * time.Second}, 1000, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			virtualtime.Test(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				s := newSyslogServerWith(t, c.habits)
 				s.add(c.records, 8*time.Minute)
 				if repeated := s.checkAllArrive(); repeated > c.maxRepeated {
@@ -257,7 +257,7 @@ func TestSyslogServersThatConfirmNothingGetEachRecord(t *testing.T) {
 		"timeout of 1 s": {timeout: time.Second}, "timeout of 3 s": {timeout: 3 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
-			virtualtime.Test(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				s := newSyslogServerWith(t, h)
 				s.add(1100, 3*time.Minute)
 				s.add(2, 40*time.Second)
@@ -295,7 +295,7 @@ func TestSyslogServerWithATimeoutGetsABacklog(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs a long log")
 	}
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		s := newSyslogServerWith(t, habits{neverCloses: true, timeout: 10 * time.Second, readTime: 5 * time.Millisecond, hasNoBuffer: true})
 		s.add(3500, 65*time.Minute)
 		s.checkAllArrive()
@@ -303,7 +303,7 @@ func TestSyslogServerWithATimeoutGetsABacklog(t *testing.T) {
 }
 
 func TestSyslogRepeatsRecordsThatCrossTheServersClose(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		s := newSyslogServerWith(t, habits{timeout: 1100 * time.Millisecond, deafAfter: 900 * time.Millisecond})
 		for range 100 {
 			s.add(1, 700*time.Millisecond)
@@ -327,7 +327,7 @@ func TestSyslogLosesNothingInALongOutageBehindAProxy(t *testing.T) {
 			if testing.Short() && name != "proxy closes" {
 				t.Skip("each hour costs processor time")
 			}
-			virtualtime.Test(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				s := newSyslogServer(t)
 				s.add(3, 2*time.Minute)
 				if c.restarts {
@@ -345,7 +345,7 @@ func TestSyslogLosesNothingInALongOutageBehindAProxy(t *testing.T) {
 func TestSyslogRepeatsUnconfirmedRecordsOnceTheServerWorks(t *testing.T) {
 	for name, restarts := range map[string]bool{"the node runs on": false, "the node restarts": true} {
 		t.Run(name, func(t *testing.T) {
-			virtualtime.Test(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				s := newSyslogServer(t)
 				s.crash(0, 5, 65*time.Minute, 50*time.Second) // the node has never seen the server work
 				if s.shipper.Needed() != 5 {
@@ -371,7 +371,7 @@ func TestSyslogRepeatsUnconfirmedRecordsOnceTheServerWorks(t *testing.T) {
 func TestSyslogThatIsSlowToCloseBehindAProxy(t *testing.T) {
 	for _, h := range []habits{{closeTime: 3 * time.Second}, {jitter: 5 * time.Second}, {jitter: 25 * time.Second}} {
 		t.Run(fmt.Sprint(h.closeTime, h.jitter), func(t *testing.T) {
-			virtualtime.Test(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				s := newSyslogServerWith(t, h)
 				for range 10 {
 					s.add(100, time.Minute)
@@ -388,7 +388,7 @@ func TestSyslogThatIsSlowToCloseBehindAProxy(t *testing.T) {
 }
 
 func TestSyslogRepeatsNothingWithoutAFailure(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		s := newSyslogServer(t)
 		s.add(2100, 10*time.Second)
 		if s.shipper.Next() != 2100 || s.shipper.Needed() != 0 {
@@ -403,7 +403,7 @@ func TestSyslogRepeatsNothingWithoutAFailure(t *testing.T) {
 func TestSyslogBehindAProxy(t *testing.T) {
 	for _, milliseconds := range []time.Duration{0, 300, 2100, 3000, 4600, 6000, 20_000} {
 		t.Run(fmt.Sprint(milliseconds*time.Millisecond), func(t *testing.T) {
-			virtualtime.Test(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				s := newSyslogServer(t)
 				s.add(3, 2*time.Minute)
 				s.crash(0, 5, 12*time.Second, milliseconds*time.Millisecond)
@@ -422,7 +422,7 @@ func TestSyslogBehindAProxy(t *testing.T) {
 }
 
 func TestSyslogRepeatsRecordsAfterARestartOfTheNode(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		s := newSyslogServer(t)
 		s.add(3, 2*time.Minute)
 		s.add(2, 30*time.Second)
@@ -436,7 +436,7 @@ func TestSyslogRepeatsRecordsAfterARestartOfTheNode(t *testing.T) {
 }
 
 func TestSyslogMakesProgressWithAServerThatFailsOften(t *testing.T) {
-	virtualtime.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		s := newSyslogServer(t)
 		for range 10 {
 			s.add(1, 20*time.Second)
