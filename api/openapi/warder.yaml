@@ -318,22 +318,22 @@ components:
               pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
               description: If the name is empty, the factor is named after its kind.
         - oneOf:
-            - properties:
+            - type: object
+              properties:
                 app:
                   title: app
                   $ref: '#/components/schemas/warder.v1.AuthenticatorApp'
               title: app
               required:
                 - app
-            - properties:
+            - type: object
+              properties:
                 registration:
                   type: string
                   title: registration
                   maxLength: 16384
                   format: byte
-                  description: |
-                    The security key's response (WebAuthn Level 3, RegistrationResponseJSON).
-                    bytes.const = []
+                  description: The security key's response (WebAuthn Level 3, RegistrationResponseJSON).
               title: registration
               required:
                 - registration
@@ -407,14 +407,16 @@ components:
                 A secret that a program already has, of at least 36 characters. It needs ttl or never_expires. If it is empty, the node generates one.
                 string.max_bytes = 1024
         - oneOf:
-            - properties:
+            - type: object
+              properties:
                 neverExpires:
                   type: boolean
                   title: never_expires
               title: never_expires
               required:
                 - neverExpires
-            - properties:
+            - type: object
+              properties:
                 ttl:
                   title: ttl
                   description: |
@@ -633,10 +635,10 @@ components:
           type:
             - integer
             - string
+            - "null"
           title: if_revision
           format: int64
           description: If set, the request fails with CONFLICT if somebody has changed the credential since this revision. 0 means that it must not exist.
-          nullable: true
       title: AnnotateSecretRequest
       required:
         - metadata
@@ -713,9 +715,7 @@ components:
           title: recovery_key
           maxLength: 32
           format: byte
-          description: |
-            As in PlanRestoreRequest. The node does not keep the key between requests.
-            bytes.const = []
+          description: As in PlanRestoreRequest. The node does not keep the key between requests.
       title: ApplyRestoreRequest
       additionalProperties: false
     warder.v1.ApplyRestoreResponse:
@@ -926,7 +926,6 @@ components:
           type: array
           items:
             type: string
-            maxItems: 2000
             description: |
               string.max_bytes = 128
           title: select
@@ -1181,9 +1180,7 @@ components:
           maxLength: 20
           minLength: 20
           format: byte
-          description: |
-            Random bytes that the client has generated.
-            bytes.const = []
+          description: Random bytes that the client has generated.
         code:
           type: string
           title: code
@@ -1641,11 +1638,12 @@ components:
           type: string
           title: host
         rateLimitLeft:
-          type: number
+          type:
+            - number
+            - "null"
           title: rate_limit_left
           format: double
           description: How much is left of the host's most used rate limit, from 0 to 1. Absent if the node knows no limit.
-          nullable: true
         clockOffset:
           title: clock_offset
           description: How far the node's clock is ahead of the broker's, in whole seconds. Brokers refuse requests with a wrong timestamp.
@@ -1808,7 +1806,7 @@ components:
         change:
           not:
             enum:
-              - 0
+              - ROTATION_CHANGE_UNSPECIFIED
           title: change
           $ref: '#/components/schemas/warder.v1.RotationChange'
       title: ChangeRotationRequest
@@ -1879,13 +1877,14 @@ components:
             $ref: '#/components/schemas/warder.v1.CheckItem'
           title: items
         rateLimitPercent:
-          type: number
+          type:
+            - number
+            - "null"
           title: rate_limit_percent
           format: double
           description: |-
             How many per cent of the fullest published rate limit the regular readings use together, while the bot trades.
              Absent if the profile states no such limits.
-          nullable: true
         rateLimit:
           type: string
           title: rate_limit
@@ -1906,9 +1905,7 @@ components:
           title: request
           maxLength: 500000
           format: byte
-          description: |
-            Its request in protobuf's binary format.
-            bytes.const = []
+          description: Its request in protobuf's binary format.
       title: CheckChangeRequest
       additionalProperties: false
     warder.v1.CheckChangeResponse:
@@ -1982,11 +1979,12 @@ components:
           title: interval_seconds
           description: The time between two such readings while the bot trades. 0 if they are not regular.
         rateLimitPercent:
-          type: number
+          type:
+            - number
+            - "null"
           title: rate_limit_percent
           format: double
           description: As in CheckBotResponse, for this item alone.
-          nullable: true
         answers:
           type: array
           items:
@@ -2079,7 +2077,6 @@ components:
           type: array
           items:
             type: string
-            maxItems: 16
             description: |
               string.max_bytes = 255
           title: values
@@ -2458,14 +2455,16 @@ components:
               maxLength: 63
               pattern: ^[a-z][a-z0-9_]*$
         - oneOf:
-            - properties:
+            - type: object
+              properties:
                 boolValue:
                   type: boolean
                   title: bool_value
               title: bool_value
               required:
                 - boolValue
-            - properties:
+            - type: object
+              properties:
                 intValue:
                   type:
                     - integer
@@ -2475,7 +2474,8 @@ components:
               title: int_value
               required:
                 - intValue
-            - properties:
+            - type: object
+              properties:
                 stringValue:
                   type: string
                   title: string_value
@@ -2689,13 +2689,13 @@ components:
         algorithm:
           not:
             enum:
-              - 0
+              - KEY_ALGORITHM_UNSPECIFIED
           title: algorithm
           $ref: '#/components/schemas/warder.v1.KeyAlgorithm'
         custody:
           not:
             enum:
-              - 0
+              - KEY_CUSTODY_UNSPECIFIED
           title: custody
           $ref: '#/components/schemas/warder.v1.KeyCustody'
         lifetime:
@@ -2798,8 +2798,6 @@ components:
             type: string
             maxLength: 63
             pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
-            maxItems: 64
-            uniqueItems: true
           title: groups
           maxItems: 64
           uniqueItems: true
@@ -2862,8 +2860,6 @@ components:
             type: string
             maxLength: 63
             pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
-            maxItems: 64
-            uniqueItems: true
           title: groups
           maxItems: 64
           uniqueItems: true
@@ -2872,9 +2868,7 @@ components:
           title: csr
           maxLength: 8192
           format: byte
-          description: |
-            A certificate request (PKCS#10, DER). If it is empty, no certificate is issued.
-            bytes.const = []
+          description: A certificate request (PKCS#10, DER). If it is empty, no certificate is issued.
         ttl:
           title: ttl
           description: |
@@ -2997,19 +2991,19 @@ components:
         algorithm:
           not:
             enum:
-              - 0
+              - KEY_ALGORITHM_UNSPECIFIED
           title: algorithm
           $ref: '#/components/schemas/warder.v1.KeyAlgorithm'
         custody:
           not:
             enum:
-              - 0
+              - KEY_CUSTODY_UNSPECIFIED
           title: custody
           $ref: '#/components/schemas/warder.v1.KeyCustody'
         purpose:
           not:
             enum:
-              - 0
+              - KEY_PURPOSE_UNSPECIFIED
           title: purpose
           $ref: '#/components/schemas/warder.v1.KeyPurpose'
         owner:
@@ -3025,9 +3019,7 @@ components:
           title: private_key
           maxLength: 4096
           format: byte
-          description: |
-            An existing private key to import, in PKCS #8 and DER. Without it, the cluster generates the key.
-            bytes.const = []
+          description: 'An existing private key to import, in PKCS #8 and DER. Without it, the cluster generates the key.'
       title: CreateKeyRequest
       required:
         - owner
@@ -3517,9 +3509,7 @@ components:
           title: associated_data
           maxLength: 65536
           format: byte
-          description: |
-            As it was given for the encryption.
-            bytes.const = []
+          description: As it was given for the encryption.
       title: DecryptRequest
       additionalProperties: false
     warder.v1.DecryptResponse:
@@ -3562,10 +3552,10 @@ components:
           type:
             - integer
             - string
+            - "null"
           title: if_revision
           format: int64
           description: If set, the request fails with CONFLICT if somebody has changed the credential since this revision. 0 means that it must not exist.
-          nullable: true
         ifVault:
           title: if_vault
           $ref: '#/components/schemas/warder.v1.VaultCondition'
@@ -3778,10 +3768,10 @@ components:
           type:
             - integer
             - string
+            - "null"
           title: expected_revision
           format: int64
           description: If set, the request fails with CONFLICT unless the stored policy has this revision.
-          nullable: true
       title: DeletePolicyRequest
       additionalProperties: false
     warder.v1.DeletePolicyResponse:
@@ -4078,7 +4068,6 @@ components:
           type: array
           items:
             type: string
-            maxItems: 64
             description: |
               string.max_bytes = 1024
           title: labels
@@ -4121,7 +4110,6 @@ components:
           type: array
           items:
             type: string
-            maxItems: 16
             description: |
               string.max_bytes = 253
           title: dns_names
@@ -4159,8 +4147,6 @@ components:
             type: string
             maxLength: 63
             pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
-            maxItems: 64
-            uniqueItems: true
           title: groups
           maxItems: 64
           uniqueItems: true
@@ -4191,7 +4177,6 @@ components:
           type: array
           items:
             type: string
-            maxItems: 16
             description: |
               string.max_bytes = 64
           title: ip_addresses
@@ -4401,17 +4386,13 @@ components:
           title: plaintext
           maxLength: 1048576
           format: byte
-          description: |
-            It may be empty.
-            bytes.const = []
+          description: It may be empty.
         associatedData:
           type: string
           title: associated_data
           maxLength: 65536
           format: byte
-          description: |
-            Decryption needs the same bytes, such as a row's ID. The ciphertext does not contain them.
-            bytes.const = []
+          description: Decryption needs the same bytes, such as a row's ID. The ciphertext does not contain them.
         keyVersion:
           type: integer
           title: key_version
@@ -4506,9 +4487,7 @@ components:
           maxLength: 8192
           minLength: 64
           format: byte
-          description: |
-            A certificate request (PKCS#10, DER). Its signature proves that the device has the private key.
-            bytes.const = []
+          description: A certificate request (PKCS#10, DER). Its signature proves that the device has the private key.
         tpm:
           title: tpm
           description: Needed if the device's profile demands a TPM.
@@ -4518,9 +4497,7 @@ components:
           title: tpm_secret
           maxLength: 64
           format: byte
-          description: |
-            The result of TPM2_ActivateCredential for the response of ChallengeTPM.
-            bytes.const = []
+          description: The result of TPM2_ActivateCredential for the response of ChallengeTPM.
       title: EnrolDeviceRequest
       additionalProperties: false
     warder.v1.EnrolDeviceResponse:
@@ -4664,10 +4641,11 @@ components:
           type: string
           title: environment
         mayWithdraw:
-          type: boolean
+          type:
+            - boolean
+            - "null"
           title: may_withdraw
           description: Absent if the exchange does not say.
-          nullable: true
         permissions:
           type: string
           title: permissions
@@ -4767,10 +4745,9 @@ components:
           maxLength: 8192
           minLength: 64
           format: byte
-          description: |
+          description: |-
             A certificate request (PKCS#10, DER). With an X.509-SVID, it must be for the SVID's own key. If a person's ID token
              has a nonce, that must be the SHA-256 of the request's SubjectPublicKeyInfo, in lower-case hex.
-            bytes.const = []
       title: ExchangeProofRequest
       additionalProperties: false
     warder.v1.ExchangeProofResponse:
@@ -4826,9 +4803,7 @@ components:
           title: previous_manifest
           maxLength: 262144
           format: byte
-          description: |
-            The manifest of the caller's newest backup; empty if the caller has none.
-            bytes.const = []
+          description: The manifest of the caller's newest backup; empty if the caller has none.
         resumeId:
           type: string
           title: resume_id
@@ -5025,17 +5000,13 @@ components:
           title: nonce
           maxLength: 64
           format: byte
-          description: |
-            From any node of the cluster; valid for five minutes.
-            bytes.const = []
+          description: From any node of the cluster; valid for five minutes.
         assertion:
           type: string
           title: assertion
           maxLength: 16384
           format: byte
-          description: |
-            The security key's response (WebAuthn Level 3, AuthenticationResponseJSON).
-            bytes.const = []
+          description: The security key's response (WebAuthn Level 3, AuthenticationResponseJSON).
         password:
           type: string
           title: password
@@ -5177,9 +5148,7 @@ components:
           title: proof
           maxLength: 256
           format: byte
-          description: |
-            The answer to the challenge. A caller that cannot answer sends none, so that the audit log records the failure.
-            bytes.const = []
+          description: The answer to the challenge. A caller that cannot answer sends none, so that the audit log records the failure.
       title: FinishDrillRequest
       required:
         - drill
@@ -5266,9 +5235,7 @@ components:
           title: associated_data
           maxLength: 65536
           format: byte
-          description: |
-            As in EncryptRequest.
-            bytes.const = []
+          description: As in EncryptRequest.
       title: GenerateDataKeyRequest
       additionalProperties: false
     warder.v1.GenerateDataKeyResponse:
@@ -6346,9 +6313,6 @@ components:
             type: string
             maxLength: 63
             pattern: ^[a-z]+(-[a-z]+)*[.][a-z]+(-[a-z]+)*$
-            maxItems: 16
-            minItems: 1
-            uniqueItems: true
           title: actions
           maxItems: 16
           minItems: 1
@@ -6509,9 +6473,7 @@ components:
           title: tag
           maxLength: 64
           format: byte
-          description: |
-            From RevealCredentialResponse.
-            bytes.const = []
+          description: From RevealCredentialResponse.
         pending:
           type: boolean
           title: pending
@@ -6520,7 +6482,6 @@ components:
           type: array
           items:
             type: string
-            maxItems: 256
             description: |
               string.max_bytes = 64
           title: copies
@@ -6634,7 +6595,7 @@ components:
         method:
           not:
             enum:
-              - 0
+              - HTTP_METHOD_UNSPECIFIED
           title: method
           $ref: '#/components/schemas/warder.v1.HttpMethod'
         url:
@@ -6654,8 +6615,6 @@ components:
           title: body
           maxLength: 262144
           format: byte
-          description: |
-            bytes.const = []
       title: HttpRequest
       additionalProperties: false
       description: HttpRequest is a request to a broker, exactly as it is sent.
@@ -6809,8 +6768,6 @@ components:
           maxLength: 32
           minLength: 32
           format: byte
-          description: |
-            bytes.const = []
       title: ImportedKeyVersion
       additionalProperties: false
     warder.v1.InitClusterRequest:
@@ -6844,15 +6801,12 @@ components:
           maxLength: 8192
           minLength: 64
           format: byte
-          description: |
-            The operator's certificate request (PKCS#10, DER). Only its key is used.
-            bytes.const = []
+          description: The operator's certificate request (PKCS#10, DER). Only its key is used.
         productsOff:
           type: array
           items:
             type: string
             maxLength: 63
-            maxItems: 8
           title: products_off
           maxItems: 8
           description: 'The products that the cluster starts without: "trading" and "devices".'
@@ -7072,9 +7026,7 @@ components:
           maxLength: 8192
           minLength: 64
           format: byte
-          description: |
-            A certificate request (PKCS#10, DER). The server checks its signature and uses only its key.
-            bytes.const = []
+          description: A certificate request (PKCS#10, DER). The server checks its signature and uses only its key.
         ttl:
           title: ttl
           description: |
@@ -7107,13 +7059,11 @@ components:
           maxLength: 8192
           minLength: 64
           format: byte
-          description: |
-            A certificate request (PKCS#10, DER) for a P-256 or Ed25519 key. Its signature proves that the caller has the key.
-            bytes.const = []
+          description: A certificate request (PKCS#10, DER) for a P-256 or Ed25519 key. Its signature proves that the caller has the key.
         purpose:
           not:
             enum:
-              - 0
+              - KEY_PURPOSE_UNSPECIFIED
           title: purpose
           $ref: '#/components/schemas/warder.v1.KeyPurpose'
         ttl:
@@ -7130,7 +7080,7 @@ components:
         format:
           not:
             enum:
-              - 0
+              - DELEGATED_TOKEN_FORMAT_UNSPECIFIED
           title: format
           $ref: '#/components/schemas/warder.v1.DelegatedTokenFormat'
         maxUses:
@@ -7172,9 +7122,7 @@ components:
           maxLength: 8192
           minLength: 64
           format: byte
-          description: |
-            A certificate request (PKCS#10, DER). The server checks its signature and uses only its key.
-            bytes.const = []
+          description: A certificate request (PKCS#10, DER). The server checks its signature and uses only its key.
       title: IssueOperatorCertificateRequest
       additionalProperties: false
     warder.v1.IssueOperatorCertificateResponse:
@@ -7329,10 +7277,11 @@ components:
             duration.lte = 24h0m0s
           $ref: '#/components/schemas/google.protobuf.Duration'
         singleUse:
-          type: boolean
+          type:
+            - boolean
+            - "null"
           title: single_use
           description: Whether a token works only for the first key that it is used with; absent means the preset's default.
-          nullable: true
         accountClaim:
           type: string
           title: account_claim
@@ -7355,7 +7304,6 @@ components:
           items:
             type: string
             pattern: ^[!#-\[\]-~]+$
-            maxItems: 16
             description: |
               string.max_bytes = 255
           title: scopes
@@ -7415,22 +7363,18 @@ components:
           maxLength: 8192
           minLength: 64
           format: byte
-          description: |
-            The certificate request for the node's TLS key (PKCS#10, DER).
-            bytes.const = []
+          description: The certificate request for the node's TLS key (PKCS#10, DER).
         rootKey:
           type: string
           title: root_key
           maxLength: 2048
           minLength: 32
           format: byte
-          description: |
-            The HSM's root key (RSA, DER SubjectPublicKeyInfo). The cluster encrypts the keyring with it for this node.
-            bytes.const = []
+          description: The HSM's root key (RSA, DER SubjectPublicKeyInfo). The cluster encrypts the keyring with it for this node.
         rootKeyHash:
           not:
             enum:
-              - 0
+              - OAEP_HASH_UNSPECIFIED
           title: root_key_hash
           $ref: '#/components/schemas/warder.v1.OaepHash'
         nodeKey:
@@ -7439,27 +7383,22 @@ components:
           maxLength: 2048
           minLength: 32
           format: byte
-          description: |
-            The HSM's identity key (EC P-256, DER SubjectPublicKeyInfo).
-            bytes.const = []
+          description: The HSM's identity key (EC P-256, DER SubjectPublicKeyInfo).
         transportKey:
           type: string
           title: transport_key
           maxLength: 2048
           format: byte
-          description: |
+          description: |-
             The HSM key (RSA, DER SubjectPublicKeyInfo) with which the cluster sends the custody key to this HSM; empty if the HSM
              cannot hold device keys.
-            bytes.const = []
         auditPublicKey:
           type: string
           title: audit_public_key
           maxLength: 32
           minLength: 32
           format: byte
-          description: |
-            The Ed25519 key of the node's audit log, 32 bytes.
-            bytes.const = []
+          description: The Ed25519 key of the node's audit log, 32 bytes.
         apiAddress:
           type: string
           title: api_address
@@ -7473,14 +7412,11 @@ components:
           maxLength: 128
           minLength: 8
           format: byte
-          description: |
-            The ECDSA signature of the transcript with node_key (ASN.1 DER).
-            bytes.const = []
+          description: The ECDSA signature of the transcript with node_key (ASN.1 DER).
         features:
           type: array
           items:
             type: string
-            maxItems: 500
             description: |
               string.max_bytes = 64
           title: features
@@ -7786,14 +7722,16 @@ components:
           type: string
           title: value
         used:
-          type: string
+          type:
+            - string
+            - "null"
           title: used
           description: Set only if orders use the setting up.
-          nullable: true
         left:
-          type: string
+          type:
+            - string
+            - "null"
           title: left
-          nullable: true
       title: LimitSetting
       additionalProperties: false
       description: LimitSetting is one setting of a limit.
@@ -8320,7 +8258,6 @@ components:
           type: array
           items:
             type: string
-            maxItems: 16
             description: |
               string.max_bytes = 1024
           title: labels
@@ -9217,38 +9154,29 @@ components:
           title: latest_tag
           maxLength: 64
           format: byte
-          description: |
-            The newest version that the member has read. The other tags may be empty.
-            bytes.const = []
+          description: The newest version that the member has read. The other tags may be empty.
         givenTag:
           type: string
           title: given_tag
           maxLength: 64
           format: byte
-          description: |
-            bytes.const = []
         previousTag:
           type: string
           title: previous_tag
           maxLength: 64
           format: byte
-          description: |
-            The version to which its program would return.
-            bytes.const = []
+          description: The version to which its program would return.
         rejectedTag:
           type: string
           title: rejected_tag
           maxLength: 64
           format: byte
-          description: |
-            The version that the request's rejection is about.
-            bytes.const = []
+          description: The version that the request's rejection is about.
         fields:
           type: array
           items:
             type: string
             maxLength: 63
-            maxItems: 500
           title: fields
           maxItems: 500
           description: The fields that the program uses. None means all.
@@ -9686,8 +9614,6 @@ components:
           type: array
           items:
             type: string
-            maxItems: 500
-            minItems: 1
             description: |
               string.max_bytes = 64
           title: symbols
@@ -9697,7 +9623,6 @@ components:
           type: array
           items:
             type: string
-            maxItems: 8
             description: |
               string.max_bytes = 32
           title: markets
@@ -9742,7 +9667,6 @@ components:
           type: array
           items:
             type: string
-            maxItems: 2000
             description: |
               string.max_bytes = 128
           title: adopt_orders
@@ -9903,14 +9827,11 @@ components:
           title: recovery_key
           maxLength: 32
           format: byte
-          description: |
-            The key that the recovery shares combine to. If it is empty, the node's HSM must be that of a former member.
-            bytes.const = []
+          description: The key that the recovery shares combine to. If it is empty, the node's HSM must be that of a former member.
         otherBackupIds:
           type: array
           items:
             type: string
-            maxItems: 256
             description: |
               string.max_bytes = 64
           title: other_backup_ids
@@ -9928,7 +9849,6 @@ components:
           type: array
           items:
             type: string
-            maxItems: 1000
             description: |
               string.max_bytes = 256
           title: readmit
@@ -9973,14 +9893,16 @@ components:
     warder.v1.PlanStep:
       type: object
       oneOf:
-        - properties:
+        - type: object
+          properties:
             addIssuer:
               title: add_issuer
               $ref: '#/components/schemas/warder.v1.AddIssuerRequest'
           title: add_issuer
           required:
             - addIssuer
-        - properties:
+        - type: object
+          properties:
             createIdentity:
               title: create_identity
               description: It must have no csr.
@@ -9988,35 +9910,40 @@ components:
           title: create_identity
           required:
             - createIdentity
-        - properties:
+        - type: object
+          properties:
             deleteDeviceProfile:
               title: delete_device_profile
               $ref: '#/components/schemas/warder.v1.DeleteDeviceProfileRequest'
           title: delete_device_profile
           required:
             - deleteDeviceProfile
-        - properties:
+        - type: object
+          properties:
             deleteLimit:
               title: delete_limit
               $ref: '#/components/schemas/warder.v1.DeleteLimitRequest'
           title: delete_limit
           required:
             - deleteLimit
-        - properties:
+        - type: object
+          properties:
             deletePolicy:
               title: delete_policy
               $ref: '#/components/schemas/warder.v1.DeletePolicyRequest'
           title: delete_policy
           required:
             - deletePolicy
-        - properties:
+        - type: object
+          properties:
             disableIdentity:
               title: disable_identity
               $ref: '#/components/schemas/warder.v1.DisableIdentityRequest'
           title: disable_identity
           required:
             - disableIdentity
-        - properties:
+        - type: object
+          properties:
             enableIdentity:
               title: enable_identity
               description: Only for a workload that is pruned.
@@ -10024,42 +9951,48 @@ components:
           title: enable_identity
           required:
             - enableIdentity
-        - properties:
+        - type: object
+          properties:
             linkAccount:
               title: link_account
               $ref: '#/components/schemas/warder.v1.LinkAccountRequest'
           title: link_account
           required:
             - linkAccount
-        - properties:
+        - type: object
+          properties:
             putDatabaseRole:
               title: put_database_role
               $ref: '#/components/schemas/warder.v1.PutDatabaseRoleRequest'
           title: put_database_role
           required:
             - putDatabaseRole
-        - properties:
+        - type: object
+          properties:
             putDeviceProfile:
               title: put_device_profile
               $ref: '#/components/schemas/warder.v1.PutDeviceProfileRequest'
           title: put_device_profile
           required:
             - putDeviceProfile
-        - properties:
+        - type: object
+          properties:
             putPolicy:
               title: put_policy
               $ref: '#/components/schemas/warder.v1.PutPolicyRequest'
           title: put_policy
           required:
             - putPolicy
-        - properties:
+        - type: object
+          properties:
             putSigner:
               title: put_signer
               $ref: '#/components/schemas/warder.v1.PutSignerRequest'
           title: put_signer
           required:
             - putSigner
-        - properties:
+        - type: object
+          properties:
             putSource:
               title: put_source
               description: |-
@@ -10069,28 +10002,32 @@ components:
           title: put_source
           required:
             - putSource
-        - properties:
+        - type: object
+          properties:
             removeIssuer:
               title: remove_issuer
               $ref: '#/components/schemas/warder.v1.RemoveIssuerRequest'
           title: remove_issuer
           required:
             - removeIssuer
-        - properties:
+        - type: object
+          properties:
             setIdentityGroups:
               title: set_identity_groups
               $ref: '#/components/schemas/warder.v1.SetIdentityGroupsRequest'
           title: set_identity_groups
           required:
             - setIdentityGroups
-        - properties:
+        - type: object
+          properties:
             setLimit:
               title: set_limit
               $ref: '#/components/schemas/warder.v1.SetLimitRequest'
           title: set_limit
           required:
             - setLimit
-        - properties:
+        - type: object
+          properties:
             unlinkAccount:
               title: unlink_account
               $ref: '#/components/schemas/warder.v1.UnlinkAccountRequest'
@@ -10209,7 +10146,7 @@ components:
         kind:
           not:
             enum:
-              - 0
+              - PRINCIPAL_KIND_UNSPECIFIED
           title: kind
           $ref: '#/components/schemas/warder.v1.PrincipalKind'
         namespace:
@@ -10289,7 +10226,6 @@ components:
           items:
             type: string
             maxLength: 64
-            maxItems: 64
           title: changes
           maxItems: 64
           description: |-
@@ -10388,7 +10324,6 @@ components:
           items:
             type: string
             maxLength: 260
-            maxItems: 8
           title: standbys
           maxItems: 8
           description: The addresses of the standby servers, on which Warder ends sessions too. It follows one that is promoted. Only for PostgreSQL.
@@ -10411,9 +10346,7 @@ components:
           title: password
           maxLength: 1024
           format: byte
-          description: |
-            The administrator's password. Empty keeps the stored one.
-            bytes.const = []
+          description: The administrator's password. Empty keeps the stored one.
         tls:
           title: tls
           $ref: '#/components/schemas/warder.v1.DatabaseTls'
@@ -10507,7 +10440,6 @@ components:
           items:
             type: string
             maxLength: 260
-            maxItems: 9
           title: addresses
           maxItems: 9
           description: HOST or HOST:PORT that the users are told to connect to, such as a pooler's. The default is the server that accepts writes.
@@ -10626,12 +10558,12 @@ components:
           type:
             - integer
             - string
+            - "null"
           title: expected_revision
           format: int64
           description: |-
             If set, the request fails with CONFLICT unless the stored policy has this revision. 0 means that the policy must not exist
              yet.
-          nullable: true
       title: PutPolicyRequest
       additionalProperties: false
     warder.v1.PutPolicyResponse:
@@ -10685,7 +10617,6 @@ components:
             type: string
             maxLength: 63
             pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
-            maxItems: 16
           title: events
           maxItems: 16
           description: See Receiver.events. If it is empty or has only "command", the receiver gets all events. A heartbeat must have none.
@@ -11031,17 +10962,13 @@ components:
           title: public_key
           maxLength: 1024
           format: byte
-          description: |
-            DER SubjectPublicKeyInfo.
-            bytes.const = []
+          description: DER SubjectPublicKeyInfo.
         encryptedPrivateKey:
           type: string
           title: encrypted_private_key
           maxLength: 4096
           format: byte
-          description: |
-            Encrypted to the recovery key.
-            bytes.const = []
+          description: Encrypted to the recovery key.
       title: RecoveryTransportKey
       additionalProperties: false
       description: RecoveryTransportKey is the RSA-3072 key to which an HSM encrypts a copy of the custody key.
@@ -11204,10 +11131,9 @@ components:
           maxLength: 8192
           minLength: 64
           format: byte
-          description: |
+          description: |-
             A certificate request (PKCS#10, DER). Its signature proves that the caller holds the key. The key may be the
              current one.
-            bytes.const = []
       title: RenewCertificateRequest
       additionalProperties: false
     warder.v1.RenewCertificateResponse:
@@ -11673,7 +11599,6 @@ components:
           type: array
           items:
             type: string
-            maxItems: 100
             description: |
               string.max_bytes = 63
           title: gone
@@ -11856,10 +11781,10 @@ components:
           type:
             - integer
             - string
+            - "null"
           title: if_revision
           format: int64
           description: If set, the request fails with CONFLICT if somebody has changed the credential since this revision. 0 means that it must not exist.
-          nullable: true
       title: RestoreSecretRequest
       additionalProperties: false
     warder.v1.RestoreSecretResponse:
@@ -11972,11 +11897,12 @@ components:
           description: What is left of a retired version's grace period.
           $ref: '#/components/schemas/google.protobuf.Duration'
         tag:
-          type: string
+          type:
+            - string
+            - "null"
           title: tag
           format: byte
           description: Stands for this version in ConsumerService. Only a request with the header Warder-Consumer gets it.
-          nullable: true
         createdAt:
           title: created_at
           description: When the version was stored. It comes with the tag.
@@ -12322,9 +12248,7 @@ components:
           title: associated_data
           maxLength: 65536
           format: byte
-          description: |
-            As it was given for the encryption. The new ciphertext needs it too.
-            bytes.const = []
+          description: As it was given for the encryption. The new ciphertext needs it too.
       title: RewrapRequest
       additionalProperties: false
     warder.v1.RewrapResponse:
@@ -12390,7 +12314,6 @@ components:
           items:
             type: string
             maxLength: 63
-            maxItems: 500
           title: remove_fields
           maxItems: 500
           description: 'With keep_other_fields: the fields that the new version does not get.'
@@ -12412,10 +12335,10 @@ components:
           type:
             - integer
             - string
+            - "null"
           title: if_revision
           format: int64
           description: If set, the request fails with CONFLICT if somebody has changed the credential since this revision. 0 means that it must not exist.
-          nullable: true
         metadata:
           title: metadata
           $ref: '#/components/schemas/warder.v1.SecretMetadata'
@@ -12469,7 +12392,6 @@ components:
             type: string
             maxLength: 63
             pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
-            maxItems: 64
           title: pin_changed_for
           maxItems: 64
           description: Removed nodes that shared an HSM token with a member. The caller confirms that the token has a PIN that they do not know.
@@ -12934,9 +12856,7 @@ components:
           title: value
           maxLength: 1048576
           format: byte
-          description: |
-            The values of a version have at most 1 MiB together. A field of an exchange's key has 1 byte to 16 KiB.
-            bytes.const = []
+          description: The values of a version have at most 1 MiB together. A field of an exchange's key has 1 byte to 16 KiB.
       title: SecretField
       additionalProperties: false
       description: |-
@@ -12974,27 +12894,31 @@ components:
       allOf:
         - properties:
             description:
-              type: string
+              type:
+                - string
+                - "null"
               title: description
               description: |
                 string.max_bytes = 1024
-              nullable: true
             owner:
-              type: string
+              type:
+                - string
+                - "null"
               title: owner
               description: |
                 Whom to ask, such as a team or an address. It gives no rights.
                 string.max_bytes = 128
-              nullable: true
         - oneOf:
-            - properties:
+            - type: object
+              properties:
                 expiresAt:
                   title: expires_at
                   $ref: '#/components/schemas/google.protobuf.Timestamp'
               title: expires_at
               required:
                 - expiresAt
-            - properties:
+            - type: object
+              properties:
                 neverExpires:
                   type: boolean
                   title: never_expires
@@ -13299,7 +13223,7 @@ components:
         state:
           not:
             enum:
-              - 0
+              - DEVICE_STATE_UNSPECIFIED
           title: state
           description: ACTIVE resumes a suspended device. PENDING revokes the device's certificates, and lets the hardware with the given ID enrol in its place.
           $ref: '#/components/schemas/warder.v1.DeviceState'
@@ -13352,8 +13276,6 @@ components:
             type: string
             maxLength: 63
             pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
-            maxItems: 64
-            uniqueItems: true
           title: groups
           maxItems: 64
           uniqueItems: true
@@ -13412,10 +13334,10 @@ components:
           type:
             - integer
             - string
+            - "null"
           title: expected_revision
           format: int64
           description: If set, the request fails with CONFLICT unless the stored limit has this revision. 0 means that it must not exist yet.
-          nullable: true
         keepExits:
           type: boolean
           title: keep_exits
@@ -13425,7 +13347,6 @@ components:
           items:
             type: string
             maxLength: 32
-            maxItems: 4
             enum:
               - without_quorum
               - sell_in_doubt
@@ -13556,11 +13477,12 @@ components:
             duration.lte = 87840h0m0s
           $ref: '#/components/schemas/google.protobuf.Duration'
         window:
-          type: string
+          type:
+            - string
+            - "null"
           title: window
           maxLength: 128
           description: See SourceSettings.window. Absent keeps the window, and the empty text removes it.
-          nullable: true
       title: SetSecretScheduleRequest
       additionalProperties: false
     warder.v1.SetSecretScheduleResponse:
@@ -13585,18 +13507,14 @@ components:
           maxLength: 1216
           minLength: 1216
           format: byte
-          description: |
-            The public key that is derived from the recovery key.
-            bytes.const = []
+          description: The public key that is derived from the recovery key.
         backupKey:
           type: string
           title: backup_key
           maxLength: 32
           minLength: 32
           format: byte
-          description: |
-            The secret key that encrypts and signs backups.
-            bytes.const = []
+          description: The secret key that encrypts and signs backups.
         threshold:
           type: integer
           title: threshold
@@ -13607,8 +13525,6 @@ components:
             type: string
             maxLength: 63
             pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
-            maxItems: 15
-            uniqueItems: true
           title: holders
           maxItems: 15
           uniqueItems: true
@@ -13674,9 +13590,7 @@ components:
           maxLength: 16777216
           minLength: 32
           format: byte
-          description: |
-            The part of the image that a signature covers: header, code and protected TLVs.
-            bytes.const = []
+          description: 'The part of the image that a signature covers: header, code and protected TLVs.'
         keyVersion:
           type: integer
           title: key_version
@@ -13739,7 +13653,6 @@ components:
           items:
             type: string
             maxLength: 64
-            maxItems: 16
           title: factors
           maxItems: 16
         age:
@@ -13790,9 +13703,7 @@ components:
           maxLength: 8192
           minLength: 64
           format: byte
-          description: |
-            A certificate request (PKCS#10, DER).
-            bytes.const = []
+          description: A certificate request (PKCS#10, DER).
       title: SignInThroughEndpointRequest
       additionalProperties: false
     warder.v1.SignInThroughEndpointResponse:
@@ -13826,9 +13737,7 @@ components:
           maxLength: 8192
           minLength: 64
           format: byte
-          description: |
-            A certificate request (PKCS#10, DER).
-            bytes.const = []
+          description: A certificate request (PKCS#10, DER).
       title: SignInWithFactorRequest
       additionalProperties: false
     warder.v1.SignInWithFactorResponse:
@@ -13873,9 +13782,6 @@ components:
             type: string
             maxLength: 128
             pattern: ^[A-Za-z0-9_][A-Za-z0-9._@:/+-]*$
-            maxItems: 16
-            minItems: 1
-            uniqueItems: true
           title: principals
           maxItems: 16
           minItems: 1
@@ -13979,8 +13885,6 @@ components:
           maxLength: 48
           minLength: 32
           format: byte
-          description: |
-            bytes.const = []
         keyVersion:
           type: integer
           title: key_version
@@ -14018,7 +13922,7 @@ components:
             algorithm:
               not:
                 enum:
-                  - 0
+                  - KEY_ALGORITHM_UNSPECIFIED
               title: algorithm
               description: The algorithm of the key.
               $ref: '#/components/schemas/warder.v1.KeyAlgorithm'
@@ -14031,42 +13935,39 @@ components:
               title: refuse_to_guess_version
               description: Refuse a request without key_version if a key for firmware has an earlier version that can still sign.
         - oneOf:
-            - properties:
+            - type: object
+              properties:
                 digest:
                   type: string
                   title: digest
                   maxLength: 48
                   minLength: 32
                   format: byte
-                  description: |
-                    For ECDSA and RSA: the digest. It has 32 bytes, or 48 for SHA-384.
-                    bytes.const = []
+                  description: 'For ECDSA and RSA: the digest. It has 32 bytes, or 48 for SHA-384.'
               title: digest
               required:
                 - digest
-            - properties:
+            - type: object
+              properties:
                 message:
                   type: string
                   title: message
                   maxLength: 65536
                   minLength: 1
                   format: byte
-                  description: |
-                    For Ed25519 and ML-DSA: the message, because these algorithms cannot sign a digest.
-                    bytes.const = []
+                  description: 'For Ed25519 and ML-DSA: the message, because these algorithms cannot sign a digest.'
               title: message
               required:
                 - message
-            - properties:
+            - type: object
+              properties:
                 mu:
                   type: string
                   title: mu
                   maxLength: 64
                   minLength: 64
                   format: byte
-                  description: |
-                    For ML-DSA, instead of a message of any size: its representative for the public key of the version that signs (FIPS 204, algorithm 7).
-                    bytes.const = []
+                  description: 'For ML-DSA, instead of a message of any size: its representative for the public key of the version that signs (FIPS 204, algorithm 7).'
               title: mu
               required:
                 - mu
@@ -14278,7 +14179,6 @@ components:
             type: string
             maxLength: 90
             pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,62}(=\w+)?$
-            maxItems: 8
           title: fields
           maxItems: 8
           description: |-
@@ -14497,8 +14397,6 @@ components:
           type: array
           items:
             type: string
-            maxItems: 16
-            minItems: 1
             description: |
               string.max_bytes = 270
               string.prefix = "https://"
@@ -14539,17 +14437,13 @@ components:
           title: endorsement_certificate
           maxLength: 4096
           format: byte
-          description: |
-            The certificate of the RSA-2048 endorsement key, in DER.
-            bytes.const = []
+          description: The certificate of the RSA-2048 endorsement key, in DER.
         key:
           type: string
           title: key
           maxLength: 1024
           format: byte
-          description: |
-            The device's key as a TPMT_PUBLIC.
-            bytes.const = []
+          description: The device's key as a TPMT_PUBLIC.
       title: TPMKeys
       additionalProperties: false
       description: TPMKeys names a TPM 2.0 and a device's key in it.
@@ -14786,7 +14680,6 @@ components:
           type: array
           items:
             type: string
-            maxItems: 500
             description: |
               string.max_bytes = 64
           title: symbols
@@ -14892,7 +14785,6 @@ components:
           type: array
           items:
             type: string
-            maxItems: 8
             description: |
               string.max_bytes = 32
           title: markets
@@ -14902,7 +14794,6 @@ components:
           type: array
           items:
             type: string
-            maxItems: 8
             description: |
               string.max_bytes = 32
           title: margin_modes
@@ -14998,7 +14889,7 @@ components:
         kind:
           not:
             enum:
-              - 0
+              - TRADING_RATE_KIND_UNSPECIFIED
           title: kind
           $ref: '#/components/schemas/warder.v1.TradingRateKind'
         limit:
@@ -15059,21 +14950,16 @@ components:
           title: tag
           maxLength: 64
           format: byte
-          description: |
-            bytes.const = []
         previousTag:
           type: string
           title: previous_tag
           maxLength: 64
           format: byte
-          description: |
-            bytes.const = []
         fields:
           type: array
           items:
             type: string
             maxLength: 63
-            maxItems: 500
           title: fields
           maxItems: 500
           description: The fields that the program uses. None means all.
@@ -15170,8 +15056,6 @@ components:
           title: file
           maxLength: 393216
           format: byte
-          description: |
-            bytes.const = []
       title: UploadFileRequest
       additionalProperties: false
     warder.v1.UploadFileResponse:
@@ -15186,8 +15070,6 @@ components:
           title: manifest
           maxLength: 262144
           format: byte
-          description: |
-            bytes.const = []
       title: UploadManifestRequest
       additionalProperties: false
     warder.v1.UploadManifestResponse:
@@ -15214,7 +15096,6 @@ components:
           type: array
           items:
             type: integer
-            maxItems: 1000
           title: versions
           maxItems: 1000
           description: 'Optional: the request fails with CONFLICT unless Vault''s clients see one of these numbers for the active version.'
@@ -15388,7 +15269,7 @@ paths:
     post:
       tags:
         - ACMEService
-      summary: CreateACMEKey creates a key that binds one new account to a workload and a profile (RFC 8555, section 7.3.4).
+      summary: CreateACMEKey
       description: CreateACMEKey creates a key that binds one new account to a workload and a profile (RFC 8555, section 7.3.4).
       operationId: ACMEService_CreateACMEKey
       parameters:
@@ -15424,7 +15305,7 @@ paths:
     post:
       tags:
         - ACMEService
-      summary: ListACMEAccounts returns a namespace's accounts, with their certificates that have neither expired nor been revoked.
+      summary: ListACMEAccounts
       description: ListACMEAccounts returns a namespace's accounts, with their certificates that have neither expired nor been revoked.
       operationId: ACMEService_ListACMEAccounts
       parameters:
@@ -15460,7 +15341,7 @@ paths:
     post:
       tags:
         - AlertService
-      summary: AcknowledgeAlert closes an alert, and ends its throttle. It resumes no trading and enables no identity.
+      summary: AcknowledgeAlert
       description: AcknowledgeAlert closes an alert, and ends its throttle. It resumes no trading and enables no identity.
       operationId: AlertService_AcknowledgeAlert
       parameters:
@@ -15496,7 +15377,7 @@ paths:
     post:
       tags:
         - AlertService
-      summary: GetAlert returns one alert.
+      summary: GetAlert
       description: GetAlert returns one alert.
       operationId: AlertService_GetAlert
       parameters:
@@ -15532,7 +15413,7 @@ paths:
     post:
       tags:
         - AlertService
-      summary: GetAlertSettings returns the kinds of alerts, with a namespace's responses, mutes and decoys.
+      summary: GetAlertSettings
       description: GetAlertSettings returns the kinds of alerts, with a namespace's responses, mutes and decoys.
       operationId: AlertService_GetAlertSettings
       parameters:
@@ -15568,7 +15449,7 @@ paths:
     post:
       tags:
         - AlertService
-      summary: ListAlerts returns alerts in pages, the newest first.
+      summary: ListAlerts
       description: ListAlerts returns alerts in pages, the newest first.
       operationId: AlertService_ListAlerts
       parameters:
@@ -15604,7 +15485,7 @@ paths:
     post:
       tags:
         - AlertService
-      summary: MuteAlerts makes the cluster only record new alerts of a kind for some time.
+      summary: MuteAlerts
       description: MuteAlerts makes the cluster only record new alerts of a kind for some time.
       operationId: AlertService_MuteAlerts
       parameters:
@@ -15640,7 +15521,7 @@ paths:
     post:
       tags:
         - AlertService
-      summary: ReportAgent tells the cluster that the caller's agent is running, and what its bot does. It needs no policy.
+      summary: ReportAgent
       description: ReportAgent tells the cluster that the caller's agent is running, and what its bot does. It needs no policy.
       operationId: AlertService_ReportAgent
       parameters:
@@ -15676,7 +15557,7 @@ paths:
     post:
       tags:
         - AlertService
-      summary: SetAlertResponse sets what the cluster does about new alerts of a kind.
+      summary: SetAlertResponse
       description: SetAlertResponse sets what the cluster does about new alerts of a kind.
       operationId: AlertService_SetAlertResponse
       parameters:
@@ -15712,7 +15593,7 @@ paths:
     post:
       tags:
         - AlertService
-      summary: SetDecoy makes a credential a decoy, or an ordinary credential again. Each attempt to use a decoy raises an alert.
+      summary: SetDecoy
       description: SetDecoy makes a credential a decoy, or an ordinary credential again. Each attempt to use a decoy raises an alert.
       operationId: AlertService_SetDecoy
       parameters:
@@ -15748,7 +15629,7 @@ paths:
     post:
       tags:
         - AllowanceService
-      summary: GetAllowance returns the caller's rights and limits for a credential. Like a lease, it needs only a policy that could permit credential.use.
+      summary: GetAllowance
       description: GetAllowance returns the caller's rights and limits for a credential. Like a lease, it needs only a policy that could permit credential.use.
       operationId: AllowanceService_GetAllowance
       parameters:
@@ -15784,7 +15665,7 @@ paths:
     post:
       tags:
         - ApprovalService
-      summary: Approve approves somebody else's request.
+      summary: Approve
       description: Approve approves somebody else's request.
       operationId: ApprovalService_Approve
       parameters:
@@ -15820,7 +15701,7 @@ paths:
     post:
       tags:
         - ApprovalService
-      summary: BreakGlass lets the caller's own request run without approvals. Every node then warns of it.
+      summary: BreakGlass
       description: BreakGlass lets the caller's own request run without approvals. Every node then warns of it.
       operationId: ApprovalService_BreakGlass
       parameters:
@@ -15856,7 +15737,7 @@ paths:
     post:
       tags:
         - ApprovalService
-      summary: GetApproval returns one request to its requester or to an approver.
+      summary: GetApproval
       description: GetApproval returns one request to its requester or to an approver.
       operationId: ApprovalService_GetApproval
       parameters:
@@ -15892,7 +15773,7 @@ paths:
     post:
       tags:
         - ApprovalService
-      summary: ListApprovals returns an operator's own requests and those that the operator may approve, in pages.
+      summary: ListApprovals
       description: ListApprovals returns an operator's own requests and those that the operator may approve, in pages.
       operationId: ApprovalService_ListApprovals
       parameters:
@@ -15928,7 +15809,7 @@ paths:
     post:
       tags:
         - ApprovalService
-      summary: Reject ends a request. The requester and each approver may do so.
+      summary: Reject
       description: Reject ends a request. The requester and each approver may do so.
       operationId: ApprovalService_Reject
       parameters:
@@ -15964,7 +15845,7 @@ paths:
     post:
       tags:
         - AuditService
-      summary: AcknowledgeAuditLoss records that an operator knows about a lost audit log. Until then, warder audit verify fails  for the node.
+      summary: AcknowledgeAuditLoss
       description: |-
         AcknowledgeAuditLoss records that an operator knows about a lost audit log. Until then, warder audit verify fails
          for the node.
@@ -16002,7 +15883,7 @@ paths:
     post:
       tags:
         - AuditService
-      summary: GetAuditCheckpoint returns the node's latest signed checkpoint and the node's anchors.
+      summary: GetAuditCheckpoint
       description: GetAuditCheckpoint returns the node's latest signed checkpoint and the node's anchors.
       operationId: AuditService_GetAuditCheckpoint
       parameters:
@@ -16038,7 +15919,7 @@ paths:
     post:
       tags:
         - AuditService
-      summary: ListAuditAnchors returns the anchors in the replicated state, for one node or for all nodes.
+      summary: ListAuditAnchors
       description: ListAuditAnchors returns the anchors in the replicated state, for one node or for all nodes.
       operationId: AuditService_ListAuditAnchors
       parameters:
@@ -16074,7 +15955,7 @@ paths:
     post:
       tags:
         - AuditService
-      summary: ListAuditEntries returns the leaves of the log's Merkle tree as they were hashed, so that the caller can verify the  log.
+      summary: ListAuditEntries
       description: |-
         ListAuditEntries returns the leaves of the log's Merkle tree as they were hashed, so that the caller can verify the
          log.
@@ -16112,7 +15993,7 @@ paths:
     post:
       tags:
         - AuditService
-      summary: SearchAudit returns one page of the node's records that match the request.
+      summary: SearchAudit
       description: SearchAudit returns one page of the node's records that match the request.
       operationId: AuditService_SearchAudit
       parameters:
@@ -16151,7 +16032,7 @@ paths:
     post:
       tags:
         - BackupService
-      summary: GetBackupStatus returns the schedule and the result of the last backup.
+      summary: GetBackupStatus
       description: GetBackupStatus returns the schedule and the result of the last backup.
       operationId: BackupService_GetBackupStatus
       parameters:
@@ -16187,7 +16068,7 @@ paths:
     post:
       tags:
         - BackupService
-      summary: ListBackups returns the newest backups in the destination, oldest first.
+      summary: ListBackups
       description: ListBackups returns the newest backups in the destination, oldest first.
       operationId: BackupService_ListBackups
       parameters:
@@ -16225,7 +16106,7 @@ paths:
     post:
       tags:
         - BackupService
-      summary: SetBackupSchedule makes the cluster's leader create backups regularly.
+      summary: SetBackupSchedule
       description: SetBackupSchedule makes the cluster's leader create backups regularly.
       operationId: BackupService_SetBackupSchedule
       parameters:
@@ -16262,7 +16143,7 @@ paths:
     post:
       tags:
         - BotCheckService
-      summary: CheckBot runs each reading that the bot's limits need. A reading that fails is an item of the response, and no error.  It needs the action limit.read, and a policy must also permit the caller limit.write.
+      summary: CheckBot
       description: |-
         CheckBot runs each reading that the bot's limits need. A reading that fails is an item of the response, and no error.
          It needs the action limit.read, and a policy must also permit the caller limit.write.
@@ -16300,7 +16181,7 @@ paths:
     post:
       tags:
         - BotCheckService
-      summary: PlaceTestOrder bids for the smallest quantity, 5 % below the market, and cancels the bid, also if the caller has gone.  It first cancels the test orders that earlier calls have left. No limit counts the order; the halts of the bot and the caller apply.  It needs the action limit.write. A policy must also permit the caller credential.use for the order.
+      summary: PlaceTestOrder
       description: |-
         PlaceTestOrder bids for the smallest quantity, 5 % below the market, and cancels the bid, also if the caller has gone.
          It first cancels the test orders that earlier calls have left. No limit counts the order; the halts of the bot and the caller apply.
@@ -16339,7 +16220,7 @@ paths:
     post:
       tags:
         - BotService
-      summary: InspectBot returns what the policies could permit an identity to do with a credential, and who else could trade on the account.  It needs the action policy.read on the namespace.
+      summary: InspectBot
       description: |-
         InspectBot returns what the policies could permit an identity to do with a credential, and who else could trade on the account.
          It needs the action policy.read on the namespace.
@@ -16377,7 +16258,7 @@ paths:
     post:
       tags:
         - BotService
-      summary: ListBots returns the bots that "warder bot add" has created or has begun to create, without the removed ones.  It needs the action policy.read on the namespace.
+      summary: ListBots
       description: |-
         ListBots returns the bots that "warder bot add" has created or has begun to create, without the removed ones.
          It needs the action policy.read on the namespace.
@@ -16415,7 +16296,7 @@ paths:
     post:
       tags:
         - BotService
-      summary: PlanBot checks an API key and symbols at the broker, and returns a limit with safe defaults for a budget.  It fails if the broker says that the key or the account's mode rules out trading.  It needs the action credential.read. With fields or without_key, a policy must also permit credential.write.
+      summary: PlanBot
       description: |-
         PlanBot checks an API key and symbols at the broker, and returns a limit with safe defaults for a budget.
          It fails if the broker says that the key or the account's mode rules out trading.
@@ -16454,7 +16335,7 @@ paths:
     post:
       tags:
         - BotStatusService
-      summary: ListBotStatuses returns the bots, those that need attention first. It needs the action limit.read on the namespace.
+      summary: ListBotStatuses
       description: ListBotStatuses returns the bots, those that need attention first. It needs the action limit.read on the namespace.
       operationId: BotStatusService_ListBotStatuses
       parameters:
@@ -16490,7 +16371,7 @@ paths:
     post:
       tags:
         - BrokerLoginService
-      summary: BeginBrokerLogin returns the address at which a person logs in. If the broker needs no person, it logs in at once.
+      summary: BeginBrokerLogin
       description: BeginBrokerLogin returns the address at which a person logs in. If the broker needs no person, it logs in at once.
       operationId: BrokerLoginService_BeginBrokerLogin
       parameters:
@@ -16526,7 +16407,7 @@ paths:
     post:
       tags:
         - BrokerLoginService
-      summary: EndBrokerLogin deletes a credential's tokens. It does not revoke them at the broker.
+      summary: EndBrokerLogin
       description: EndBrokerLogin deletes a credential's tokens. It does not revoke them at the broker.
       operationId: BrokerLoginService_EndBrokerLogin
       parameters:
@@ -16562,7 +16443,7 @@ paths:
     post:
       tags:
         - BrokerLoginService
-      summary: FinishBrokerLogin exchanges the code that the person's browser has brought back. The new login replaces any earlier one.  The same caller must have begun the login, at most 15 minutes earlier.
+      summary: FinishBrokerLogin
       description: |-
         FinishBrokerLogin exchanges the code that the person's browser has brought back. The new login replaces any earlier one.
          The same caller must have begun the login, at most 15 minutes earlier.
@@ -16600,7 +16481,7 @@ paths:
     post:
       tags:
         - BrokerLoginService
-      summary: ListBrokerLogins returns the logins of a namespace's credentials.
+      summary: ListBrokerLogins
       description: ListBrokerLogins returns the logins of a namespace's credentials.
       operationId: BrokerLoginService_ListBrokerLogins
       parameters:
@@ -16636,7 +16517,7 @@ paths:
     post:
       tags:
         - ChangeService
-      summary: 'CheckChange is the dry run of another request, and needs that request''s permits. It writes nothing but its audit record, and  neither stores nor uses approvals. It judges the request''s effects: the request itself can still be refused as invalid.'
+      summary: CheckChange
       description: |-
         CheckChange is the dry run of another request, and needs that request's permits. It writes nothing but its audit record, and
          neither stores nor uses approvals. It judges the request's effects: the request itself can still be refused as invalid.
@@ -16674,7 +16555,7 @@ paths:
     post:
       tags:
         - CloseService
-      summary: ClosePositions halts a scope as reduce-only, unless it is halted already. Then it cancels the bots' orders, and closes their positions  at the market's price. Neither halts nor limits refuse its orders. It is safe to repeat.
+      summary: ClosePositions
       description: |-
         ClosePositions halts a scope as reduce-only, unless it is halted already. Then it cancels the bots' orders, and closes their positions
          at the market's price. Neither halts nor limits refuse its orders. It is safe to repeat.
@@ -16712,7 +16593,7 @@ paths:
     post:
       tags:
         - ClusterService
-      summary: CreateJoinToken creates a single-use token with which one node can join the cluster.
+      summary: CreateJoinToken
       description: CreateJoinToken creates a single-use token with which one node can join the cluster.
       operationId: ClusterService_CreateJoinToken
       parameters:
@@ -16748,7 +16629,7 @@ paths:
     post:
       tags:
         - ClusterService
-      summary: 'DropOldAuthority ends a rotation of the authority early: the nodes refuse all certificates of the old authority. The caller  must use a certificate of the new one.'
+      summary: DropOldAuthority
       description: |-
         DropOldAuthority ends a rotation of the authority early: the nodes refuse all certificates of the old authority. The caller
          must use a certificate of the new one.
@@ -16786,7 +16667,7 @@ paths:
     post:
       tags:
         - ClusterService
-      summary: GetRotation returns the progress of a rotation.
+      summary: GetRotation
       description: GetRotation returns the progress of a rotation.
       operationId: ClusterService_GetRotation
       parameters:
@@ -16822,7 +16703,7 @@ paths:
     post:
       tags:
         - ClusterService
-      summary: JoinCluster makes the calling node a member. The node calls it when an operator runs "warder operator join".
+      summary: JoinCluster
       description: JoinCluster makes the calling node a member. The node calls it when an operator runs "warder operator join".
       operationId: ClusterService_JoinCluster
       parameters:
@@ -16858,7 +16739,7 @@ paths:
     post:
       tags:
         - ClusterService
-      summary: ListMembers returns all members of the cluster.
+      summary: ListMembers
       description: ListMembers returns all members of the cluster.
       operationId: ClusterService_ListMembers
       parameters:
@@ -16894,7 +16775,7 @@ paths:
     post:
       tags:
         - ClusterService
-      summary: RemoveMember removes a node, takes away its access to the keyring, and rotates the data keys.
+      summary: RemoveMember
       description: RemoveMember removes a node, takes away its access to the keyring, and rotates the data keys.
       operationId: ClusterService_RemoveMember
       parameters:
@@ -16930,7 +16811,7 @@ paths:
     post:
       tags:
         - ClusterService
-      summary: RotateAuthority replaces the certificate authority. Certificates of the old authority stay valid until they expire.
+      summary: RotateAuthority
       description: RotateAuthority replaces the certificate authority. Certificates of the old authority stay valid until they expire.
       operationId: ClusterService_RotateAuthority
       parameters:
@@ -16966,7 +16847,7 @@ paths:
     post:
       tags:
         - ClusterService
-      summary: RotateData creates a new data key and encrypts all records again with it.
+      summary: RotateData
       description: RotateData creates a new data key and encrypts all records again with it.
       operationId: ClusterService_RotateData
       parameters:
@@ -17002,7 +16883,7 @@ paths:
     post:
       tags:
         - ClusterService
-      summary: RotateRoot replaces the root key in the HSM of one node or of every node.
+      summary: RotateRoot
       description: RotateRoot replaces the root key in the HSM of one node or of every node.
       operationId: ClusterService_RotateRoot
       parameters:
@@ -17038,7 +16919,7 @@ paths:
     post:
       tags:
         - ClusterService
-      summary: StepDown moves the leadership to another voter that can run the cluster's jobs.
+      summary: StepDown
       description: StepDown moves the leadership to another voter that can run the cluster's jobs.
       operationId: ClusterService_StepDown
       parameters:
@@ -17074,7 +16955,7 @@ paths:
     post:
       tags:
         - ConsumerService
-      summary: ForgetConsumers states that some consumers no longer use an old version. It needs the action credential.rotate.
+      summary: ForgetConsumers
       description: ForgetConsumers states that some consumers no longer use an old version. It needs the action credential.rotate.
       operationId: ConsumerService_ForgetConsumers
       parameters:
@@ -17110,7 +16991,7 @@ paths:
     post:
       tags:
         - ConsumerService
-      summary: ForgetMissingReads accepts that the reads of a node, or those before a restore, are unknown. It needs the action  cluster.remove.
+      summary: ForgetMissingReads
       description: |-
         ForgetMissingReads accepts that the reads of a node, or those before a restore, are unknown. It needs the action
          cluster.remove.
@@ -17148,7 +17029,7 @@ paths:
     post:
       tags:
         - ConsumerService
-      summary: ListConsumers returns who uses which version of a secret. It needs the action credential.read.
+      summary: ListConsumers
       description: ListConsumers returns who uses which version of a secret. It needs the action credential.read.
       operationId: ConsumerService_ListConsumers
       parameters:
@@ -17184,7 +17065,7 @@ paths:
     post:
       tags:
         - ConsumerService
-      summary: ReportMember tells a group what one of its members does, and returns which versions that member may take. A group is  the supervised programs of a namespace with the same name and the same secrets. It needs no token and no policy, but  a pass or a failure counts only while the caller may read the secret.
+      summary: ReportMember
       description: |-
         ReportMember tells a group what one of its members does, and returns which versions that member may take. A group is
          the supervised programs of a namespace with the same name and the same secrets. It needs no token and no policy, but
@@ -17223,7 +17104,7 @@ paths:
     post:
       tags:
         - ConsumerService
-      summary: ReportTrial says whether the previous versions of some secrets have ended, or are newer than what a restore has brought back.  It stores nothing. The caller must have the right to read the secrets now, but needs no token.
+      summary: ReportTrial
       description: |-
         ReportTrial says whether the previous versions of some secrets have ended, or are newer than what a restore has brought back.
          It stores nothing. The caller must have the right to read the secrets now, but needs no token.
@@ -17261,7 +17142,7 @@ paths:
     post:
       tags:
         - ConsumerService
-      summary: ReportUse replaces what the cluster knows about one of the caller's consumers. It needs no token and no policy.
+      summary: ReportUse
       description: ReportUse replaces what the cluster knows about one of the caller's consumers. It needs no token and no policy.
       operationId: ConsumerService_ReportUse
       parameters:
@@ -17297,7 +17178,7 @@ paths:
     post:
       tags:
         - ConsumerService
-      summary: WaitForSecrets returns when a secret has changed, or after the timeout. It confirms each secret for which a read  would return the same version now. It needs no token and no policy, and only a refusal has an audit record.
+      summary: WaitForSecrets
       description: |-
         WaitForSecrets returns when a secret has changed, or after the timeout. It confirms each secret for which a read
          would return the same version now. It needs no token and no policy, and only a refusal has an audit record.
@@ -17335,7 +17216,7 @@ paths:
     post:
       tags:
         - CredentialService
-      summary: 'DeleteCredential deletes a credential and destroys all its versions. Those of the profile "static" are first kept for the  recovery window: see SecretService. A workload can make only a deletion that can be undone.'
+      summary: DeleteCredential
       description: |-
         DeleteCredential deletes a credential and destroys all its versions. Those of the profile "static" are first kept for the
          recovery window: see SecretService. A workload can make only a deletion that can be undone.
@@ -17373,7 +17254,7 @@ paths:
     post:
       tags:
         - CredentialService
-      summary: DestroyCredentialVersion destroys the secret of one version at once, without waiting for its grace period to end.  It also reaches a version that is kept for the recovery window. It refuses the active version of the profile "static".
+      summary: DestroyCredentialVersion
       description: |-
         DestroyCredentialVersion destroys the secret of one version at once, without waiting for its grace period to end.
          It also reaches a version that is kept for the recovery window. It refuses the active version of the profile "static".
@@ -17411,7 +17292,7 @@ paths:
     post:
       tags:
         - CredentialService
-      summary: GetCredential returns a credential without its secrets.
+      summary: GetCredential
       description: GetCredential returns a credential without its secrets.
       operationId: CredentialService_GetCredential
       parameters:
@@ -17447,7 +17328,7 @@ paths:
     post:
       tags:
         - CredentialService
-      summary: ListCredentials returns the credentials of a namespace without their secrets, in pages.
+      summary: ListCredentials
       description: ListCredentials returns the credentials of a namespace without their secrets, in pages.
       operationId: CredentialService_ListCredentials
       parameters:
@@ -17483,7 +17364,7 @@ paths:
     post:
       tags:
         - CredentialService
-      summary: ListVaultFolder returns what a folder of Vault's key-value engine has in a namespace, in pages. It needs the action credential.read  on the namespace. Policies see the folder as context.vault_path.
+      summary: ListVaultFolder
       description: |-
         ListVaultFolder returns what a folder of Vault's key-value engine has in a namespace, in pages. It needs the action credential.read
          on the namespace. Policies see the folder as context.vault_path.
@@ -17521,7 +17402,7 @@ paths:
     post:
       tags:
         - CredentialService
-      summary: PutCredential stores a new credential.
+      summary: PutCredential
       description: PutCredential stores a new credential.
       operationId: CredentialService_PutCredential
       parameters:
@@ -17557,7 +17438,7 @@ paths:
     post:
       tags:
         - CredentialService
-      summary: RevealCredential returns the secrets of one version.
+      summary: RevealCredential
       description: RevealCredential returns the secrets of one version.
       operationId: CredentialService_RevealCredential
       parameters:
@@ -17593,7 +17474,7 @@ paths:
     post:
       tags:
         - CredentialService
-      summary: RotateCredential stores a new version and makes it active. The previous version is retired, and its secret is  destroyed when its grace period ends. Later rotations do not change that time.
+      summary: RotateCredential
       description: |-
         RotateCredential stores a new version and makes it active. The previous version is retired, and its secret is
          destroyed when its grace period ends. Later rotations do not change that time.
@@ -17631,7 +17512,7 @@ paths:
     post:
       tags:
         - CredentialService
-      summary: SetCredentialEnvironment changes the environment of a credential, and keeps its secrets. It needs the action  credential.rotate.
+      summary: SetCredentialEnvironment
       description: |-
         SetCredentialEnvironment changes the environment of a credential, and keeps its secrets. It needs the action
          credential.rotate.
@@ -17669,7 +17550,7 @@ paths:
     post:
       tags:
         - CredentialService
-      summary: SignWithCredential signs a request to a broker if a policy permits it. Signing does not change anything, so a  caller that got no answer may repeat the call.
+      summary: SignWithCredential
       description: |-
         SignWithCredential signs a request to a broker if a policy permits it. Signing does not change anything, so a
          caller that got no answer may repeat the call.
@@ -17707,7 +17588,7 @@ paths:
     post:
       tags:
         - DatabaseService
-      summary: CreateDatabaseUser creates a user for the caller.
+      summary: CreateDatabaseUser
       description: CreateDatabaseUser creates a user for the caller.
       operationId: DatabaseService_CreateDatabaseUser
       parameters:
@@ -17743,7 +17624,7 @@ paths:
     post:
       tags:
         - DatabaseService
-      summary: DeleteDatabase deletes a database that has no roles and no users.
+      summary: DeleteDatabase
       description: DeleteDatabase deletes a database that has no roles and no users.
       operationId: DatabaseService_DeleteDatabase
       parameters:
@@ -17779,7 +17660,7 @@ paths:
     post:
       tags:
         - DatabaseService
-      summary: DeleteDatabaseRole deletes a role, and ends its users.
+      summary: DeleteDatabaseRole
       description: DeleteDatabaseRole deletes a role, and ends its users.
       operationId: DatabaseService_DeleteDatabaseRole
       parameters:
@@ -17815,7 +17696,7 @@ paths:
     post:
       tags:
         - DatabaseService
-      summary: ListDatabaseUsers returns the users of a namespace, in pages.
+      summary: ListDatabaseUsers
       description: ListDatabaseUsers returns the users of a namespace, in pages.
       operationId: DatabaseService_ListDatabaseUsers
       parameters:
@@ -17851,7 +17732,7 @@ paths:
     post:
       tags:
         - DatabaseService
-      summary: ListDatabases returns the databases and roles of a namespace, without passwords.
+      summary: ListDatabases
       description: ListDatabases returns the databases and roles of a namespace, without passwords.
       operationId: DatabaseService_ListDatabases
       parameters:
@@ -17887,7 +17768,7 @@ paths:
     post:
       tags:
         - DatabaseService
-      summary: PutDatabase stores a server with its administrator, or replaces its settings. It logs in first.
+      summary: PutDatabase
       description: PutDatabase stores a server with its administrator, or replaces its settings. It logs in first.
       operationId: DatabaseService_PutDatabase
       parameters:
@@ -17923,7 +17804,7 @@ paths:
     post:
       tags:
         - DatabaseService
-      summary: PutDatabaseRole stores a role, or replaces its settings. It first creates a user, logs in with it, and drops it.
+      summary: PutDatabaseRole
       description: PutDatabaseRole stores a role, or replaces its settings. It first creates a user, logs in with it, and drops it.
       operationId: DatabaseService_PutDatabaseRole
       parameters:
@@ -17959,7 +17840,7 @@ paths:
     post:
       tags:
         - DatabaseService
-      summary: ReleaseDatabaseUser ends a user of the caller. It succeeds if the user is gone, or can no longer log in and has no session.
+      summary: ReleaseDatabaseUser
       description: ReleaseDatabaseUser ends a user of the caller. It succeeds if the user is gone, or can no longer log in and has no session.
       operationId: DatabaseService_ReleaseDatabaseUser
       parameters:
@@ -17995,7 +17876,7 @@ paths:
     post:
       tags:
         - DatabaseService
-      summary: RenewDatabaseUser extends a user of the caller. The error is NOT_FOUND if the user has ended.
+      summary: RenewDatabaseUser
       description: RenewDatabaseUser extends a user of the caller. The error is NOT_FOUND if the user has ended.
       operationId: DatabaseService_RenewDatabaseUser
       parameters:
@@ -18031,7 +17912,7 @@ paths:
     post:
       tags:
         - DatabaseService
-      summary: RevokeDatabaseUsers ends users of a role, whoever has them.
+      summary: RevokeDatabaseUsers
       description: RevokeDatabaseUsers ends users of a role, whoever has them.
       operationId: DatabaseService_RevokeDatabaseUsers
       parameters:
@@ -18067,7 +17948,7 @@ paths:
     post:
       tags:
         - DatabaseService
-      summary: RotateDatabasePassword gives the administrator a random password that no request returns.
+      summary: RotateDatabasePassword
       description: RotateDatabasePassword gives the administrator a random password that no request returns.
       operationId: DatabaseService_RotateDatabasePassword
       parameters:
@@ -18103,7 +17984,7 @@ paths:
     post:
       tags:
         - DelegationService
-      summary: IssueDelegatedToken signs a token that contains a public key of the caller. It never outlives the caller's certificate.
+      summary: IssueDelegatedToken
       description: IssueDelegatedToken signs a token that contains a public key of the caller. It never outlives the caller's certificate.
       operationId: DelegationService_IssueDelegatedToken
       parameters:
@@ -18139,7 +18020,7 @@ paths:
     post:
       tags:
         - DelegationService
-      summary: RotateDelegationKey replaces the key that signs delegated tokens.
+      summary: RotateDelegationKey
       description: RotateDelegationKey replaces the key that signs delegated tokens.
       operationId: DelegationService_RotateDelegationKey
       parameters:
@@ -18175,7 +18056,7 @@ paths:
     post:
       tags:
         - DeviceCAService
-      summary: CountDependentDevices says how many devices depend on a namespace's CAs and profiles, or on the cluster's CA and its key for delegated tokens.
+      summary: CountDependentDevices
       description: CountDependentDevices says how many devices depend on a namespace's CAs and profiles, or on the cluster's CA and its key for delegated tokens.
       operationId: DeviceCAService_CountDependentDevices
       parameters:
@@ -18211,7 +18092,7 @@ paths:
     post:
       tags:
         - DeviceCAService
-      summary: CreateDeviceCA generates a CA's key. The CA is self-signed, unless it is to be signed by another CA.
+      summary: CreateDeviceCA
       description: CreateDeviceCA generates a CA's key. The CA is self-signed, unless it is to be signed by another CA.
       operationId: DeviceCAService_CreateDeviceCA
       parameters:
@@ -18247,7 +18128,7 @@ paths:
     post:
       tags:
         - DeviceCAService
-      summary: DeleteDeviceCA destroys a CA that has no profile and no unexpired certificate.  After a restore, it also refuses while a device may need the CA for a certificate that the restore has lost.
+      summary: DeleteDeviceCA
       description: |-
         DeleteDeviceCA destroys a CA that has no profile and no unexpired certificate.
          After a restore, it also refuses while a device may need the CA for a certificate that the restore has lost.
@@ -18285,7 +18166,7 @@ paths:
     post:
       tags:
         - DeviceCAService
-      summary: DeleteDeviceProfile deletes a profile that only revoked devices have.
+      summary: DeleteDeviceProfile
       description: DeleteDeviceProfile deletes a profile that only revoked devices have.
       operationId: DeviceCAService_DeleteDeviceProfile
       parameters:
@@ -18321,7 +18202,7 @@ paths:
     post:
       tags:
         - DeviceCAService
-      summary: InstallDeviceCA stores the certificate that another CA has issued for a CA's key. It can also renew that certificate.
+      summary: InstallDeviceCA
       description: InstallDeviceCA stores the certificate that another CA has issued for a CA's key. It can also renew that certificate.
       operationId: DeviceCAService_InstallDeviceCA
       parameters:
@@ -18357,7 +18238,7 @@ paths:
     post:
       tags:
         - DeviceCAService
-      summary: ListDeviceCAs returns a namespace's CAs and profiles.
+      summary: ListDeviceCAs
       description: ListDeviceCAs returns a namespace's CAs and profiles.
       operationId: DeviceCAService_ListDeviceCAs
       parameters:
@@ -18393,7 +18274,7 @@ paths:
     post:
       tags:
         - DeviceCAService
-      summary: PutDeviceProfile creates or replaces a profile. Devices get the change when they renew.
+      summary: PutDeviceProfile
       description: PutDeviceProfile creates or replaces a profile. Devices get the change when they renew.
       operationId: DeviceCAService_PutDeviceProfile
       parameters:
@@ -18429,7 +18310,7 @@ paths:
     post:
       tags:
         - DeviceService
-      summary: ChallengeTPM returns a credential that only the TPM with the given keys can activate. It leaves the enrolment token valid.
+      summary: ChallengeTPM
       description: ChallengeTPM returns a credential that only the TPM with the given keys can activate. It leaves the enrolment token valid.
       operationId: DeviceService_ChallengeTPM
       parameters:
@@ -18465,7 +18346,7 @@ paths:
     post:
       tags:
         - DeviceService
-      summary: CreateEnrolmentToken creates a token with which one device can enrol once.
+      summary: CreateEnrolmentToken
       description: CreateEnrolmentToken creates a token with which one device can enrol once.
       operationId: DeviceService_CreateEnrolmentToken
       parameters:
@@ -18501,7 +18382,7 @@ paths:
     post:
       tags:
         - DeviceService
-      summary: EnrolDevice registers the calling device and issues its certificate. The device has no certificate yet, so the  enrolment token authenticates it; the signature of its certificate request proves that it holds the key.  A repeated request with the same token and key gets the same answer.
+      summary: EnrolDevice
       description: |-
         EnrolDevice registers the calling device and issues its certificate. The device has no certificate yet, so the
          enrolment token authenticates it; the signature of its certificate request proves that it holds the key.
@@ -18540,7 +18421,7 @@ paths:
     post:
       tags:
         - DeviceService
-      summary: RevokeEnrolmentTokens ends a device's unused enrolment tokens, whatever its state. It needs the same action as creating one.
+      summary: RevokeEnrolmentTokens
       description: RevokeEnrolmentTokens ends a device's unused enrolment tokens, whatever its state. It needs the same action as creating one.
       operationId: DeviceService_RevokeEnrolmentTokens
       parameters:
@@ -18576,7 +18457,7 @@ paths:
     post:
       tags:
         - DiagnosisService
-      summary: Diagnose checks the node, and names each fault with its remedy.
+      summary: Diagnose
       description: Diagnose checks the node, and names each fault with its remedy.
       operationId: DiagnosisService_Diagnose
       parameters:
@@ -18612,7 +18493,7 @@ paths:
     post:
       tags:
         - DiagnosisService
-      summary: GetDebugData returns what a maintainer needs to examine a problem. It contains names and addresses, but no secrets.
+      summary: GetDebugData
       description: GetDebugData returns what a maintainer needs to examine a problem. It contains names and addresses, but no secrets.
       operationId: DiagnosisService_GetDebugData
       parameters:
@@ -18648,7 +18529,7 @@ paths:
     post:
       tags:
         - EncryptionService
-      summary: CreateEncryptionKey creates a key, or imports one. It needs the action key.create.
+      summary: CreateEncryptionKey
       description: CreateEncryptionKey creates a key, or imports one. It needs the action key.create.
       operationId: EncryptionService_CreateEncryptionKey
       parameters:
@@ -18684,7 +18565,7 @@ paths:
     post:
       tags:
         - EncryptionService
-      summary: Decrypt needs the action key.decrypt.
+      summary: Decrypt
       description: Decrypt needs the action key.decrypt.
       operationId: EncryptionService_Decrypt
       parameters:
@@ -18720,7 +18601,7 @@ paths:
     post:
       tags:
         - EncryptionService
-      summary: Encrypt needs the action key.encrypt.
+      summary: Encrypt
       description: Encrypt needs the action key.encrypt.
       operationId: EncryptionService_Encrypt
       parameters:
@@ -18756,7 +18637,7 @@ paths:
     post:
       tags:
         - EncryptionService
-      summary: GenerateDataKey returns a random key for the caller's own encryption, both plain and encrypted. It needs the action key.encrypt.
+      summary: GenerateDataKey
       description: GenerateDataKey returns a random key for the caller's own encryption, both plain and encrypted. It needs the action key.encrypt.
       operationId: EncryptionService_GenerateDataKey
       parameters:
@@ -18792,7 +18673,7 @@ paths:
     post:
       tags:
         - EncryptionService
-      summary: Rewrap encrypts a ciphertext's data again with the active version, and does not reveal it. The node first asks the leader, so  the result never has a version that was retired before the call. It needs the action key.rewrap.
+      summary: Rewrap
       description: |-
         Rewrap encrypts a ciphertext's data again with the active version, and does not reveal it. The node first asks the leader, so
          the result never has a version that was retired before the call. It needs the action key.rewrap.
@@ -18830,7 +18711,7 @@ paths:
     post:
       tags:
         - EncryptionService
-      summary: SetMinKeyVersion sets the lowest version that may be used. It destroys nothing, and needs the action key.rotate.
+      summary: SetMinKeyVersion
       description: SetMinKeyVersion sets the lowest version that may be used. It destroys nothing, and needs the action key.rotate.
       operationId: EncryptionService_SetMinKeyVersion
       parameters:
@@ -18866,7 +18747,7 @@ paths:
     post:
       tags:
         - EndpointService
-      summary: CheckSession succeeds if the caller is authenticated.
+      summary: CheckSession
       description: CheckSession succeeds if the caller is authenticated.
       operationId: EndpointService_CheckSession
       parameters:
@@ -18902,7 +18783,7 @@ paths:
     post:
       tags:
         - EndpointService
-      summary: GetEndpointKey returns the key with which the caller's replicas seal their clients' tokens. It changes when the caller is revoked  or disabled.
+      summary: GetEndpointKey
       description: |-
         GetEndpointKey returns the key with which the caller's replicas seal their clients' tokens. It changes when the caller is revoked
          or disabled.
@@ -18940,7 +18821,7 @@ paths:
     post:
       tags:
         - EndpointService
-      summary: SignInThroughEndpoint starts a workload's session, which only the endpoint in the client certificate can use. A request can be  repeated with the same key.
+      summary: SignInThroughEndpoint
       description: |-
         SignInThroughEndpoint starts a workload's session, which only the endpoint in the client certificate can use. A request can be
          repeated with the same key.
@@ -18978,7 +18859,7 @@ paths:
     post:
       tags:
         - ExchangeService
-      summary: DeleteExchangeProfile deletes versions to which no credential is pinned. It needs the action exchange.configure.
+      summary: DeleteExchangeProfile
       description: DeleteExchangeProfile deletes versions to which no credential is pinned. It needs the action exchange.configure.
       operationId: ExchangeService_DeleteExchangeProfile
       parameters:
@@ -19014,7 +18895,7 @@ paths:
     post:
       tags:
         - ExchangeService
-      summary: GetExchangeProfile returns a stored version or a built-in profile, with its file. Every operator may call it.
+      summary: GetExchangeProfile
       description: GetExchangeProfile returns a stored version or a built-in profile, with its file. Every operator may call it.
       operationId: ExchangeService_GetExchangeProfile
       parameters:
@@ -19050,7 +18931,7 @@ paths:
     post:
       tags:
         - ExchangeService
-      summary: ListExchangeProfiles returns every stored version. Every operator may call it.
+      summary: ListExchangeProfiles
       description: ListExchangeProfiles returns every stored version. Every operator may call it.
       operationId: ExchangeService_ListExchangeProfiles
       parameters:
@@ -19086,7 +18967,7 @@ paths:
     post:
       tags:
         - ExchangeService
-      summary: PutExchangeProfile stores a file as the next version of its profile. No credential moves to it. It needs the action  exchange.configure.
+      summary: PutExchangeProfile
       description: |-
         PutExchangeProfile stores a file as the next version of its profile. No credential moves to it. It needs the action
          exchange.configure.
@@ -19124,7 +19005,7 @@ paths:
     post:
       tags:
         - ExchangeService
-      summary: SetCredentialProfile pins a credential to another version of its profile. That version can send the secret to other hosts, so  the call needs the actions credential.reveal and credential.rotate.
+      summary: SetCredentialProfile
       description: |-
         SetCredentialProfile pins a credential to another version of its profile. That version can send the secret to other hosts, so
          the call needs the actions credential.reveal and credential.rotate.
@@ -19162,7 +19043,7 @@ paths:
     post:
       tags:
         - FactorService
-      summary: AddFactor uses up an invitation and stores a factor. The caller needs no client certificate.
+      summary: AddFactor
       description: AddFactor uses up an invitation and stores a factor. The caller needs no client certificate.
       operationId: FactorService_AddFactor
       parameters:
@@ -19198,7 +19079,7 @@ paths:
     post:
       tags:
         - FactorService
-      summary: ConfirmInvitation makes an invitation usable. Its creator must prove a factor. It needs no policy.
+      summary: ConfirmInvitation
       description: ConfirmInvitation makes an invitation usable. Its creator must prove a factor. It needs no policy.
       operationId: FactorService_ConfirmInvitation
       parameters:
@@ -19234,7 +19115,7 @@ paths:
     post:
       tags:
         - FactorService
-      summary: CreateInvitation lets an operator add one factor. It replaces that operator's previous invitation.
+      summary: CreateInvitation
       description: CreateInvitation lets an operator add one factor. It replaces that operator's previous invitation.
       operationId: FactorService_CreateInvitation
       parameters:
@@ -19270,7 +19151,7 @@ paths:
     post:
       tags:
         - FactorService
-      summary: GetInvitation returns the invited operator. The caller needs no client certificate.
+      summary: GetInvitation
       description: GetInvitation returns the invited operator. The caller needs no client certificate.
       operationId: FactorService_GetInvitation
       parameters:
@@ -19306,7 +19187,7 @@ paths:
     post:
       tags:
         - FactorService
-      summary: ListFactors returns an operator's factors.
+      summary: ListFactors
       description: ListFactors returns an operator's factors.
       operationId: FactorService_ListFactors
       parameters:
@@ -19342,7 +19223,7 @@ paths:
     post:
       tags:
         - FactorService
-      summary: ListOwnFactors returns the caller's factors. It needs no policy.
+      summary: ListOwnFactors
       description: ListOwnFactors returns the caller's factors. It needs no policy.
       operationId: FactorService_ListOwnFactors
       parameters:
@@ -19378,7 +19259,7 @@ paths:
     post:
       tags:
         - FactorService
-      summary: ProveFactor records a fresh second factor for the caller's certificate. It needs no policy.
+      summary: ProveFactor
       description: ProveFactor records a fresh second factor for the caller's certificate. It needs no policy.
       operationId: FactorService_ProveFactor
       parameters:
@@ -19414,7 +19295,7 @@ paths:
     post:
       tags:
         - FactorService
-      summary: RemoveFactor removes one factor of an operator, and the open invitation.
+      summary: RemoveFactor
       description: RemoveFactor removes one factor of an operator, and the open invitation.
       operationId: FactorService_RemoveFactor
       parameters:
@@ -19450,7 +19331,7 @@ paths:
     post:
       tags:
         - FactorService
-      summary: ResetFactors removes all factors of an operator, and the open invitation.
+      summary: ResetFactors
       description: ResetFactors removes all factors of an operator, and the open invitation.
       operationId: FactorService_ResetFactors
       parameters:
@@ -19486,7 +19367,7 @@ paths:
     post:
       tags:
         - FactorService
-      summary: SignInWithFactor issues a certificate for ten hours. The caller needs no client certificate.  A request without a proof is refused, and its ErrorInfo contains a nonce.
+      summary: SignInWithFactor
       description: |-
         SignInWithFactor issues a certificate for ten hours. The caller needs no client certificate.
          A request without a proof is refused, and its ErrorInfo contains a nonce.
@@ -19524,7 +19405,7 @@ paths:
     post:
       tags:
         - FirmwareService
-      summary: CertifyKey gives a version of a key a code-signing certificate, or returns a request for one.
+      summary: CertifyKey
       description: CertifyKey gives a version of a key a code-signing certificate, or returns a request for one.
       operationId: FirmwareService_CertifyKey
       parameters:
@@ -19560,7 +19441,7 @@ paths:
     post:
       tags:
         - FirmwareService
-      summary: CreateSigningGrant lets the caller sign some digests for a short time. If the policies demand approvals, they apply to the grant as a whole.
+      summary: CreateSigningGrant
       description: CreateSigningGrant lets the caller sign some digests for a short time. If the policies demand approvals, they apply to the grant as a whole.
       operationId: FirmwareService_CreateSigningGrant
       parameters:
@@ -19596,7 +19477,7 @@ paths:
     post:
       tags:
         - FirmwareService
-      summary: ListSignatures returns everything that a key has signed, the oldest first, in pages.
+      summary: ListSignatures
       description: ListSignatures returns everything that a key has signed, the oldest first, in pages.
       operationId: FirmwareService_ListSignatures
       parameters:
@@ -19632,7 +19513,7 @@ paths:
     post:
       tags:
         - FirmwareService
-      summary: ResetImageVersion forgets the highest version and security counter that a key has signed.
+      summary: ResetImageVersion
       description: ResetImageVersion forgets the highest version and security counter that a key has signed.
       operationId: FirmwareService_ResetImageVersion
       parameters:
@@ -19668,7 +19549,7 @@ paths:
     post:
       tags:
         - FirmwareService
-      summary: SignImage signs an MCUboot image. It refuses an image whose version or security counter is below one that the key has signed.
+      summary: SignImage
       description: SignImage signs an MCUboot image. It refuses an image whose version or security counter is below one that the key has signed.
       operationId: FirmwareService_SignImage
       parameters:
@@ -19704,7 +19585,7 @@ paths:
     post:
       tags:
         - FirmwareService
-      summary: SignWithGrant uses one signature of a grant.
+      summary: SignWithGrant
       description: SignWithGrant uses one signature of a grant.
       operationId: FirmwareService_SignWithGrant
       parameters:
@@ -19740,7 +19621,7 @@ paths:
     post:
       tags:
         - FleetService
-      summary: DeleteDevice removes a device that has never enrolled, and ends its enrolment tokens.
+      summary: DeleteDevice
       description: DeleteDevice removes a device that has never enrolled, and ends its enrolment tokens.
       operationId: FleetService_DeleteDevice
       parameters:
@@ -19776,7 +19657,7 @@ paths:
     post:
       tags:
         - FleetService
-      summary: GetDevice returns one device.
+      summary: GetDevice
       description: GetDevice returns one device.
       operationId: FleetService_GetDevice
       parameters:
@@ -19812,7 +19693,7 @@ paths:
     post:
       tags:
         - FleetService
-      summary: ImportDevices adds devices to the inventory, or changes their entries. It applies the valid entries, and reports the others.
+      summary: ImportDevices
       description: ImportDevices adds devices to the inventory, or changes their entries. It applies the valid entries, and reports the others.
       operationId: FleetService_ImportDevices
       parameters:
@@ -19848,7 +19729,7 @@ paths:
     post:
       tags:
         - FleetService
-      summary: ListDevices returns the devices of a namespace, in pages.
+      summary: ListDevices
       description: ListDevices returns the devices of a namespace, in pages.
       operationId: FleetService_ListDevices
       parameters:
@@ -19884,7 +19765,7 @@ paths:
     post:
       tags:
         - FleetService
-      summary: SetDeviceState suspends, resumes, revokes or replaces a device.
+      summary: SetDeviceState
       description: SetDeviceState suspends, resumes, revokes or replaces a device.
       operationId: FleetService_SetDeviceState
       parameters:
@@ -19920,7 +19801,7 @@ paths:
     post:
       tags:
         - IdentityService
-      summary: CreateIdentity registers an identity. If the request contains a certificate request, it also issues a certificate.
+      summary: CreateIdentity
       description: CreateIdentity registers an identity. If the request contains a certificate request, it also issues a certificate.
       operationId: IdentityService_CreateIdentity
       parameters:
@@ -19956,7 +19837,7 @@ paths:
     post:
       tags:
         - IdentityService
-      summary: DisableIdentity makes nodes refuse all requests of an identity until it is enabled again.
+      summary: DisableIdentity
       description: DisableIdentity makes nodes refuse all requests of an identity until it is enabled again.
       operationId: IdentityService_DisableIdentity
       parameters:
@@ -19992,7 +19873,7 @@ paths:
     post:
       tags:
         - IdentityService
-      summary: EnableIdentity enables a disabled identity.
+      summary: EnableIdentity
       description: EnableIdentity enables a disabled identity.
       operationId: IdentityService_EnableIdentity
       parameters:
@@ -20028,7 +19909,7 @@ paths:
     post:
       tags:
         - IdentityService
-      summary: 'EndSession signs the caller out: its certificate, and the tokens bound to it, stop working. It needs no policy. It refuses  a certificate that does not come from a sign-in.'
+      summary: EndSession
       description: |-
         EndSession signs the caller out: its certificate, and the tokens bound to it, stop working. It needs no policy. It refuses
          a certificate that does not come from a sign-in.
@@ -20066,7 +19947,7 @@ paths:
     post:
       tags:
         - IdentityService
-      summary: GetIdentity returns one identity.
+      summary: GetIdentity
       description: GetIdentity returns one identity.
       operationId: IdentityService_GetIdentity
       parameters:
@@ -20102,7 +19983,7 @@ paths:
     post:
       tags:
         - IdentityService
-      summary: IssueCertificate issues a certificate for an identity and registers the certificate's key with that identity.
+      summary: IssueCertificate
       description: IssueCertificate issues a certificate for an identity and registers the certificate's key with that identity.
       operationId: IdentityService_IssueCertificate
       parameters:
@@ -20138,7 +20019,7 @@ paths:
     post:
       tags:
         - IdentityService
-      summary: ListIdentities returns the identities of a namespace, in pages.
+      summary: ListIdentities
       description: ListIdentities returns the identities of a namespace, in pages.
       operationId: IdentityService_ListIdentities
       parameters:
@@ -20174,7 +20055,7 @@ paths:
     post:
       tags:
         - IdentityService
-      summary: 'RenewCertificate issues a new certificate to the caller. It needs no policy: the caller''s current certificate is  enough. The new certificate has the same validity period as the current one. The certificate of a sign-in cannot be renewed.'
+      summary: RenewCertificate
       description: |-
         RenewCertificate issues a new certificate to the caller. It needs no policy: the caller's current certificate is
          enough. The new certificate has the same validity period as the current one. The certificate of a sign-in cannot be renewed.
@@ -20212,7 +20093,7 @@ paths:
     post:
       tags:
         - IdentityService
-      summary: RevokeIdentity invalidates all tokens and certificates of an identity. The identity can get new ones.
+      summary: RevokeIdentity
       description: RevokeIdentity invalidates all tokens and certificates of an identity. The identity can get new ones.
       operationId: IdentityService_RevokeIdentity
       parameters:
@@ -20248,7 +20129,7 @@ paths:
     post:
       tags:
         - IdentityService
-      summary: SetIdentityGroups replaces all groups of an identity.
+      summary: SetIdentityGroups
       description: SetIdentityGroups replaces all groups of an identity.
       operationId: IdentityService_SetIdentityGroups
       parameters:
@@ -20285,7 +20166,7 @@ paths:
     post:
       tags:
         - InventoryService
-      summary: RotateTokenKeys replaces the key that signs access tokens.
+      summary: RotateTokenKeys
       description: RotateTokenKeys replaces the key that signs access tokens.
       operationId: InventoryService_RotateTokenKeys
       parameters:
@@ -20321,7 +20202,7 @@ paths:
     post:
       tags:
         - IssuerService
-      summary: AddIssuer registers an issuer. The caller must hold all rights of the issuer's identity. Only administrators can  register an issuer without an identity.
+      summary: AddIssuer
       description: |-
         AddIssuer registers an issuer. The caller must hold all rights of the issuer's identity. Only administrators can
          register an issuer without an identity.
@@ -20359,7 +20240,7 @@ paths:
     post:
       tags:
         - IssuerService
-      summary: ExchangeProof issues a short-lived certificate. The caller needs no client certificate. Every refused proof gets  the same error, with the reason UNAUTHENTICATED. Only a genuine ID token whose groups are the cause gets that cause.  A request can be repeated with the same key.
+      summary: ExchangeProof
       description: |-
         ExchangeProof issues a short-lived certificate. The caller needs no client certificate. Every refused proof gets
          the same error, with the reason UNAUTHENTICATED. Only a genuine ID token whose groups are the cause gets that cause.
@@ -20398,7 +20279,7 @@ paths:
     post:
       tags:
         - IssuerService
-      summary: GetIssuer returns an issuer, its links, and the reasons for which this node has refused its proofs.
+      summary: GetIssuer
       description: GetIssuer returns an issuer, its links, and the reasons for which this node has refused its proofs.
       operationId: IssuerService_GetIssuer
       parameters:
@@ -20434,7 +20315,7 @@ paths:
     post:
       tags:
         - IssuerService
-      summary: LinkAccount lets one account of an issuer sign in as an operator or a workload. The caller must hold all its rights.
+      summary: LinkAccount
       description: LinkAccount lets one account of an issuer sign in as an operator or a workload. The caller must hold all its rights.
       operationId: IssuerService_LinkAccount
       parameters:
@@ -20470,7 +20351,7 @@ paths:
     post:
       tags:
         - IssuerService
-      summary: ListIssuers returns the issuers of a namespace, without their keys and CA certificates.
+      summary: ListIssuers
       description: ListIssuers returns the issuers of a namespace, without their keys and CA certificates.
       operationId: IssuerService_ListIssuers
       parameters:
@@ -20506,7 +20387,7 @@ paths:
     post:
       tags:
         - IssuerService
-      summary: RemoveIssuer removes an issuer and ends its sessions.
+      summary: RemoveIssuer
       description: RemoveIssuer removes an issuer and ends its sessions.
       operationId: IssuerService_RemoveIssuer
       parameters:
@@ -20542,7 +20423,7 @@ paths:
     post:
       tags:
         - IssuerService
-      summary: UnlinkAccount removes an identity's link, and ends the sessions that began with it.
+      summary: UnlinkAccount
       description: UnlinkAccount removes an identity's link, and ends the sessions that began with it.
       operationId: IssuerService_UnlinkAccount
       parameters:
@@ -20578,7 +20459,7 @@ paths:
     post:
       tags:
         - JournalService
-      summary: GetResults returns the equity and the result of each day. Warder records them for credentials with a daily loss limit.
+      summary: GetResults
       description: GetResults returns the equity and the result of each day. Warder records them for credentials with a daily loss limit.
       operationId: JournalService_GetResults
       parameters:
@@ -20614,7 +20495,7 @@ paths:
     post:
       tags:
         - JournalService
-      summary: ListFills returns the latest 500 fills that Warder has learned of.
+      summary: ListFills
       description: ListFills returns the latest 500 fills that Warder has learned of.
       operationId: JournalService_ListFills
       parameters:
@@ -20650,7 +20531,7 @@ paths:
     post:
       tags:
         - KeyService
-      summary: CreateKey creates a key.
+      summary: CreateKey
       description: CreateKey creates a key.
       operationId: KeyService_CreateKey
       parameters:
@@ -20686,7 +20567,7 @@ paths:
     post:
       tags:
         - KeyService
-      summary: DestroyKeyVersion permanently destroys the private key of one version. It refuses the active version of a key that encrypts.
+      summary: DestroyKeyVersion
       description: DestroyKeyVersion permanently destroys the private key of one version. It refuses the active version of a key that encrypts.
       operationId: KeyService_DestroyKeyVersion
       parameters:
@@ -20722,7 +20603,7 @@ paths:
     post:
       tags:
         - KeyService
-      summary: GetKey returns a key's properties and public keys.
+      summary: GetKey
       description: GetKey returns a key's properties and public keys.
       operationId: KeyService_GetKey
       parameters:
@@ -20758,7 +20639,7 @@ paths:
     post:
       tags:
         - KeyService
-      summary: ListKeys returns the keys of a namespace, in pages.
+      summary: ListKeys
       description: ListKeys returns the keys of a namespace, in pages.
       operationId: KeyService_ListKeys
       parameters:
@@ -20794,7 +20675,7 @@ paths:
     post:
       tags:
         - KeyService
-      summary: RotateKey creates a new version of a key and makes it active. The previous version's public key can still verify old signatures.  It signs no more, unless the key is for firmware and a request names the version.
+      summary: RotateKey
       description: |-
         RotateKey creates a new version of a key and makes it active. The previous version's public key can still verify old signatures.
          It signs no more, unless the key is for firmware and a request names the version.
@@ -20832,7 +20713,7 @@ paths:
     post:
       tags:
         - KeyService
-      summary: SignWithKey signs a digest or a message. Signing does not change anything, so a caller that got no answer may repeat the  call. Each call counts as one use of the caller's token.
+      summary: SignWithKey
       description: |-
         SignWithKey signs a digest or a message. Signing does not change anything, so a caller that got no answer may repeat the
          call. Each call counts as one use of the caller's token.
@@ -20870,7 +20751,7 @@ paths:
     post:
       tags:
         - LeaseService
-      summary: CreateLease issues a lease for a credential to the caller.
+      summary: CreateLease
       description: CreateLease issues a lease for a credential to the caller.
       operationId: LeaseService_CreateLease
       parameters:
@@ -20906,7 +20787,7 @@ paths:
     post:
       tags:
         - LeaseService
-      summary: ListBrokers returns the brokers that Warder knows, with their hosts.
+      summary: ListBrokers
       description: ListBrokers returns the brokers that Warder knows, with their hosts.
       operationId: LeaseService_ListBrokers
       parameters:
@@ -20942,7 +20823,7 @@ paths:
     post:
       tags:
         - LeaseService
-      summary: RenewLease extends a valid lease. The bot's key pair stays the same.
+      summary: RenewLease
       description: RenewLease extends a valid lease. The bot's key pair stays the same.
       operationId: LeaseService_RenewLease
       parameters:
@@ -20978,7 +20859,7 @@ paths:
     post:
       tags:
         - LeaseService
-      summary: RevokeLease ends a lease on every node, with all its renewals.  It fails with PERMISSION_DENIED unless the caller is the owner, or an operator of the owner's namespace or of system.
+      summary: RevokeLease
       description: |-
         RevokeLease ends a lease on every node, with all its renewals.
          It fails with PERMISSION_DENIED unless the caller is the owner, or an operator of the owner's namespace or of system.
@@ -21016,7 +20897,7 @@ paths:
     post:
       tags:
         - NotificationService
-      summary: DeleteReceiver deletes a receiver with its unsent messages. Its credential stays.
+      summary: DeleteReceiver
       description: DeleteReceiver deletes a receiver with its unsent messages. Its credential stays.
       operationId: NotificationService_DeleteReceiver
       parameters:
@@ -21052,7 +20933,7 @@ paths:
     post:
       tags:
         - NotificationService
-      summary: ListReceivers returns the receivers of a namespace.
+      summary: ListReceivers
       description: ListReceivers returns the receivers of a namespace.
       operationId: NotificationService_ListReceivers
       parameters:
@@ -21088,7 +20969,7 @@ paths:
     post:
       tags:
         - NotificationService
-      summary: PutReceiver adds or replaces a receiver. The caller must also be allowed to reveal its credential.
+      summary: PutReceiver
       description: PutReceiver adds or replaces a receiver. The caller must also be allowed to reveal its credential.
       operationId: NotificationService_PutReceiver
       parameters:
@@ -21124,7 +21005,7 @@ paths:
     post:
       tags:
         - NotificationService
-      summary: TestReceiver sends one message from the node that gets the request, and fails unless the receiver accepts it.
+      summary: TestReceiver
       description: TestReceiver sends one message from the node that gets the request, and fails unless the receiver accepts it.
       operationId: NotificationService_TestReceiver
       parameters:
@@ -21162,7 +21043,7 @@ paths:
     post:
       tags:
         - PolicyService
-      summary: DeletePolicy deletes a policy.
+      summary: DeletePolicy
       description: DeletePolicy deletes a policy.
       operationId: PolicyService_DeletePolicy
       parameters:
@@ -21198,7 +21079,7 @@ paths:
     post:
       tags:
         - PolicyService
-      summary: GetPolicy returns one policy.
+      summary: GetPolicy
       description: GetPolicy returns one policy.
       operationId: PolicyService_GetPolicy
       parameters:
@@ -21234,7 +21115,7 @@ paths:
     post:
       tags:
         - PolicyService
-      summary: GetPolicySchema returns the entity types, actions and attributes that policies can use.
+      summary: GetPolicySchema
       description: GetPolicySchema returns the entity types, actions and attributes that policies can use.
       operationId: PolicyService_GetPolicySchema
       parameters:
@@ -21270,7 +21151,7 @@ paths:
     post:
       tags:
         - PolicyService
-      summary: ListOwnActions tells an operator which actions the policies may permit them, so that a user interface can leave out the others.  It needs no permit.
+      summary: ListOwnActions
       description: |-
         ListOwnActions tells an operator which actions the policies may permit them, so that a user interface can leave out the others.
          It needs no permit.
@@ -21308,7 +21189,7 @@ paths:
     post:
       tags:
         - PolicyService
-      summary: ListPolicies returns the policies of a namespace without their text, in pages.
+      summary: ListPolicies
       description: ListPolicies returns the policies of a namespace without their text, in pages.
       operationId: PolicyService_ListPolicies
       parameters:
@@ -21344,7 +21225,7 @@ paths:
     post:
       tags:
         - PolicyService
-      summary: PutPolicy checks a policy against the schema and stores it. It replaces an existing policy with the same name.
+      summary: PutPolicy
       description: PutPolicy checks a policy against the schema and stores it. It replaces an existing policy with the same name.
       operationId: PolicyService_PutPolicy
       parameters:
@@ -21380,7 +21261,7 @@ paths:
     post:
       tags:
         - PolicyService
-      summary: TestPolicy returns the decision that a request would get, and the policies that decide it. It does not perform the  request.
+      summary: TestPolicy
       description: |-
         TestPolicy returns the decision that a request would get, and the policies that decide it. It does not perform the
          request.
@@ -21418,7 +21299,7 @@ paths:
     post:
       tags:
         - ProbeService
-      summary: OfferProbe says that a consumer which has reported can test its program.
+      summary: OfferProbe
       description: OfferProbe says that a consumer which has reported can test its program.
       operationId: ProbeService_OfferProbe
       parameters:
@@ -21454,7 +21335,7 @@ paths:
     post:
       tags:
         - ProbeService
-      summary: ReportProbe stores a result, unless the question has been answered or replaced.
+      summary: ReportProbe
       description: ReportProbe stores a result, unless the question has been answered or replaced.
       operationId: ProbeService_ReportProbe
       parameters:
@@ -21490,7 +21371,7 @@ paths:
     post:
       tags:
         - ProductService
-      summary: SetProduct turns a product on or off. It refuses to turn off a product that is in use.
+      summary: SetProduct
       description: SetProduct turns a product on or off. It refuses to turn off a product that is in use.
       operationId: ProductService_SetProduct
       parameters:
@@ -21526,7 +21407,7 @@ paths:
     post:
       tags:
         - QuorumService
-      summary: PlanQuorumRecovery returns what RecoverQuorum would do. It changes nothing.
+      summary: PlanQuorumRecovery
       description: PlanQuorumRecovery returns what RecoverQuorum would do. It changes nothing.
       operationId: QuorumService_PlanQuorumRecovery
       parameters:
@@ -21562,7 +21443,7 @@ paths:
     post:
       tags:
         - QuorumService
-      summary: RecoverQuorum makes this node the only member, and rotates the data keys. It returns when the node has stored the  request. The node then completes it, even after a crash. GetStatus reports a problem until the rotation has started.
+      summary: RecoverQuorum
       description: |-
         RecoverQuorum makes this node the only member, and rotates the data keys. It returns when the node has stored the
          request. The node then completes it, even after a crash. GetStatus reports a problem until the rotation has started.
@@ -21600,7 +21481,7 @@ paths:
     post:
       tags:
         - RecoveryService
-      summary: FinishDrill opens the sealed keyring with the answer to a challenge, and stores the time of the drill. The audit log  records a wrong answer as a denied request.
+      summary: FinishDrill
       description: |-
         FinishDrill opens the sealed keyring with the answer to a challenge, and stores the time of the drill. The audit log
          records a wrong answer as a denied request.
@@ -21638,7 +21519,7 @@ paths:
     post:
       tags:
         - RecoveryService
-      summary: GetRecovery returns the recovery set-up.
+      summary: GetRecovery
       description: GetRecovery returns the recovery set-up.
       operationId: RecoveryService_GetRecovery
       parameters:
@@ -21674,7 +21555,7 @@ paths:
     post:
       tags:
         - RecoveryService
-      summary: SetUpRecovery seals the keyring to a new recovery key. If it replaces a key, the cluster then rotates its data keys.  It is available only on the local unix socket.
+      summary: SetUpRecovery
       description: |-
         SetUpRecovery seals the keyring to a new recovery key. If it replaces a key, the cluster then rotates its data keys.
          It is available only on the local unix socket.
@@ -21712,7 +21593,7 @@ paths:
     post:
       tags:
         - RecoveryService
-      summary: StartDrill returns a challenge that only the recovery key can answer. The challenge is valid for 5 minutes.
+      summary: StartDrill
       description: StartDrill returns a challenge that only the recovery key can answer. The challenge is valid for 5 minutes.
       operationId: RecoveryService_StartDrill
       parameters:
@@ -21750,7 +21631,7 @@ paths:
     post:
       tags:
         - RestoreService
-      summary: UploadFile gives the node one file of that backup.
+      summary: UploadFile
       description: UploadFile gives the node one file of that backup.
       operationId: RestoreService_UploadFile
       parameters:
@@ -21786,7 +21667,7 @@ paths:
     post:
       tags:
         - RestoreService
-      summary: UploadManifest gives the node the manifest of a backup, and returns how much of that backup the node already has.
+      summary: UploadManifest
       description: UploadManifest gives the node the manifest of a backup, and returns how much of that backup the node already has.
       operationId: RestoreService_UploadManifest
       parameters:
@@ -21822,7 +21703,7 @@ paths:
     post:
       tags:
         - ReviewService
-      summary: ListReviewNodes returns the nodes to ask, or none if the caller lacks the right. It needs no permit, so asking causes no refusal.
+      summary: ListReviewNodes
       description: ListReviewNodes returns the nodes to ask, or none if the caller lacks the right. It needs no permit, so asking causes no refusal.
       operationId: ReviewService_ListReviewNodes
       parameters:
@@ -21861,7 +21742,7 @@ paths:
     post:
       tags:
         - RiskService
-      summary: AssignCoins sets how many coins of a spot symbol are a bot's own. The bot may sell them under any limit.
+      summary: AssignCoins
       description: AssignCoins sets how many coins of a spot symbol are a bot's own. The bot may sell them under any limit.
       operationId: RiskService_AssignCoins
       parameters:
@@ -21897,7 +21778,7 @@ paths:
     post:
       tags:
         - RiskService
-      summary: AssignOrders gives a bot open spot orders that it has not placed through Warder. Their further fills change its own coins.  The node reads the orders from the exchange. It refuses sales of more coins than the bot has, unless the account is dedicated.
+      summary: AssignOrders
       description: |-
         AssignOrders gives a bot open spot orders that it has not placed through Warder. Their further fills change its own coins.
          The node reads the orders from the exchange. It refuses sales of more coins than the bot has, unless the account is dedicated.
@@ -21935,7 +21816,7 @@ paths:
     post:
       tags:
         - RiskService
-      summary: CancelOpenOrders cancels the orders that are open at the brokers. It does not halt trading, so call HaltTrading first.  The caller also needs the action credential.use for the requests that the node sends.
+      summary: CancelOpenOrders
       description: |-
         CancelOpenOrders cancels the orders that are open at the brokers. It does not halt trading, so call HaltTrading first.
          The caller also needs the action credential.use for the requests that the node sends.
@@ -21973,7 +21854,7 @@ paths:
     post:
       tags:
         - RiskService
-      summary: DeleteLimit deletes a limit, and forgets what was used of it.
+      summary: DeleteLimit
       description: DeleteLimit deletes a limit, and forgets what was used of it.
       operationId: RiskService_DeleteLimit
       parameters:
@@ -22009,7 +21890,7 @@ paths:
     post:
       tags:
         - RiskService
-      summary: 'GetAccount returns what Warder knows about the account of a credential: positions, the bots'' own coins, and the day''s loss.'
+      summary: GetAccount
       description: 'GetAccount returns what Warder knows about the account of a credential: positions, the bots'' own coins, and the day''s loss.'
       operationId: RiskService_GetAccount
       parameters:
@@ -22045,7 +21926,7 @@ paths:
     post:
       tags:
         - RiskService
-      summary: GetLimit returns one limit, with what is used of it.
+      summary: GetLimit
       description: GetLimit returns one limit, with what is used of it.
       operationId: RiskService_GetLimit
       parameters:
@@ -22081,7 +21962,7 @@ paths:
     post:
       tags:
         - RiskService
-      summary: HaltTrading stops trading in a scope on every node. Orders can still be canceled.  A scope that matches nothing fails with NOT_FOUND. If only its symbol is unknown, or if it matches only credentials of  services without orders, the halt is stored nevertheless.
+      summary: HaltTrading
       description: |-
         HaltTrading stops trading in a scope on every node. Orders can still be canceled.
          A scope that matches nothing fails with NOT_FOUND. If only its symbol is unknown, or if it matches only credentials of
@@ -22120,7 +22001,7 @@ paths:
     post:
       tags:
         - RiskService
-      summary: ListHalts returns the halts that concern the caller's namespace. Operators of the namespace system get all halts.
+      summary: ListHalts
       description: ListHalts returns the halts that concern the caller's namespace. Operators of the namespace system get all halts.
       operationId: RiskService_ListHalts
       parameters:
@@ -22156,7 +22037,7 @@ paths:
     post:
       tags:
         - RiskService
-      summary: ListLimits returns the limits of a namespace's credentials, with what is used of them.
+      summary: ListLimits
       description: ListLimits returns the limits of a namespace's credentials, with what is used of them.
       operationId: RiskService_ListLimits
       parameters:
@@ -22192,7 +22073,7 @@ paths:
     post:
       tags:
         - RiskService
-      summary: ResumeTrading ends the halt of exactly this scope.
+      summary: ResumeTrading
       description: ResumeTrading ends the halt of exactly this scope.
       operationId: RiskService_ResumeTrading
       parameters:
@@ -22228,7 +22109,7 @@ paths:
     post:
       tags:
         - RiskService
-      summary: SetLimit stores a limit. It replaces an existing one of the same credential and identity, but what was used still  counts.
+      summary: SetLimit
       description: |-
         SetLimit stores a limit. It replaces an existing one of the same credential and identity, but what was used still
          counts.
@@ -22266,7 +22147,7 @@ paths:
     post:
       tags:
         - RotationService
-      summary: CheckCredential sends a harmless request with a credential's active version now. It needs the action  credential.rotate. If the request fails, the response says so in ExchangeKey.failure.
+      summary: CheckCredential
       description: |-
         CheckCredential sends a harmless request with a credential's active version now. It needs the action
          credential.rotate. If the request fails, the response says so in ExchangeKey.failure.
@@ -22304,7 +22185,7 @@ paths:
     post:
       tags:
         - RotationService
-      summary: GetRotationStatus returns the entries for all credentials and keys that the caller may read.
+      summary: GetRotationStatus
       description: GetRotationStatus returns the entries for all credentials and keys that the caller may read.
       operationId: RotationService_GetRotationStatus
       parameters:
@@ -22340,7 +22221,7 @@ paths:
     post:
       tags:
         - RotationService
-      summary: SetDatabaseSchedule does the same for the password of a database's administrator. It needs the action database.write.
+      summary: SetDatabaseSchedule
       description: SetDatabaseSchedule does the same for the password of a database's administrator. It needs the action database.write.
       operationId: RotationService_SetDatabaseSchedule
       parameters:
@@ -22376,7 +22257,7 @@ paths:
     post:
       tags:
         - RotationService
-      summary: SetKeySchedule makes the cluster rotate a signing key by itself, or ends that. It needs the action key.rotate.
+      summary: SetKeySchedule
       description: SetKeySchedule makes the cluster rotate a signing key by itself, or ends that. It needs the action key.rotate.
       operationId: RotationService_SetKeySchedule
       parameters:
@@ -22412,7 +22293,7 @@ paths:
     post:
       tags:
         - SecretIDService
-      summary: AddSecretID lets the holder of a secret sign in as the issuer's workload. The caller needs the rights to issue it a certificate.
+      summary: AddSecretID
       description: AddSecretID lets the holder of a secret sign in as the issuer's workload. The caller needs the rights to issue it a certificate.
       operationId: SecretIDService_AddSecretID
       parameters:
@@ -22448,7 +22329,7 @@ paths:
     post:
       tags:
         - SecretIDService
-      summary: ListSecretIDs returns an issuer's secret IDs without their secrets, the oldest first.
+      summary: ListSecretIDs
       description: ListSecretIDs returns an issuer's secret IDs without their secrets, the oldest first.
       operationId: SecretIDService_ListSecretIDs
       parameters:
@@ -22484,7 +22365,7 @@ paths:
     post:
       tags:
         - SecretIDService
-      summary: RevokeSecretID deletes a secret ID, and ends its sessions.
+      summary: RevokeSecretID
       description: RevokeSecretID deletes a secret ID, and ends its sessions.
       operationId: SecretIDService_RevokeSecretID
       parameters:
@@ -22520,7 +22401,7 @@ paths:
     post:
       tags:
         - SecretService
-      summary: AnnotateSecret changes the description, the owner or the expiry date, without a new version. It needs credential.rotate.
+      summary: AnnotateSecret
       description: AnnotateSecret changes the description, the owner or the expiry date, without a new version. It needs credential.rotate.
       operationId: SecretService_AnnotateSecret
       parameters:
@@ -22556,7 +22437,7 @@ paths:
     post:
       tags:
         - SecretService
-      summary: GetRecoveryWindow returns how long the cluster keeps deleted and replaced values. An operator needs no permit for it.
+      summary: GetRecoveryWindow
       description: GetRecoveryWindow returns how long the cluster keeps deleted and replaced values. An operator needs no permit for it.
       operationId: SecretService_GetRecoveryWindow
       parameters:
@@ -22592,7 +22473,7 @@ paths:
     post:
       tags:
         - SecretService
-      summary: GetSecretHistory returns the versions under a name, also those that are kept of deleted secrets. It needs credential.read.
+      summary: GetSecretHistory
       description: GetSecretHistory returns the versions under a name, also those that are kept of deleted secrets. It needs credential.read.
       operationId: SecretService_GetSecretHistory
       parameters:
@@ -22628,7 +22509,7 @@ paths:
     post:
       tags:
         - SecretService
-      summary: ListSecretReaders returns who has credential.reveal on a name, in pages. It needs policy.test on the namespace.
+      summary: ListSecretReaders
       description: ListSecretReaders returns who has credential.reveal on a name, in pages. It needs policy.test on the namespace.
       operationId: SecretService_ListSecretReaders
       parameters:
@@ -22664,7 +22545,7 @@ paths:
     post:
       tags:
         - SecretService
-      summary: ListSecrets returns the secrets of all namespaces on which an operator has credential.read or credential.reveal, in pages.  It needs no permit of its own. It leaves out a namespace whose list a policy forbids.
+      summary: ListSecrets
       description: |-
         ListSecrets returns the secrets of all namespaces on which an operator has credential.read or credential.reveal, in pages.
          It needs no permit of its own. It leaves out a namespace whose list a policy forbids.
@@ -22702,7 +22583,7 @@ paths:
     post:
       tags:
         - SecretService
-      summary: RestoreSecret stores a deleted or replaced value as a new version. It needs credential.restore, and also credential.rotate if  the name is in use.
+      summary: RestoreSecret
       description: |-
         RestoreSecret stores a deleted or replaced value as a new version. It needs credential.restore, and also credential.rotate if
          the name is in use.
@@ -22740,7 +22621,7 @@ paths:
     post:
       tags:
         - SecretService
-      summary: SetRecoveryWindow changes that time, also for what is kept already. It destroys what is past the new window.
+      summary: SetRecoveryWindow
       description: SetRecoveryWindow changes that time, also for what is kept already. It destroys what is past the new window.
       operationId: SecretService_SetRecoveryWindow
       parameters:
@@ -22776,7 +22657,7 @@ paths:
     post:
       tags:
         - SignerService
-      summary: ActivateSignerKey chooses the key that signs. The earlier one stays in exports. Unconfirmed keys are dropped.
+      summary: ActivateSignerKey
       description: ActivateSignerKey chooses the key that signs. The earlier one stays in exports. Unconfirmed keys are dropped.
       operationId: SignerService_ActivateSignerKey
       parameters:
@@ -22812,7 +22693,7 @@ paths:
     post:
       tags:
         - SignerService
-      summary: ConfirmSigner lets the keys from a restored backup be used again.
+      summary: ConfirmSigner
       description: ConfirmSigner lets the keys from a restored backup be used again.
       operationId: SignerService_ConfirmSigner
       parameters:
@@ -22848,7 +22729,7 @@ paths:
     post:
       tags:
         - SignerService
-      summary: DeleteSigner destroys a signer with all its keys.
+      summary: DeleteSigner
       description: DeleteSigner destroys a signer with all its keys.
       operationId: SignerService_DeleteSigner
       parameters:
@@ -22884,7 +22765,7 @@ paths:
     post:
       tags:
         - SignerService
-      summary: DropSignerKey destroys a key. If it was the active one, nothing is signed until another is activated.
+      summary: DropSignerKey
       description: DropSignerKey destroys a key. If it was the active one, nothing is signed until another is activated.
       operationId: SignerService_DropSignerKey
       parameters:
@@ -22920,7 +22801,7 @@ paths:
     post:
       tags:
         - SignerService
-      summary: ExportSigner returns the public files for verifiers. It fails while a restored key is unconfirmed.
+      summary: ExportSigner
       description: ExportSigner returns the public files for verifiers. It fails while a restored key is unconfirmed.
       operationId: SignerService_ExportSigner
       parameters:
@@ -22956,7 +22837,7 @@ paths:
     post:
       tags:
         - SignerService
-      summary: FederateToken returns an OIDC token about the caller. It cannot be revoked, and Warder never accepts it.
+      summary: FederateToken
       description: FederateToken returns an OIDC token about the caller. It cannot be revoked, and Warder never accepts it.
       operationId: SignerService_FederateToken
       parameters:
@@ -22992,7 +22873,7 @@ paths:
     post:
       tags:
         - SignerService
-      summary: ListSigners returns the signers of a namespace, which has at most 100.
+      summary: ListSigners
       description: ListSigners returns the signers of a namespace, which has at most 100.
       operationId: SignerService_ListSigners
       parameters:
@@ -23028,7 +22909,7 @@ paths:
     post:
       tags:
         - SignerService
-      summary: PrepareSignerKey adds the next key, unless there is one. That key is exported, but does not sign.
+      summary: PrepareSignerKey
       description: PrepareSignerKey adds the next key, unless there is one. That key is exported, but does not sign.
       operationId: SignerService_PrepareSignerKey
       parameters:
@@ -23064,7 +22945,7 @@ paths:
     post:
       tags:
         - SignerService
-      summary: PutSigner creates a signer with its first key, or changes its issuer_url.
+      summary: PutSigner
       description: PutSigner creates a signer with its first key, or changes its issuer_url.
       operationId: SignerService_PutSigner
       parameters:
@@ -23100,7 +22981,7 @@ paths:
     post:
       tags:
         - SignerService
-      summary: SignSSHKey returns an SSH user certificate. It cannot be revoked.
+      summary: SignSSHKey
       description: SignSSHKey returns an SSH user certificate. It cannot be revoked.
       operationId: SignerService_SignSSHKey
       parameters:
@@ -23136,7 +23017,7 @@ paths:
     post:
       tags:
         - SourceService
-      summary: ChangeRotation needs credential.rotate.
+      summary: ChangeRotation
       description: ChangeRotation needs credential.rotate.
       operationId: SourceService_ChangeRotation
       parameters:
@@ -23172,7 +23053,7 @@ paths:
     post:
       tags:
         - SourceService
-      summary: ClaimRotationStep reserves the due step for the caller, and returns its values. It needs rotation.run and credential.reveal.
+      summary: ClaimRotationStep
       description: ClaimRotationStep reserves the due step for the caller, and returns its values. It needs rotation.run and credential.reveal.
       operationId: SourceService_ClaimRotationStep
       parameters:
@@ -23208,7 +23089,7 @@ paths:
     post:
       tags:
         - SourceService
-      summary: DeleteSource ends a running rotation, and revokes nothing. It needs rotation.configure.
+      summary: DeleteSource
       description: DeleteSource ends a running rotation, and revokes nothing. It needs rotation.configure.
       operationId: SourceService_DeleteSource
       parameters:
@@ -23244,7 +23125,7 @@ paths:
     post:
       tags:
         - SourceService
-      summary: GetSource needs credential.read.
+      summary: GetSource
       description: GetSource needs credential.read.
       operationId: SourceService_GetSource
       parameters:
@@ -23280,7 +23161,7 @@ paths:
     post:
       tags:
         - SourceService
-      summary: ListSources needs credential.read for the namespace.
+      summary: ListSources
       description: ListSources needs credential.read for the namespace.
       operationId: SourceService_ListSources
       parameters:
@@ -23316,7 +23197,7 @@ paths:
     post:
       tags:
         - SourceService
-      summary: PutSource sets a secret's source, unless a rotation would miss or break the login in its fields.  It needs rotation.configure, and database.write for a database role.
+      summary: PutSource
       description: |-
         PutSource sets a secret's source, unless a rotation would miss or break the login in its fields.
          It needs rotation.configure, and database.write for a database role.
@@ -23354,7 +23235,7 @@ paths:
     post:
       tags:
         - SourceService
-      summary: ReportRotationStep stores a step's result, unless the rotation has moved on. It needs rotation.run.
+      summary: ReportRotationStep
       description: ReportRotationStep stores a step's result, unless the rotation has moved on. It needs rotation.run.
       operationId: SourceService_ReportRotationStep
       parameters:
@@ -23390,7 +23271,7 @@ paths:
     post:
       tags:
         - SourceService
-      summary: SetSecretSchedule needs credential.rotate.
+      summary: SetSecretSchedule
       description: SetSecretSchedule needs credential.rotate.
       operationId: SourceService_SetSecretSchedule
       parameters:
@@ -23426,7 +23307,7 @@ paths:
     post:
       tags:
         - SourceService
-      summary: StartRotation returns before the rotation has ended. It needs credential.rotate.
+      summary: StartRotation
       description: StartRotation returns before the rotation has ended. It needs credential.rotate.
       operationId: SourceService_StartRotation
       parameters:
@@ -23462,7 +23343,7 @@ paths:
     post:
       tags:
         - SourceService
-      summary: WaitForRotationStep waits a second, unless a step for a program is due. It needs rotation.run. Only its refusals are recorded.
+      summary: WaitForRotationStep
       description: WaitForRotationStep waits a second, unless a step for a program is due. It needs rotation.run. Only its refusals are recorded.
       operationId: SourceService_WaitForRotationStep
       parameters:
@@ -23498,7 +23379,7 @@ paths:
     post:
       tags:
         - SystemService
-      summary: GetStatus returns the node's state, its problems and its warnings.
+      summary: GetStatus
       description: GetStatus returns the node's state, its problems and its warnings.
       operationId: SystemService_GetStatus
       parameters:
@@ -23534,7 +23415,7 @@ paths:
     post:
       tags:
         - SystemService
-      summary: InitCluster creates a cluster with this node as its first member, and registers the first operator. It is available  only on the local unix socket.
+      summary: InitCluster
       description: |-
         InitCluster creates a cluster with this node as its first member, and registers the first operator. It is available
          only on the local unix socket.
@@ -23572,7 +23453,7 @@ paths:
     post:
       tags:
         - SystemService
-      summary: IssueOperatorCertificate issues a certificate to an operator of the namespace system. It is for clusters in which no  operator has a valid certificate any more. Every node's status shows the operator for 30 days. It is available only  on the local unix socket.
+      summary: IssueOperatorCertificate
       description: |-
         IssueOperatorCertificate issues a certificate to an operator of the namespace system. It is for clusters in which no
          operator has a valid certificate any more. Every node's status shows the operator for 30 days. It is available only
@@ -23611,7 +23492,7 @@ paths:
     post:
       tags:
         - SystemService
-      summary: JoinCluster makes this node a member of an existing cluster. It is available only on the local unix socket.
+      summary: JoinCluster
       description: JoinCluster makes this node a member of an existing cluster. It is available only on the local unix socket.
       operationId: SystemService_JoinCluster
       parameters:
@@ -23647,7 +23528,7 @@ paths:
     post:
       tags:
         - SystemService
-      summary: Seal deletes the cluster's keys from the node's memory. The node still replicates changes, but answers only status  requests until it is unsealed.
+      summary: Seal
       description: |-
         Seal deletes the cluster's keys from the node's memory. The node still replicates changes, but answers only status
          requests until it is unsealed.
@@ -23685,7 +23566,7 @@ paths:
     post:
       tags:
         - SystemService
-      summary: Unseal decrypts the cluster's keys with the node's HSM, so that the node can serve requests. It is available only on  the local unix socket.
+      summary: Unseal
       description: |-
         Unseal decrypts the cluster's keys with the node's HSM, so that the node can serve requests. It is available only on
          the local unix socket.
@@ -23723,7 +23604,7 @@ paths:
     post:
       tags:
         - TokenService
-      summary: InspectToken verifies a token and returns its contents.
+      summary: InspectToken
       description: InspectToken verifies a token and returns its contents.
       operationId: TokenService_InspectToken
       parameters:
@@ -23759,7 +23640,7 @@ paths:
     post:
       tags:
         - TokenService
-      summary: IssueToken issues a token to the caller. A request with the token must still be permitted by a policy.
+      summary: IssueToken
       description: IssueToken issues a token to the caller. A request with the token must still be permitted by a policy.
       operationId: TokenService_IssueToken
       parameters:
@@ -23795,7 +23676,7 @@ paths:
     post:
       tags:
         - TokenService
-      summary: RevokeToken revokes one token on every node.  It fails with PERMISSION_DENIED unless the caller is the owner, or an operator of the owner's namespace or of system.
+      summary: RevokeToken
       description: |-
         RevokeToken revokes one token on every node.
          It fails with PERMISSION_DENIED unless the caller is the owner, or an operator of the owner's namespace or of system.
@@ -23833,7 +23714,7 @@ paths:
     post:
       tags:
         - TurnService
-      summary: TakeTurn reserves a moment that lies apart from those of the group's other programs. It needs no policy.
+      summary: TakeTurn
       description: TakeTurn reserves a moment that lies apart from those of the group's other programs. It needs no policy.
       operationId: TurnService_TakeTurn
       parameters:
@@ -23869,7 +23750,7 @@ paths:
     post:
       tags:
         - UpgradeService
-      summary: GetUpgradeStatus asks every node what it supports, and returns the answers with the features that the cluster uses.
+      summary: GetUpgradeStatus
       description: GetUpgradeStatus asks every node what it supports, and returns the answers with the features that the cluster uses.
       operationId: UpgradeService_GetUpgradeStatus
       parameters:
@@ -23905,7 +23786,7 @@ paths:
     post:
       tags:
         - UpgradeService
-      summary: SetUpgradeHold keeps the cluster's data readable by a release, or ends such a hold. Features of later releases stay off.  If some are on, the cluster begins to switch them off.
+      summary: SetUpgradeHold
       description: |-
         SetUpgradeHold keeps the cluster's data readable by a release, or ends such a hold. Features of later releases stay off.
          If some are on, the cluster begins to switch them off.
