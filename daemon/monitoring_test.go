@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"go.yaml.in/yaml/v4"
+	"go.yaml.in/yaml/v3"
 
 	warderv1 "warder/api/warder/v1"
 	"warder/internal/testkit/testnode"

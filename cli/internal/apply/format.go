@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/cedar-policy/cedar-go"
-	"go.yaml.in/yaml/v4"
+	"go.yaml.in/yaml/v3"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"

@@ -3,7 +3,7 @@ package apply
 import (
 	"slices"
 
-	"go.yaml.in/yaml/v4"
+	"go.yaml.in/yaml/v3"
 
 	warderv1 "warder/api/warder/v1"
 )

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"go.yaml.in/yaml/v4"
+	"go.yaml.in/yaml/v3"
 
 	"warder/cli/internal/certfile"
 	"warder/cli/internal/settings"

@@ -7,7 +7,7 @@ import (
 	"io"
 	"strings"
 
-	"go.yaml.in/yaml/v4"
+	"go.yaml.in/yaml/v3"
 
 	"warder/daemon/exchange/allowlist"
 	"warder/daemon/exchange/broker"

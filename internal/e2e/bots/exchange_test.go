@@ -11,7 +11,7 @@ import (
 	"sync"
 	"testing"
 
-	"go.yaml.in/yaml/v4"
+	"go.yaml.in/yaml/v3"
 
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/catalog"

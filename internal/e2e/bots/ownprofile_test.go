@@ -21,7 +21,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"go.yaml.in/yaml/v4"
+	"go.yaml.in/yaml/v3"
 
 	"warder/api/gateway"
 	"warder/cli"

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"go.yaml.in/yaml/v4"
+	"go.yaml.in/yaml/v3"
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/exchange/broker"

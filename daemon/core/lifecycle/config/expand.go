@@ -3,7 +3,7 @@ package config
 import (
 	"os"
 
-	"go.yaml.in/yaml/v4"
+	"go.yaml.in/yaml/v3"
 
 	"warder/internal/lazy"
 )

@@ -3,7 +3,7 @@ package config
 import (
 	"fmt"
 
-	"go.yaml.in/yaml/v4"
+	"go.yaml.in/yaml/v3"
 )
 
 // Redacted returns the configuration as YAML for people outside of the operator's organisation. It replaces every text that is not
