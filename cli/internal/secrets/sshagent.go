@@ -72,7 +72,7 @@ func checkAgent(keys agent.Agent) error {
 	if keys.Remove(signer.PublicKey()) == nil { // it never had this key, and would keep the trial key for ever
 		return errors.New("like gpg-agent, it ignores requests to remove a key")
 	}
-	trial := &ssh.Certificate{Key: signer.PublicKey(), CertType: ssh.UserCert, ValidBefore: 1}
+	trial := &ssh.Certificate{Key: signer.PublicKey(), CertType: ssh.UserCert, ValidPrincipals: []string{"nobody"}, ValidBefore: 1}
 	if err := trial.SignCert(rand.Reader, signer); err != nil {
 		return err
 	}
