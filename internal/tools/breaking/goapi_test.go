@@ -3,30 +3,23 @@
 package breaking
 
 import (
-	"bytes"
-	"compress/gzip"
-	"errors"
-	"go/token"
 	"go/types"
-	"slices"
+	"os"
+	"os/exec"
+	"path/filepath"
 	"testing"
 
 	"golang.org/x/exp/apidiff"
-	"golang.org/x/tools/go/gcexportdata"
 	"golang.org/x/tools/go/packages"
+
+	"warder/internal/testkit/testcluster"
 )
 
 // publicPackages are the Go packages that the user documents show.
 var publicPackages = []string{"warder/api/client", "warder/api/feed"}
 
 func TestGoAPI(t *testing.T) {
-	current := loadPublicPackages(t)
-	recordBaseline(t, ".go.gz", encodePackages(t, current))
-	isInternal := func(p *types.Package) bool { return !slices.Contains(publicPackages, p.Path()) }
-	old := slices.DeleteFunc(decodePackages(t, readBaseline(t, ".go.gz")), isInternal)
-	if len(old) == 0 {
-		t.Fatal("the baseline has no public package")
-	}
+	old, current := loadPublicPackages(t, unpackLastRelease(t)), loadPublicPackages(t, moduleRoot)
 	report := apidiff.ModuleChanges(&apidiff.Module{Path: "warder", Packages: old}, &apidiff.Module{Path: "warder", Packages: current})
 	var breaks []string
 	for _, change := range report.Changes {
@@ -37,12 +30,16 @@ func TestGoAPI(t *testing.T) {
 	wantOnlyIntended(t, GoAPI, breaks)
 }
 
-func loadPublicPackages(t *testing.T) (public []*types.Package) {
+// loadPublicPackages checks the types from source, which is quicker than compiling another release's dependencies.
+func loadPublicPackages(t *testing.T, module string) (public []*types.Package) {
 	t.Helper()
-	config := &packages.Config{Context: t.Context(), Dir: moduleRoot, Mode: packages.NeedName | packages.NeedTypes}
+	config := &packages.Config{
+		Context: t.Context(), Dir: module, Env: append(os.Environ(), "CGO_ENABLED=0"),
+		Mode: packages.NeedName | packages.NeedTypes | packages.NeedSyntax | packages.NeedImports | packages.NeedDeps,
+	}
 	loaded, err := packages.Load(config, publicPackages...)
 	if err != nil || packages.PrintErrors(loaded) > 0 {
-		t.Fatalf("cannot load the packages: %v", err)
+		t.Fatalf("cannot load the packages of %s: %v", module, err)
 	}
 	for _, p := range loaded {
 		public = append(public, p.Types)
@@ -50,26 +47,18 @@ func loadPublicPackages(t *testing.T) (public []*types.Package) {
 	return public
 }
 
-func encodePackages(t *testing.T, all []*types.Package) []byte {
+// unpackLastRelease returns a folder with that release's source. Go has no format for a package's API that later releases of Go can read.
+func unpackLastRelease(t *testing.T) string {
 	t.Helper()
-	var encoded bytes.Buffer
-	w := gzip.NewWriter(&encoded)
-	noPositions := token.NewFileSet()
-	if err := errors.Join(gcexportdata.WriteBundle(w, noPositions, all), w.Close()); err != nil {
-		t.Fatal(err)
+	dir := t.TempDir()
+	archive := filepath.Join(dir, "source.tar")
+	for _, command := range [][]string{
+		{"git", "-C", moduleRoot, "archive", "--output", archive, testcluster.LastReleaseCommit},
+		{"tar", "-C", dir, "-xf", archive},
+	} {
+		if out, err := exec.CommandContext(t.Context(), command[0], command[1:]...).CombinedOutput(); err != nil {
+			t.Fatalf("%s: %v; a shallow clone needs `git fetch --unshallow` first\n%s", command, err, out)
+		}
 	}
-	return encoded.Bytes()
-}
-
-func decodePackages(t *testing.T, encoded []byte) []*types.Package {
-	t.Helper()
-	r, err := gzip.NewReader(bytes.NewReader(encoded))
-	if err != nil {
-		t.Fatal(err)
-	}
-	all, err := gcexportdata.ReadBundle(r, token.NewFileSet(), map[string]*types.Package{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return all
+	return dir
 }

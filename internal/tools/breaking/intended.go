@@ -4,7 +4,7 @@
 // that begin with TestBreaking. docs/operate/upgrade.md states the promise, and intended.txt lists the accepted breaks.
 //
 // The baseline is in api/testdata/releases: RELEASE.binpb.gz has the RPCs, RELEASE.txt the commands, flags, keys and actions,
-// RELEASE.profiles.txt the keys and functions of profiles, and RELEASE.go.gz the export data of the public Go packages.
+// and RELEASE.profiles.txt the keys and functions of profiles. The public Go packages come from the release's commit.
 package breaking
 
 import (

@@ -111,7 +111,7 @@ func (n names) addCommand(parent string, cmd *cobra.Command) {
 // addServerFlags adds the flags in the help of "warder server", which parses its own arguments.
 func (n names) addServerFlags(help string) {
 	var flags []string
-	for _, match := range regexp.MustCompile(`(?m)^ +(--[a-z-]+)( [a-zA-Z]+)?  `).FindAllStringSubmatch(help, -1) {
+	for _, match := range regexp.MustCompile(`(?m)^ +(--[a-z-]+)(?:\[=true\|false]|( [a-zA-Z]+))  `).FindAllStringSubmatch(help, -1) {
 		if match[2] != "" {
 			match[1] += "="
 		}
