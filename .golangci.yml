@@ -53,6 +53,12 @@ linters:
       # These tests use deprecated names on purpose.
       - path: deprecated_test\.go
         text: SA1019
+      # Stored backups are compressed with S2.
+      - path: api/archive/
+        text: "SA1019: .*/s2\\."
+      # Holders of shares may have keys that are not post-quantum, such as those on a YubiKey.
+      - path: api/recovery/sharefile/
+        text: "SA1019: filippo.io/age"
       # This package wraps rapid.Check.
       - path: internal/testkit/seedtest/
         linters: [forbidigo]

@@ -165,7 +165,7 @@ func eachRow(txn *badger.Txn, prefix, start []byte, fn func(key []byte, r row) e
 	it := txn.NewIterator(badger.IteratorOptions{Prefix: prefix})
 	defer it.Close()
 	var key, value []byte
-	current := func() (*badger.Item, error) { return it.Item(), nil } //nolint:unparam // copyValue needs this signature
+	current := func() (*badger.Item, error) { return it.Item(), nil }
 	read := func(move func()) (more bool, err error) {
 		err = recoverAsDamaged(func() (err error) {
 			move()

@@ -45,6 +45,9 @@ type StaleError struct {
 	Deviation money.Amount
 }
 
+// Error has a pointer receiver, so that only a pointer is an error.
+func (e *StaleError) Error() string { return e.error.Error() }
+
 func (e *StaleError) Unwrap() error { return e.error }
 
 // largestDeviation checks an order with all its parts. before is where the market is when the order becomes active.
