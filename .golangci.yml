@@ -57,7 +57,7 @@ linters:
       - path: api/archive/
         text: "SA1019: .*/s2\\."
       # Holders of shares may have keys that are not post-quantum, such as those on a YubiKey.
-      - path: api/recovery/sharefile/
+      - path: api/recovery/sharefile/|_test\.go
         text: "SA1019: filippo.io/age"
       # This package wraps rapid.Check.
       - path: internal/testkit/seedtest/
