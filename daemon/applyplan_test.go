@@ -125,6 +125,7 @@ func TestApplyAddsPermitsFirstIfPoliciesExceedOneRequest(t *testing.T) {
 				editConfig(f, fmt.Sprintf("shop/policies/p%d.cedar", i), text)
 			}
 		}
+		editConfig(f, "shop/workloads/web.yaml", "{}")
 		write("one", 0)
 		f.Warder(applyConfig)
 		write("two", 9)

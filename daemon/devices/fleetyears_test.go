@@ -107,6 +107,7 @@ func openRecordedFleet(t *testing.T) *agingFleet {
 	f.Run = f.Node.Launch(t)
 	f.Node.SocketClient(t)
 	f.Retry("operator certificate admin --socket $SOCKET --out $DIR/admin")
+	f.Node.AwaitReady(t) // it migrates the data first
 	f.SetUpRecovery("shares")
 	passTime(f.Fixture, f.born)
 	f.putProfile("brokers", "devices")

@@ -23,7 +23,7 @@ func TestLitewitness(t *testing.T) {
 	w.start("litewitness", `litewitness -name witness.example -ssh-agent agent.sock -key "$(ssh-keygen -lf key | cut -d' ' -f2)" -listen `+address)
 	var key string
 	testcluster.Eventually(t, "the witness listens", time.Minute, func() error {
-		match := regexp.MustCompile(`(?s)vkey="?([^"\s]+).*listening`).FindStringSubmatch(w.read("litewitness.log"))
+		match := regexp.MustCompile(`(?s)vkeys="?([^"\s]+).*listening`).FindStringSubmatch(w.read("litewitness.log"))
 		if match == nil {
 			return errors.New("it has logged no key")
 		}
