@@ -164,8 +164,8 @@ func TestNeutralChangesOfLimitsLoosenNothing(t *testing.T) {
 		}
 		for i, gains := range s.try(t, changes...) {
 			neutral++
-			if len(gains) > 0 { // an earlier change may have left something in the account's book
-				gains = s.try(t, changes[i])[0]
+			if len(gains) > 0 { // an earlier change or probe may have left something in the account's book
+				gains = s.tryOnNewNode(t, changes[i])
 			}
 			if len(gains) > 0 {
 				t.Errorf("in %+v\nthe change %v is neutral, but admits: %s", s, changes[i], strings.Join(gains, "; "))

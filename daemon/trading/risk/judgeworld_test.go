@@ -83,6 +83,19 @@ func (s situation) try(t *testing.T, changes ...limitChange) map[int][]string {
 	return gains
 }
 
+// tryOnNewNode returns what a change admits on a node that has seen no probe. A probe leaves an allowance behind, and while there is
+// one for selling, a market order to buy may be an exit.
+func (s situation) tryOnNewNode(t *testing.T, change limitChange) (gains []string) {
+	var before judgetest.Behaviour
+	synctest.Test(t, func(t *testing.T) { before = s.open(t).observe(nil) })
+	synctest.Test(t, func(t *testing.T) {
+		w := s.open(t)
+		w.set(change.owner, change.to)
+		gains = w.observe(before).Gains(before)
+	})
+	return gains
+}
+
 func (w world) check(err error) {
 	if err != nil {
 		w.t.Fatalf("in %+v: %v", w.situation, err)
