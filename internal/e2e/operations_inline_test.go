@@ -100,7 +100,7 @@ func lookUpCommand(text string) (cmd *cobra.Command, complete bool, err error) {
 
 func hasFlag(cmd *cobra.Command, flag string) bool {
 	if cmd.DisableFlagParsing { // warder server parses its own flags
-		return strings.Contains(daemon.Help(), " "+flag+" ")
+		return regexp.MustCompile(" " + regexp.QuoteMeta(flag) + `[ \[]`).MatchString(daemon.Help())
 	}
 	return cmd.Flag(strings.TrimPrefix(flag, "--")) != nil || len(flag) == 2 && cmd.Flags().ShorthandLookup(flag[1:]) != nil
 }
