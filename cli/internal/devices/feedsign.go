@@ -50,11 +50,16 @@ func signFeed(sess *session.Session, tokenPath, source string, exitsOnExpiry boo
 	}
 	lock := flock.New(tokenPath + ".lock")
 	if locked, err := lock.TryLock(); !locked {
-		return failure.New("give each feed a token file of its own, in a writable directory", "%w", cmp.Or(err, errors.New("another command signs with "+tokenPath)))
+		cause := cmp.Or(err, errors.New("another command signs with "+tokenPath))
+		return failure.New("give each feed a token file of its own, in a writable directory", "%w", cause)
 	}
 	defer lock.Close()
 	var position feed.Position
-	if text, err := os.ReadFile(positionPath); !errors.Is(err, fs.ErrNotExist) && cmp.Or(err, json.Unmarshal(text, &position)) != nil {
+	stored, err := os.ReadFile(positionPath) //nolint:gosec // beside the user's own token file
+	if err == nil {
+		err = json.Unmarshal(stored, &position)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return failure.New("delete the file to start a new stream", "cannot read %s", positionPath)
 	}
 	var signer *feed.Signer
@@ -83,7 +88,7 @@ func signFeed(sess *session.Session, tokenPath, source string, exitsOnExpiry boo
 		queue.hold()
 		return err
 	}
-	err := sess.EachLines(sess.Context(), "readings", source, feed.MaxData, sign)
+	err = sess.EachLines(sess.Context(), "readings", source, feed.MaxData, sign)
 	if queue.waitsForToken && (err == nil || sess.Context().Err() != nil) {
 		err = sign(nil)
 	}

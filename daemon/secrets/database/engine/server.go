@@ -113,13 +113,13 @@ func (s Server) TLSConfig(host string) (*tls.Config, error) {
 	case s.TLS == NoTLS:
 		return nil, nil
 	case s.TLS == Unverified:
-		config.InsecureSkipVerify = true
+		config.InsecureSkipVerify = true //nolint:gosec // the operator has chosen a TLS mode that verifies nothing
 	case s.CA != "" && !config.RootCAs.AppendCertsFromPEM([]byte(s.CA)):
 		return nil, errors.New("the CA certificate is not a certificate in PEM")
 	case s.TLS == VerifyCA && s.CA == "": // anybody can get a certificate from the system's CAs
 		return nil, errors.New("verify-ca needs the server's own CA certificate")
 	case s.TLS == VerifyCA:
-		config.InsecureSkipVerify = true // VerifyConnection checks all but the name
+		config.InsecureSkipVerify = true //nolint:gosec // VerifyConnection checks all but the name
 		config.VerifyConnection = func(state tls.ConnectionState) error {
 			options := x509.VerifyOptions{Roots: config.RootCAs, Intermediates: x509.NewCertPool()}
 			for _, certificate := range state.PeerCertificates[1:] {
