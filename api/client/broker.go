@@ -44,7 +44,7 @@ func (c *Client) SendToBroker(ctx context.Context, r BrokerRequest) (*http.Respo
 		response, err := c.sendToNode(ctx, e, r)
 		if err == nil && mayHaveUsedOldCertificate(response) {
 			closeBody(response)
-			c.transport.brokers.CloseIdleConnections()
+			c.transport.closeBrokers()
 			response, err = c.sendToNode(ctx, e, r) //nolint:bodyclose // the switch closes it, or returns it
 		}
 		switch {
@@ -127,7 +127,7 @@ func (c *Client) sendToNode(ctx context.Context, e *endpoint, r BrokerRequest) (
 	if r.Renewal != "" {
 		request.Header[gateway.RenewalHeader] = []string{r.Renewal}
 	}
-	response, err := c.transport.brokers.RoundTrip(request)
+	response, err := c.transport.brokersAt(e).RoundTrip(request)
 	if err == nil && response.Header.Get(gateway.OutcomeHeader) == "" {
 		closeBody(response)
 		err = fmt.Errorf("status %d without the header %s; the answer does not come from a node's gateway", response.StatusCode, gateway.OutcomeHeader)
@@ -179,7 +179,11 @@ func (c *Client) CheckReady(ctx context.Context, endpoint string) error {
 	if err != nil {
 		return err
 	}
-	response, err := c.transport.send(request, c.transport.brokers)
+	var network http.RoundTripper = c.transport.brokersAt(a.endpoint)
+	if a.endpoint.socket != "" {
+		network = c.transport.ownAt(a.endpoint)
+	}
+	response, err := c.transport.send(request, a, network)
 	if err != nil {
 		if a.endpoint.socket == "" { // requests to a Unix socket use net/http, which updates the attempt itself
 			a.recordFailure(err)

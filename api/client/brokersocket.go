@@ -130,7 +130,7 @@ func (c *Client) openSocketAt(ctx context.Context, e *endpoint, path string, hea
 	}
 	ctx, cancel := context.WithTimeout(ctx, socketOpenTimeout)
 	defer cancel()
-	conn, refusal, err := wsconn.DialSocket(ctx, wsconn.Transport(c.transport.brokers.Dial), "wss://"+e.base.Host+path, header)
+	conn, refusal, err := wsconn.DialSocket(ctx, wsconn.Transport(c.transport.brokersAt(e).Dial), "wss://"+e.base.Host+path, header)
 	switch {
 	case err != nil:
 		return nil, newError(err, path, &attempt{endpoint: e})

@@ -54,7 +54,7 @@ func Dial(config Config) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Client{config: config, endpoints: endpoints, transport: newTransport(config, endpoints)}
+	c := &Client{config: config, endpoints: endpoints, transport: newTransport(config)}
 	c.options = connect.WithClientOptions(
 		connect.WithInterceptors(connect.UnaryInterceptorFunc(c.beforeCall), approvalWaiter{client: c},
 			secondFactorProver{config.ProveSecondFactor},

@@ -66,15 +66,15 @@ func nodeOf(conn net.Conn) string {
 }
 
 // dialNamedNode connects to an address until the named node answers. A balancer may also accept a connection for a node that is down, and then close it.
-func dialNamedNode(ctx context.Context, dialer sockets.Dialer, config Config, address, node string) (net.Conn, error) {
+func dialNamedNode(ctx context.Context, dialer sockets.Dialer, config Config, address, node string, protocols ...string) (net.Conn, error) {
 	// A request that ends early does not wait for this function's error. So its attempt records who has answered.
 	a, ok := ctx.Value(attemptKey{}).(*attempt)
-	if !ok {
-		return nil, errNoEndpoint
+	if !ok { // a request to a broker waits for the error
+		a = &attempt{}
 	}
 	other := ""
 	for dials := range maxBalancedDials {
-		conn, err := dialNode(ctx, dialer, config, address, "h2", "http/1.1")
+		conn, err := dialNode(ctx, dialer, config, address, protocols...)
 		if err == nil {
 			if other = nodeOf(conn); other == node {
 				a.otherNode.Store(nil)

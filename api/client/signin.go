@@ -3,8 +3,6 @@ package client
 import (
 	"cmp"
 	"context"
-	"maps"
-	"slices"
 
 	"connectrpc.com/connect"
 
@@ -34,6 +32,6 @@ func (withoutValues) Value(any) any { return nil }
 
 // reconnect makes later RPCs use new connections. An open one has the certificate of its handshake, and may never be idle.
 func (t *transport) reconnect() {
-	next := newTransport(t.config, slices.Collect(maps.Keys(t.own)))
+	next := newTransport(t.config)
 	cmp.Or(t.renewed.Swap(next), t).close()
 }

@@ -15,6 +15,7 @@ import (
 	"net/http/httptrace"
 	"net/url"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -29,14 +30,19 @@ type transport struct {
 	// quiet replaces network once the client has a secret store, which always keeps a connection open.
 	quiet    *http.Transport
 	hasStore atomic.Bool
-	renewed  atomic.Pointer[transport]     // has the connections for RPCs after [transport.reconnect]
-	brokers  *http1.Transport              // for requests to brokers, see newBrokerTransport
-	own      map[*endpoint]*http.Transport // for unix sockets, and endpoints that name a node; not changed after newTransport
+	renewed  atomic.Pointer[transport] // has the connections for RPCs after [transport.reconnect]
+
+	mu      sync.Mutex                  // guards the maps, whose keys are the texts of endpoints
+	own     map[string]*http.Transport  // for RPCs at Unix sockets, and at endpoints that name a node
+	brokers map[string]*http1.Transport // for requests to brokers, see newBrokerTransport
 }
 
-func newTransport(config Config, endpoints []*endpoint) *transport {
-	dialer := config.dialer(net.Dialer{KeepAlive: 15 * time.Second})
-	t := &transport{config: config, secret: rand.Text(), own: map[*endpoint]*http.Transport{}, network: &http.Transport{
+// keepAlive is the time between TCP's probes of an idle connection for RPCs.
+const keepAlive = 15 * time.Second
+
+func newTransport(config Config) *transport {
+	dialer := config.dialer(net.Dialer{KeepAlive: keepAlive})
+	t := &transport{config: config, secret: rand.Text(), network: &http.Transport{
 		DialContext:           dialer.DialContext,
 		TLSClientConfig:       tlsConfig(config),
 		TLSHandshakeTimeout:   config.DialTimeout,
@@ -48,7 +54,7 @@ func newTransport(config Config, endpoints []*endpoint) *transport {
 		// Pings detect a broken connection before the next request uses it.
 		HTTP2: &http.HTTP2Config{SendPingTimeout: 3 * time.Second, PingTimeout: 2 * time.Second},
 	}}
-	t.brokers = newBrokerTransport(config)
+	t.own, t.brokers = map[string]*http.Transport{}, map[string]*http1.Transport{}
 	if config.CAFile != "" {
 		// The CA file can change, but net/http's TLS settings cannot. So dialNode does the handshake.
 		t.network.DialTLSContext = func(ctx context.Context, _, address string) (net.Conn, error) {
@@ -56,21 +62,44 @@ func newTransport(config Config, endpoints []*endpoint) *transport {
 		}
 	}
 	t.quiet = withFewPings(t.network, config)
-	for _, e := range endpoints {
-		if e.node != "" {
-			t.own[e] = t.network.Clone()
-			t.own[e].DialTLSContext = func(ctx context.Context, _, address string) (net.Conn, error) {
-				return dialNamedNode(ctx, dialer, config, address, e.node)
-			}
-		}
-		if path := e.socket; path != "" {
-			t.own[e] = &http.Transport{
-				DialContext:        func(ctx context.Context, _, _ string) (net.Conn, error) { return dialer.DialContext(ctx, "unix", path) },
-				DisableCompression: true,
-			}
+	return t
+}
+
+// ownAt returns the connections for RPCs at an endpoint that shares none with other endpoints.
+func (t *transport) ownAt(e *endpoint) *http.Transport {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.own[e.text] == nil {
+		t.own[e.text] = t.newOwnTransport(e)
+	}
+	return t.own[e.text]
+}
+
+func (t *transport) newOwnTransport(e *endpoint) *http.Transport {
+	dialer := t.config.dialer(net.Dialer{KeepAlive: keepAlive})
+	if e.socket != "" {
+		return &http.Transport{
+			DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+				return dialer.DialContext(ctx, "unix", e.socket)
+			},
+			DisableCompression: true,
 		}
 	}
-	return t
+	own := t.network.Clone()
+	own.DialTLSContext = func(ctx context.Context, _, address string) (net.Conn, error) {
+		return dialNamedNode(ctx, dialer, t.config, address, e.node, "h2", "http/1.1")
+	}
+	return own
+}
+
+// brokersAt returns the connections for the requests to brokers that go through an endpoint.
+func (t *transport) brokersAt(e *endpoint) *http1.Transport {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.brokers[e.text] == nil {
+		t.brokers[e.text] = newBrokerTransport(t.config, e.node)
+	}
+	return t.brokers[e.text]
 }
 
 // withFewPings returns a transport that lets the kernel find broken connections. The pings of thousands of waiting programs would be
@@ -92,13 +121,17 @@ func withFewPings(network *http.Transport, config Config) *http.Transport {
 
 // newBrokerTransport returns the HTTP/1.1 transport for requests to brokers. With HTTP/1.1, each request has a connection of its own while it runs.
 // With HTTP/2, all requests would wait for the goroutines that read and write the same connection.
-func newBrokerTransport(config Config) *http1.Transport {
+// If node is not empty, the transport connects only to that node.
+func newBrokerTransport(config Config, node string) *http1.Transport {
 	dialer := config.dialer(net.Dialer{
 		Control:         setTCPUserTimeout,
 		KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: maxSilence / 2, Interval: maxSilence / 4, Count: 2},
 	})
 	// A node waits 5 s for the first request of a connection.
 	return &http1.Transport{IdleTimeout: 90 * time.Second, SpareTimeout: time.Second, Dial: func(ctx context.Context, address string) (net.Conn, error) {
+		if node != "" {
+			return dialNamedNode(ctx, dialer, config, address, node, "http/1.1", http1.StopWarning)
+		}
 		return dialNode(ctx, dialer, config, address, "http/1.1", http1.StopWarning)
 	}}
 }
@@ -112,9 +145,20 @@ func (t *transport) close() {
 	}
 	t.network.CloseIdleConnections()
 	t.quiet.CloseIdleConnections()
-	t.brokers.CloseIdleConnections()
+	t.closeBrokers()
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	for _, own := range t.own {
 		own.CloseIdleConnections()
+	}
+}
+
+// closeBrokers makes later requests to brokers use new connections.
+func (t *transport) closeBrokers() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, brokers := range t.brokers {
+		brokers.CloseIdleConnections()
 	}
 }
 
@@ -157,11 +201,18 @@ func (t *transport) Do(request *http.Request) (*http.Response, error) {
 		request.Header.Set("Warder-Client-Secret", t.secret)
 	}
 	current := cmp.Or(t.renewed.Load(), t)
+	a, ok := request.Context().Value(attemptKey{}).(*attempt)
+	if !ok {
+		return nil, errNoEndpoint
+	}
 	network := current.network
-	if t.hasStore.Load() {
+	switch {
+	case a.endpoint.socket != "", a.endpoint.node != "":
+		network = current.ownAt(a.endpoint)
+	case t.hasStore.Load():
 		network = current.quiet
 	}
-	response, err := current.send(request, network)
+	response, err := t.send(request, a, network)
 	if err != nil || response.StatusCode < http.StatusBadRequest {
 		return response, err
 	}
@@ -175,12 +226,8 @@ func (t *transport) Do(request *http.Request) (*http.Response, error) {
 	return response, nil
 }
 
-// send sends a request over the endpoint's own transport if it has one, and otherwise over the given transport.
-func (t *transport) send(request *http.Request, network http.RoundTripper) (*http.Response, error) {
-	a, ok := request.Context().Value(attemptKey{}).(*attempt)
-	if !ok {
-		return nil, errNoEndpoint
-	}
+// send adds the headers that the request's context asks for, and sends the request to the attempt's endpoint.
+func (t *transport) send(request *http.Request, a *attempt, network http.RoundTripper) (*http.Response, error) {
 	target := *request.URL
 	target.Scheme, target.Host = a.endpoint.base.Scheme, a.endpoint.base.Host
 	request.URL, request.Host = &target, ""
@@ -201,9 +248,6 @@ func (t *transport) send(request *http.Request, network http.RoundTripper) (*htt
 	}
 	if err := t.addToken(request, a); err != nil {
 		return nil, err
-	}
-	if own := t.own[a.endpoint]; own != nil {
-		network = own
 	}
 	return network.RoundTrip(request) // it follows no redirects, and nodes send none
 }
