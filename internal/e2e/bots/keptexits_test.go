@@ -166,7 +166,11 @@ func TestRefusedTriggerOrderNamesAStopThatPasses(t *testing.T) {
 }
 
 func (b *ordinaryBot) dropFirstSymbol() {
-	b.changeLimit(func(l *warderv1.TradingLimit) { l.Symbols = l.GetSymbols()[1:] })
+	others := b.Symbols[1:]
+	if len(others) == 0 { // a limit without symbols would allow all of them
+		others = []string{"MSFT"}
+	}
+	b.changeLimit(func(l *warderv1.TradingLimit) { l.Symbols = others })
 }
 
 func (b *ordinaryBot) tryToSell(dollars float64) botReply {
