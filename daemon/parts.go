@@ -93,6 +93,19 @@ func (m *member) serveTLS(w http.ResponseWriter, r *http.Request) {
 	handler.ServeHTTP(w, r)
 }
 
+// leaderEndpoint implements [feature.Node].LeaderEndpoint.
+func (m *member) leaderEndpoint(ctx context.Context) string {
+	id, _ := m.raft.Leader()
+	if id == "" {
+		return ""
+	}
+	leader, found, err := m.keeper.Member(ctx, id)
+	if err != nil || !found {
+		return ""
+	}
+	return leader.Endpoint + "#" + id
+}
+
 // isStream reports whether a request is a streaming RPC, which may outlast the request timeout.
 func isStream(r *http.Request) bool { return rpc.IsStream(r.URL.Path) }
 

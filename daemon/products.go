@@ -96,7 +96,7 @@ func (m *member) wire(self seal.NodeIdentity) error {
 	observer := alerts.NewObserver(db, self.Node, m.cfg.Dev, clock)
 	n := &feature.Node{
 		Config: m.cfg, Settings: m.settings, Self: feature.Self{Node: self.Node, TrustDomain: self.TrustDomain},
-		Version: m.program.Version, URL: m.apiURL(), Clock: clock, Logger: m.logger, Observe: m.metrics.observe,
+		Version: m.program.Version, URL: m.apiURL(), Clock: clock, Logger: m.logger, Observe: m.metrics.observe, LeaderEndpoint: m.leaderEndpoint,
 		Network: m.program.Network, Cluster: m.raft, DB: db, Derive: m.holder.Derive, Audit: m.audit, Anchors: audit.NewAnchorStore(db),
 		Authority: authority, Identities: identities, Tokens: tokens, Policies: policies, Resources: m.resources, SteadyClock: m.steady.Now,
 		Approvals: approval.New(approval.Config{DB: db, Registry: identities, Policies: policies, Clock: clock, Logger: m.logger}),

@@ -36,11 +36,13 @@ type BrokerRequest struct {
 // An order must not be placed twice. So another node gets the request only if the first one has sent nothing to the broker, or cannot
 // have received the whole request. If the outcome is unknown, the error is [ErrOutcomeUnknown]. If the request reached no node, it is
 // [ErrUnreachable]. After the status 429 no other node gets the request, because the credential's rate limit applies to all nodes.
+// If only the leader can send the request, the client goes there, even if its endpoints do not list the leader.
 // If no node takes the request and a rate limit has held it back at one, the response is the broker's for too many requests.
 func (c *Client) SendToBroker(ctx context.Context, r BrokerRequest) (*http.Response, error) {
 	var unsent *http.Response // says that nothing was sent to the broker
 	var failed failures
-	for at, e := range c.inOrder() {
+	route := brokerRoute{client: c}
+	for e := range route.endpoints() {
 		response, err := c.sendToNode(ctx, e, r)
 		if err == nil && mayHaveUsedOldCertificate(response) {
 			closeBody(response)
@@ -49,6 +51,7 @@ func (c *Client) SendToBroker(ctx context.Context, r BrokerRequest) (*http.Respo
 		}
 		switch {
 		case err == nil && gateway.Outcome(response.Header.Get(gateway.OutcomeHeader)) == gateway.Unsent && response.StatusCode != http.StatusTooManyRequests:
+			route.noteUnsent(e, response.Header)
 			if isHeldBack(unsent) {
 				closeBody(response)
 				continue
@@ -57,15 +60,15 @@ func (c *Client) SendToBroker(ctx context.Context, r BrokerRequest) (*http.Respo
 			unsent = response
 		case err == nil:
 			closeBody(unsent)
-			c.prefer(at)
+			c.keep(e)
 			return response, nil
 		case err.sent:
 			closeBody(unsent)
-			c.prefer(at + 1) // the next request must not fail for the same reason
+			c.leave(e) // the next request must not fail for the same reason
 			return nil, err
 		default:
 			failed.add(err)
-			c.prefer(at + 1) // this node may have used up the request's time
+			c.leave(e) // this node may have used up the request's time
 		}
 		if ctx.Err() != nil {
 			break
@@ -166,30 +169,35 @@ func endToEndHeaders(header http.Header) http.Header {
 
 // CheckReady returns nil if the node at the endpoint can answer requests, and else an error that says why. It also keeps a connection
 // for [Client.SendToBroker] open, so that the next request need not wait for a new one. If the node does not answer, later requests
-// begin at the next node: an order that is written to a frozen node has an unknown outcome.
+// begin at the next node: an order that is written to a frozen node has an unknown outcome. If the node is not ready, later requests
+// connect again, so that a load balancer can choose another node.
 func (c *Client) CheckReady(ctx context.Context, endpoint string) error {
 	at, err := c.requestedEndpoint(At(ctx, endpoint))
 	if err != nil {
 		return err
 	}
+	return c.checkReady(ctx, c.endpoints[at])
+}
+
+func (c *Client) checkReady(ctx context.Context, e *endpoint) error {
 	ctx, cancel := context.WithTimeout(ctx, c.config.AttemptTimeout)
 	defer cancel()
-	ctx, a := withAttempt(context.WithValue(ctx, withoutTokenKey{}, true), c.endpoints[at])
+	ctx, a := withAttempt(context.WithValue(ctx, withoutTokenKey{}, true), e)
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://endpoint.invalid/readyz", nil)
 	if err != nil {
 		return err
 	}
-	var network http.RoundTripper = c.transport.brokersAt(a.endpoint)
-	if a.endpoint.socket != "" {
-		network = c.transport.ownAt(a.endpoint)
+	var network http.RoundTripper = c.transport.brokersAt(e)
+	if e.socket != "" {
+		network = c.transport.ownAt(e)
 	}
 	response, err := c.transport.send(request, a, network)
 	if err != nil {
-		if a.endpoint.socket == "" { // requests to a Unix socket use net/http, which updates the attempt itself
+		if e.socket == "" { // requests to a Unix socket use net/http, which updates the attempt itself
 			a.recordFailure(err)
 		}
-		if c.firstEndpoint(anyEndpoint) == at {
-			c.prefer(at + 1)
+		if e == c.leader.Load() || e == c.endpoints[c.firstEndpoint(anyEndpoint)] {
+			c.leave(e)
 		}
 		return newError(err, "/readyz", a)
 	}
@@ -198,5 +206,6 @@ func (c *Client) CheckReady(ctx context.Context, endpoint string) error {
 	if response.StatusCode == http.StatusOK {
 		return err
 	}
+	c.transport.brokersAt(e).CloseIdleConnections()
 	return errors.New(strings.TrimSpace(string(text)))
 }

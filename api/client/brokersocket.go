@@ -33,7 +33,8 @@ type SocketRefusedError struct {
 	Message string
 	Body    []byte // for the bot
 
-	onlyAtNode bool // a rate limit of one node has held the request back
+	header     http.Header // of the node's response
+	onlyAtNode bool        // a rate limit of one node has held the request back
 }
 
 // isFinal reports whether every other node would refuse too.
@@ -94,19 +95,21 @@ func (c *Client) OpenBrokerSocket(ctx context.Context, r BrokerSocketRequest) (s
 func (c *Client) openSocket(ctx context.Context, path string, header http.Header) (socket *BrokerSocket, err error) {
 	var refused *SocketRefusedError
 	var failed failures
-	for at, e := range c.inOrder() {
+	route := brokerRoute{client: c}
+	for e := range route.endpoints() {
 		if socket, err = c.openSocketAt(ctx, e, path, header); err == nil {
-			c.prefer(at)
+			c.keep(e)
 			return socket, nil
 		}
 		if failure, isUnreached := errors.AsType[*Error](err); isUnreached {
 			failed.add(failure)
-			c.prefer(at + 1)
+			c.leave(e)
 		}
 		if latest, ok := errors.AsType[*SocketRefusedError](err); ok {
 			if latest.isFinal() {
 				return nil, latest
 			}
+			route.noteUnsent(e, latest.header)
 			if refused == nil || !refused.onlyAtNode { // see [isHeldBack]
 				refused = latest
 			}
@@ -118,7 +121,7 @@ func (c *Client) openSocket(ctx context.Context, path string, header http.Header
 	if refused != nil {
 		return nil, refused
 	}
-	if len(failed) == len(c.endpoints) {
+	if len(failed) >= len(c.endpoints) {
 		return nil, failed.summary()
 	}
 	return nil, err
@@ -146,7 +149,7 @@ func (c *Client) openSocketAt(ctx context.Context, e *endpoint, path string, hea
 	if len(message) == 0 {
 		message = fmt.Appendf(nil, "the exchange has refused the WebSocket with the status %d", refusal.Status)
 	}
-	refused := &SocketRefusedError{Outcome: outcome, Status: refusal.Status, Message: string(message), Body: refusal.Body}
+	refused := &SocketRefusedError{Outcome: outcome, Status: refusal.Status, Message: string(message), Body: refusal.Body, header: refusal.Header}
 	if status, isSet := statusForBot(refusal.Header); isSet {
 		refused.Status, refused.onlyAtNode = status, true
 	}
@@ -192,7 +195,7 @@ func (s *BrokerSocket) Ping(ctx context.Context) error {
 			return err
 		case <-time.After(pingPatience):
 		}
-		_, isSilent := errors.AsType[*Error](s.client.CheckReady(ctx, s.node.text)) // a node that is not ready may still pass exits
+		_, isSilent := errors.AsType[*Error](s.client.checkReady(ctx, s.node)) // a node that is not ready may still pass exits
 		if isSilent && len(ended) == 0 {
 			return fmt.Errorf("the node at %s does not answer: %w", s.node.text, context.DeadlineExceeded)
 		}

@@ -45,6 +45,8 @@ type Client struct {
 	transport *transport
 	options   connect.ClientOption
 	preferred atomic.Uint32 // index of the endpoint that last answered
+	// leader has taken the last request to a broker. It is nil if one of the configured endpoints has.
+	leader atomic.Pointer[endpoint]
 }
 
 // Dial checks the configuration and returns a client. The client connects when it is first used.

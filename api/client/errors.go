@@ -71,8 +71,9 @@ type Error struct {
 	// Attempts is the number of attempts.
 	Attempts int
 
-	sent  bool // the request was sent, so the server may have processed it
-	cause error
+	sent   bool // the request was sent, so the server may have processed it
+	cause  error
+	leader string // the endpoint of the leader, if only the leader can serve the request
 }
 
 // Error returns the method, the endpoint, the message, the incident id and the hint.
@@ -132,7 +133,7 @@ func newError(err error, method string, a *attempt) *Error {
 		e.Reason, e.Incident, e.Hint = info.GetReason(), info.GetIncidentId(), info.GetHint()
 		e.RetryAfter, e.Policies, e.Field = info.GetRetryAfter().AsDuration(), info.GetPolicies(), info.GetField()
 		e.Approval, e.Effects, e.Change = info.GetApproval(), info.GetEffects(), info.GetChange()
-		e.Cause = info.GetCause()
+		e.Cause, e.leader = info.GetCause(), info.GetLeader()
 		return e
 	}
 	e.Reason = inferReason(err)

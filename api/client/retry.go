@@ -60,7 +60,10 @@ func (c *call) run(ctx context.Context) (connect.AnyResponse, error) {
 	at := c.client.firstEndpoint(c.requested)
 	var failed failures
 	for {
-		response, failure := c.attempt(ctx, at)
+		response, failure := c.attempt(ctx, c.client.endpoints[at])
+		if failure != nil && c.mayLeaveEndpoints() {
+			response, failure = c.attemptAtLeader(ctx, c.client.endpoints[at], failure)
+		}
 		if failure == nil {
 			c.preferEndpoint(at)
 			return response, nil
@@ -81,6 +84,16 @@ func (c *call) run(ctx context.Context) (connect.AnyResponse, error) {
 			return nil, c.giveUp(failed)
 		}
 	}
+}
+
+// mayLeaveEndpoints reports whether the call may go to a leader that the configuration does not list. That is the last resort.
+func (c *call) mayLeaveEndpoints() bool {
+	return c.requested == anyEndpoint && c.attempts >= len(c.client.endpoints) && c.hasAttemptsLeft()
+}
+
+func (c *call) hasAttemptsLeft() bool {
+	limit := c.client.config.Retry.Attempts
+	return limit <= 0 || c.attempts < limit
 }
 
 // giveUp returns the error of the call.
@@ -107,7 +120,7 @@ var waitsForExchange = []string{
 
 // attempt sends the request to one endpoint. AttemptTimeout applies only to idempotent requests: if any other request were
 // interrupted, its outcome would be unknown.
-func (c *call) attempt(ctx context.Context, at int) (connect.AnyResponse, *Error) {
+func (c *call) attempt(ctx context.Context, at *endpoint) (connect.AnyResponse, *Error) {
 	c.attempts++
 	if c.idempotent() {
 		var cancel context.CancelFunc
@@ -120,7 +133,7 @@ func (c *call) attempt(ctx context.Context, at int) (connect.AnyResponse, *Error
 		ctx, cancel = context.WithTimeout(ctx, timeout)
 		defer cancel()
 	}
-	routed, a := withAttempt(ctx, c.client.endpoints[at])
+	routed, a := withAttempt(ctx, at)
 	response, err := c.next(routed, c.request)
 	if err == nil {
 		c.client.reportLoosening(response.Header())
@@ -209,7 +222,7 @@ func (c *call) countUsableEndpoints() int {
 
 // shouldRetry reports whether to try again, and after what delay.
 func (c *call) shouldRetry(failure *Error) (delay time.Duration, again bool) {
-	if limit := c.client.config.Retry.Attempts; limit > 0 && c.attempts >= limit {
+	if !c.hasAttemptsLeft() {
 		return 0, false
 	}
 	rule := failure.retryRule()

@@ -4618,6 +4618,10 @@ components:
           title: cause
           description: Tells some errors of one reason apart. Nodes before release 0.9.0 send none.
           $ref: '#/components/schemas/warder.v1.ErrorCause'
+        leader:
+          type: string
+          title: leader
+          description: 'With NO_LEADER, if only the leader can serve the request and the node knows it: its endpoint, as https://HOST:PORT#NODE.'
       title: ErrorInfo
       additionalProperties: false
       description: ErrorInfo is part of every error, as a Connect error detail.

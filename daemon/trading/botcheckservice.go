@@ -78,8 +78,8 @@ func (s botCheckService) findBot(ctx context.Context, message *warderv1.Principa
 		return b, err
 	case !b.Profile.SupportsTrading():
 		return b, fmt.Errorf("%w: a bot cannot trade with a credential of the profile %s", rpc.ErrField, b.Profile.Name)
-	case b.Profile.HasNonces() && !s.node.Cluster.IsLeader():
-		return b, notLeaderError(b.Profile.Title)
+	case b.Profile.HasNonces() && !s.leadership.IsLeader():
+		return b, s.leadership.notLeaderError(ctx, b.Profile.Title)
 	}
 	return b, b.LoadLimits(ctx, s.Risk)
 }

@@ -41,7 +41,7 @@ type botService struct {
 	credentials *exchangekey.Store
 	policies    *policy.Store
 	identities  *registry.Registry
-	isLeader    func() bool
+	leadership  Leadership
 	watcher     Watcher
 	accounts    *sameaccount.Finder
 }
@@ -49,9 +49,9 @@ type botService struct {
 // NewBotService returns warder.v1.BotService.
 func NewBotService(
 	orders *gateway.Path, controls *risk.Controls, credentials *exchangekey.Store, policies *policy.Store,
-	identities *registry.Registry, isLeader func() bool, watcher Watcher, accounts *sameaccount.Finder,
+	identities *registry.Registry, leadership Leadership, watcher Watcher, accounts *sameaccount.Finder,
 ) *rpc.Service {
-	s := botService{orders, controls, credentials, policies, identities, isLeader, watcher, accounts}
+	s := botService{orders, controls, credentials, policies, identities, leadership, watcher, accounts}
 	return rpc.NewService[warderv1connect.BotServiceHandler](warderv1connect.NewBotServiceHandler, s, rpc.Rows{
 		"PlanBot": {
 			Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Write, NeedsToken: true, Resolve: s.planBotTarget,
@@ -140,8 +140,8 @@ func (s botService) PlanBot(ctx context.Context, request *warderv1.PlanBotReques
 		response.Warnings = append(response.Warnings, Exchanges{Store: s.credentials}.DuplicateKeyWarnings(ctx,
 			credential.Credential{Handle: of.Credential, Profile: of.Profile.Name, ProfileVersion: of.Profile.Version}, values)...)
 	}
-	if of.Profile.HasNonces() && len(of.Profile.Account.Key) > 0 && !s.isLeader() {
-		return nil, notLeaderError(of.Profile.Title)
+	if of.Profile.HasNonces() && len(of.Profile.Account.Key) > 0 && !s.leadership.IsLeader() {
+		return nil, s.leadership.notLeaderError(ctx, of.Profile.Title)
 	}
 	rpc.Release(ctx) // the broker may be slow
 	if err := s.checkAtBroker(ctx, of, environment, limit, request, values, response); err != nil {

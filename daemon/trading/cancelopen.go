@@ -34,8 +34,8 @@ func (s riskService) CancelOpenOrders(ctx context.Context, _ *warderv1.CancelOpe
 	caller := rpc.CallerOf(ctx)
 	for _, c := range found {
 		// A caller on the local socket cannot ask another node, so it gets the results of the other credentials.
-		if c.Profile.Account.CancelsOpenOrders() && c.Profile.HasNonces() && !caller.Local() && !s.isLeader() {
-			return nil, notLeaderError(c.Profile.Title)
+		if c.Profile.Account.CancelsOpenOrders() && c.Profile.HasNonces() && !caller.Local() && !s.leadership.IsLeader() {
+			return nil, s.leadership.notLeaderError(ctx, c.Profile.Title)
 		}
 	}
 	rpc.Release(ctx) // the brokers may be slow

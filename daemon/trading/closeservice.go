@@ -42,7 +42,6 @@ var errMayNotCloseAll = problem.Public(problem.PermissionDenied,
 type closeService struct {
 	*Trading
 	selectors selector.Resolver
-	isLeader  func() bool
 	closer    *closing.Closer
 	node      identity.Principal
 }
@@ -58,7 +57,7 @@ func (t *Trading) closingParts(n *feature.Node, node identity.Principal, watcher
 		DB: n.DB, Controls: t.Risk, Open: t.Orders.ClosingAccount, Node: as("CloseOnLoss"), Finisher: as("FinishClosing"), IsLeader: n.Leads,
 		Report: watcher.SawLostStop, Clock: n.Clock, Logger: n.Logger,
 	})
-	s := closeService{Trading: t, closer: closer, node: node, isLeader: n.Cluster.IsLeader, selectors: selector.Resolver{
+	s := closeService{Trading: t, closer: closer, node: node, selectors: selector.Resolver{
 		Controls: t.Risk, Credentials: t.credentials, Profiles: t.credentials.Profiles().Registry(), Identities: n.Identities, CallerOf: rpc.CallerOf,
 	}}
 	return feature.Parts{
@@ -185,8 +184,8 @@ func (s closeService) credentialsToClose(ctx context.Context, scope risk.Scope) 
 			return nil, errMayNotCloseAll
 		}
 		// A caller on the local socket cannot ask another node, so it gets the results of the other credentials.
-		if len(c.Profile.Account.Closing.Orders) > 0 && c.Profile.HasNonces() && !caller.Local() && !s.isLeader() {
-			return nil, notLeaderError(c.Profile.Title)
+		if len(c.Profile.Account.Closing.Orders) > 0 && c.Profile.HasNonces() && !caller.Local() && !s.leadership.IsLeader() {
+			return nil, s.leadership.notLeaderError(ctx, c.Profile.Title)
 		}
 	}
 	return found, nil

@@ -28,11 +28,11 @@ const checkTimeout = 8 * time.Second
 // Exchanges implements [secrets.Exchanges].
 type Exchanges struct {
 	*exchangekey.Store
-	Risk     *risk.Controls
-	Orders   *gateway.Path
-	Policies *policy.Store
-	IsLeader func() bool
-	Clock    func() time.Time
+	Risk       *risk.Controls
+	Orders     *gateway.Path
+	Policies   *policy.Store
+	Leadership Leadership
+	Clock      func() time.Time
 }
 
 // ForgetAccount deletes what the limits know about the account of a deleted credential.
@@ -77,8 +77,8 @@ func (s Exchanges) try(
 			return keycheck.KeyCheck{}, err
 		}
 		defer key.Wipe()
-	} else if d.Profile.HasNonces() && !s.IsLeader() {
-		return keycheck.KeyCheck{}, notLeaderError(d.Profile.Title)
+	} else if d.Profile.HasNonces() && !s.Leadership.IsLeader() {
+		return keycheck.KeyCheck{}, s.Leadership.notLeaderError(ctx, d.Profile.Title)
 	}
 	timeout := checkTimeout
 	if deadline, ok := ctx.Deadline(); ok {

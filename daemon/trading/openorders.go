@@ -83,8 +83,8 @@ func (s riskService) AssignOrders(ctx context.Context, request *warderv1.AssignO
 		return nil, fmt.Errorf("%w: select %s orders, or name their symbols or IDs", rpc.ErrField, bot.AllOrders)
 	case !profile.Account.FollowsSpot():
 		return nil, bot.NotFollowed(profile)
-	case profile.HasNonces() && !s.isLeader():
-		return nil, notLeaderError(profile.Title)
+	case profile.HasNonces() && !s.leadership.IsLeader():
+		return nil, s.leadership.notLeaderError(ctx, profile.Title)
 	}
 	if err := s.controls.Rules.Reload(ctx); err != nil { // another node may just have stored the limit
 		return nil, err

@@ -31,7 +31,7 @@ type riskService struct {
 	credentials *exchangekey.Store
 	selectors   selector.Resolver
 	cancelOpen  CancelOpenFunc
-	isLeader    func() bool
+	leadership  Leadership
 	accounts    *sameaccount.Finder
 	policies    *policy.Store
 }
@@ -43,10 +43,10 @@ type CancelOpenFunc func(ctx context.Context, by *access.Request, of credential.
 // NewRiskService returns warder.v1.RiskService.
 func NewRiskService(
 	controls *risk.Controls, credentials *exchangekey.Store, profiles *catalog.Registry, identities *registry.Registry,
-	cancelOpen CancelOpenFunc, isLeader func() bool, accounts *sameaccount.Finder, policies *policy.Store,
+	cancelOpen CancelOpenFunc, leadership Leadership, accounts *sameaccount.Finder, policies *policy.Store,
 ) *rpc.Service {
 	selectors := selector.Resolver{Controls: controls, Credentials: credentials, Profiles: profiles, Identities: identities, CallerOf: rpc.CallerOf}
-	s := riskService{controls, credentials, selectors, cancelOpen, isLeader, accounts, policies}
+	s := riskService{controls, credentials, selectors, cancelOpen, leadership, accounts, policies}
 	return rpc.NewService[warderv1connect.RiskServiceHandler](warderv1connect.NewRiskServiceHandler, s, rpc.Rows{
 		"HaltTrading": {
 			Action: policy.TradingHalt, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: haltTarget,

@@ -56,6 +56,7 @@ func newServer(t testing.TB) *testServer {
 	cancelOpen := func(ctx context.Context, by *access.Request, of credential.Handle, profile *broker.Profile, scope risk.Scope) ([]string, error) {
 		return s.CancelOpen(ctx, by, of, profile, scope)
 	}
+	follower := trading.Leadership{IsLeader: func() bool { return false }, LeaderEndpoint: func(context.Context) string { return "" }}
 	s.Server = rpctest.New(t, p,
 		authorization.NewTokenService(p.Tokens, p.Registry),
 		authorization.NewPolicyService(p.Policies, p.Registry, rules.StoredReviewer(p.Registry, s.Credentials), nil),
@@ -65,7 +66,7 @@ func newServer(t testing.TB) *testServer {
 		trading.NewLeaseService(leases, s.Credentials, profiles, p.Policies, p.Tokens, p.Registry,
 			func(context.Context, ...string) []string { return nil }),
 		trading.NewJournalService(s.Risk, s.Credentials),
-		trading.NewRiskService(s.Risk, s.Credentials, profiles, p.Registry, cancelOpen, func() bool { return false }, &sameaccount.Finder{
+		trading.NewRiskService(s.Risk, s.Credentials, profiles, p.Registry, cancelOpen, follower, &sameaccount.Finder{
 			Controls: s.Risk, Credentials: s.Credentials, Identify: func(context.Context, credential.Handle) (string, error) { return "", nil },
 			Permits: rpc.Permits, Release: rpc.Release,
 		}, p.Policies),

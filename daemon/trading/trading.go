@@ -83,6 +83,7 @@ type Trading struct {
 	Exchanges Exchanges
 
 	credentials *exchangekey.Store
+	leadership  Leadership
 	connections *gateway.Connections
 	accounts    *sameaccount.Finder
 	deadMan     *deadman.Keeper
@@ -101,7 +102,7 @@ func New(n *feature.Node, credentials *exchangekey.Store, certificates access.Au
 	connections := gateway.NewConnections(n.Network, n.Config.Brokers.Proxy, roots, profiles, config.ParseNetworks(n.Config.Brokers.PrivateNetworks)...)
 	connections.Clock, connections.Products = n.Clock, n.Access.Products
 	prices, logins := market.New(market.Config{Fetch: connections.Fetch, Logger: n.Logger}), newLogins(n, credentials, connections)
-	t := &Trading{credentials: credentials, connections: connections}
+	t := &Trading{credentials: credentials, connections: connections, leadership: Leadership{n.Cluster.IsLeader, n.LeaderEndpoint}}
 	t.Leases = lease.New(lease.Config{Derive: n.Derive, Revocations: n.Tokens, Identities: n.Identities, Clock: n.Clock})
 	leads := func() bool { return n.Cluster.IsLeader() && isCurrent(n) }
 	// The order path asks the limits and the dead-man switches, and both send their own requests through it. So they reach it through t.
@@ -120,7 +121,7 @@ func New(n *feature.Node, credentials *exchangekey.Store, certificates access.Au
 	t.Orders = gateway.New(gateway.Config{
 		Access: n.Access, Profiles: profiles, Credentials: credentials, Risk: t.Risk, IsLeader: n.Cluster.IsLeader, Explain: rpc.PublicReasonAndMessage,
 		Brokers: connections, Logins: logins, NoteBot: t.deadMan.NoteBot, Observe: watcher.SawRequest, LeadsFor: n.Cluster.LeadsFor, Clock: n.Clock, Logger: n.Logger,
-		Entries: t.entries,
+		Entries: t.entries, Node: n.Self.Node, LeaderEndpoint: n.LeaderEndpoint,
 	})
 	t.sockets = websocket.New(websocket.Config{
 		Path: t.Orders, Brokers: connections, Profiles: profiles, Connection: signin.Connection, Explain: rpc.PublicReasonAndMessage, Observe: n.Observe, Logger: n.Logger,
@@ -136,8 +137,8 @@ func New(n *feature.Node, credentials *exchangekey.Store, certificates access.Au
 		Name: "trading",
 		Services: []*rpc.Service{
 			NewLeaseService(t.Leases, credentials, profiles, n.Policies, n.Tokens, n.Identities, t.Risk.Reports.WarnOfUnreached),
-			NewRiskService(t.Risk, credentials, profiles, n.Identities, t.Orders.CancelOpen, n.Cluster.IsLeader, t.accounts, n.Policies),
-			NewBotService(t.Orders, t.Risk, credentials, n.Policies, n.Identities, n.Cluster.IsLeader, watcher, t.accounts),
+			NewRiskService(t.Risk, credentials, profiles, n.Identities, t.Orders.CancelOpen, t.leadership, t.accounts, n.Policies),
+			NewBotService(t.Orders, t.Risk, credentials, n.Policies, n.Identities, t.leadership, watcher, t.accounts),
 			t.newBotCheckService(n, node),
 			t.newAllowanceService(n),
 		},
@@ -186,7 +187,7 @@ func New(n *feature.Node, credentials *exchangekey.Store, certificates access.Au
 	for i, parts := range t.Parts {
 		t.Parts[i] = n.OfProduct(product.Trading, parts)
 	}
-	t.Exchanges = Exchanges{credentials, t.Risk, t.Orders, n.Policies, n.Cluster.IsLeader, n.Clock}
+	t.Exchanges = Exchanges{credentials, t.Risk, t.Orders, n.Policies, t.leadership, n.Clock}
 	return t, nil
 }
 
@@ -230,7 +231,3 @@ func (t *Trading) connectedCredentials() []credential.Handle {
 
 // SocketUsers returns the user of each WebSocket that is open on this node.
 func (t *Trading) SocketUsers() []gateway.User { return t.sockets.Users() }
-
-func notLeaderError(exchangeTitle string) error {
-	return fmt.Errorf("only the cluster's leader sends requests to %s: %w", exchangeTitle, cluster.ErrNoLeader)
-}

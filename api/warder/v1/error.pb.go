@@ -398,7 +398,9 @@ type ErrorInfo struct {
 	// With SECOND_FACTOR_REQUIRED, if a policy demands a factor for each change: the ID for ProveFactorRequest.changes.
 	Change string `protobuf:"bytes,10,opt,name=change,proto3" json:"change,omitempty"`
 	// Tells some errors of one reason apart. Nodes before release 0.9.0 send none.
-	Cause         ErrorCause `protobuf:"varint,11,opt,name=cause,proto3,enum=warder.v1.ErrorCause" json:"cause,omitempty"`
+	Cause ErrorCause `protobuf:"varint,11,opt,name=cause,proto3,enum=warder.v1.ErrorCause" json:"cause,omitempty"`
+	// With NO_LEADER, if only the leader can serve the request and the node knows it: its endpoint, as https://HOST:PORT#NODE.
+	Leader        string `protobuf:"bytes,12,opt,name=leader,proto3" json:"leader,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -510,11 +512,18 @@ func (x *ErrorInfo) GetCause() ErrorCause {
 	return ErrorCause_ERROR_CAUSE_UNSPECIFIED
 }
 
+func (x *ErrorInfo) GetLeader() string {
+	if x != nil {
+		return x.Leader
+	}
+	return ""
+}
+
 var File_warder_v1_error_proto protoreflect.FileDescriptor
 
 const file_warder_v1_error_proto_rawDesc = "" +
 	"\n" +
-	"\x15warder/v1/error.proto\x12\twarder.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x16warder/v1/common.proto\"\xfd\x02\n" +
+	"\x15warder/v1/error.proto\x12\twarder.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x16warder/v1/common.proto\"\x95\x03\n" +
 	"\tErrorInfo\x12)\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\x11.warder.v1.ReasonR\x06reason\x12\x1f\n" +
 	"\vincident_id\x18\x02 \x01(\tR\n" +
@@ -529,7 +538,8 @@ const file_warder_v1_error_proto_rawDesc = "" +
 	"\aeffects\x18\t \x03(\v2\x11.warder.v1.EffectR\aeffects\x12\x16\n" +
 	"\x06change\x18\n" +
 	" \x01(\tR\x06change\x12+\n" +
-	"\x05cause\x18\v \x01(\x0e2\x15.warder.v1.ErrorCauseR\x05cause*\xe7\f\n" +
+	"\x05cause\x18\v \x01(\x0e2\x15.warder.v1.ErrorCauseR\x05cause\x12\x16\n" +
+	"\x06leader\x18\f \x01(\tR\x06leader*\xe7\f\n" +
 	"\x06Reason\x12\x16\n" +
 	"\x12REASON_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16REASON_UNAUTHENTICATED\x10\x01\x12\x1e\n" +

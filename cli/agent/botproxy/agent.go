@@ -290,6 +290,7 @@ func (a *Agent) checkNodes(ctx context.Context) {
 		for _, endpoint := range a.config.Client.Endpoints() {
 			checks.Go(func() { a.checkNode(ctx, endpoint) })
 		}
+		_ = a.config.Client.CheckLeader(ctx) // after a failure, the next request asks the endpoints for the leader
 		checks.Wait()
 		_ = wait.Sleep(ctx, checkInterval) // the loop ends with ctx
 	}

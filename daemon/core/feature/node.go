@@ -36,6 +36,9 @@ type Node struct {
 	// Observe counts a finished request in the metrics. reason is "unspecified" if the request succeeded.
 	Observe func(method, reason string, took time.Duration)
 
+	// LeaderEndpoint returns where callers reach the leader, as https://HOST:PORT#NODE. It returns "" if the node knows no leader.
+	LeaderEndpoint func(context.Context) string
+
 	Cluster *cluster.Node
 	DB      *kv.DB
 	Derive  keyring.DeriveFunc // returns the same key on every unsealed node

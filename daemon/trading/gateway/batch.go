@@ -120,9 +120,9 @@ func (o *order) reserveParts(ctx context.Context, caller access.Caller, exits []
 		}
 		p.reservation, p.refusal = one.reserve(ctx, caller)
 		p.call = one.call
-		if err := o.nonces.checkLeader(o.call); err != nil && p.isSent() && p.reservation.NeedsQuorum() { // exits may pass without a leader
+		if o.isForLeader(o.call) && p.isSent() && p.reservation.NeedsQuorum() { // exits may pass without a leader
 			p.reservation.Settle(o.cfg.Clock(), risk.Settlement{})
-			p.refusal = err
+			p.refusal = o.notLeaderError(ctx)
 		}
 	}
 	for _, p := range exits {

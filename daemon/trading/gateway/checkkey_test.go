@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"context"
 	"net/http"
 	"testing"
 
@@ -10,8 +11,8 @@ import (
 func TestFollowerTriesOnlyAKeyThatIsNotStored(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		n := newTestNode(t, "kraken")
-		n.nonces.isLeader = func() bool { return false }
-		n.cfg.IsLeader = n.nonces.isLeader
+		n.cfg.IsLeader = func() bool { return false }
+		n.cfg.LeaderEndpoint = func(context.Context) string { return "" }
 		n.answerHTTP(func(*http.Request) string { return httpResponse("", `{"error":[],"result":{}}`) })
 		of := Account{Credential: n.credential, Profile: n.profile}
 		if _, _, err := n.CheckKey(t.Context(), of, nil); err == nil {

@@ -36,7 +36,7 @@ func (s *Links) Serve(w http.ResponseWriter, request *http.Request, maxMessage i
 	}()
 	result, isOpen, body := opening.Open(request)
 	s.cfg.Observe(s.cfg.Name, result.Reason, time.Since(began))
-	w.Header().Set(protocol.OutcomeHeader, string(result.Outcome))
+	result.SetOutcomeHeaders(w.Header())
 	w.Header().Set(protocol.RequestHeader, l.ID)
 	if !isOpen {
 		w.Header().Set("Content-Type", "application/json")

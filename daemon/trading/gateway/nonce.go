@@ -10,7 +10,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"warder/cluster"
 	"warder/daemon/core/authorization/identity"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/wire"
@@ -23,13 +22,12 @@ import (
 // The leader writes its own nonces: the broker's time in milliseconds. With a nonce in a smaller unit, one bot could make the API key useless for all
 // others.
 type nonceQueues struct {
-	isLeader func() bool
-	mu       sync.Mutex
-	all      map[credential.Handle]*nonceQueue // guarded by mu
+	mu  sync.Mutex
+	all map[credential.Handle]*nonceQueue // guarded by mu
 }
 
-func newNonceQueues(isLeader func() bool) *nonceQueues {
-	return &nonceQueues{isLeader: isLeader, all: map[credential.Handle]*nonceQueue{}}
+func newNonceQueues() *nonceQueues {
+	return &nonceQueues{all: map[credential.Handle]*nonceQueue{}}
 }
 
 // nonceQueue lets the requests of one credential proceed one at a time. Its users take turns, and each sends its most important request
@@ -79,14 +77,6 @@ const nonceLife = 10 * time.Minute
 
 // maxUnorderedLead is how many milliseconds a nonce that may come in any order can be ahead of the time.
 const maxUnorderedLead = 4000
-
-// checkLeader returns an error if the request needs an increasing nonce and this node is not the cluster's leader.
-func (s *nonceQueues) checkLeader(call broker.LeasedCall) error {
-	if _, hasNonce := call.Nonce(); (hasNonce || call.OpensSocketWithNonces()) && !s.isLeader() {
-		return fmt.Errorf("only the cluster's leader sends requests with increasing nonces: %w", cluster.ErrNoLeader)
-	}
-	return nil
-}
 
 // waitForTurn waits until it is the request's turn, and returns the request with a nonce that the broker accepts. End the turn after the
 // broker's response. A broker would execute each of a bot's nonces only once, so waitForTurn refuses to send a bot's request again.

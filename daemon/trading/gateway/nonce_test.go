@@ -61,7 +61,7 @@ func krakenCalls(t *testing.T, count int) (calls []broker.LeasedCall) {
 func TestABotCannotFillTheQueue(t *testing.T) {
 	calls := krakenCalls(t, 11) // in real time, because Kraken's nonces are the time
 	memnet.Test(t, func(t *testing.T) {
-		s := newNonceQueues(nil)
+		s := newNonceQueues()
 		of := credential.Handle{Namespace: identity.MustName("default"), Name: identity.MustName("kraken")}
 		send := func(name string, call broker.LeasedCall) {
 			by := nonceUser{principal: identity.Principal{Name: identity.MustName(name)}, lease: name}

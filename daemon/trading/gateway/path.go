@@ -35,7 +35,10 @@ type Config struct {
 	Risk        *risk.Controls
 	Entries     *entries.Gate
 	Brokers     *Connections
+	Node        string      // this node's name
 	IsLeader    func() bool // whether the node is the cluster's leader
+	// LeaderEndpoint returns the leader's endpoint for a [NotLeaderError], or "".
+	LeaderEndpoint func(context.Context) string
 	// LeadsFor returns how long the node has been the leader.
 	LeadsFor func() time.Duration
 	// Explain returns the reason for an error, and what the caller may know about it.
@@ -74,7 +77,7 @@ const RESTName = "gateway/rest"
 func New(cfg Config) *Path {
 	p := &Path{
 		cfg:           cfg,
-		nonces:        newNonceQueues(cfg.IsLeader),
+		nonces:        newNonceQueues(),
 		inFlight:      ratelimit.NewPool("room for requests to exchanges", maxInFlight, maxInFlightPerNetwork),
 		stopsInFlight: ratelimit.NewPool("room for cancellations", maxInFlight, maxInFlightPerNetwork),
 	}

@@ -36,6 +36,7 @@ type Result struct {
 	Err     error           // why Warder has refused the request, or nil; not for the bot
 	Profile *broker.Profile // nil if the broker is not known
 	Host    string
+	node    string // this node's name
 	// RetryAfter is how long the bot should wait before it repeats an unsent request, or 0.
 	RetryAfter time.Duration
 	// IsHeldBack means that the bot must only wait, so it gets the broker's response to too many requests.
@@ -56,6 +57,18 @@ func (r *Result) StatusForAgent(header http.Header, forBot int) int {
 	return http.StatusServiceUnavailable
 }
 
+// SetOutcomeHeaders tells the agent what became of the request. After an unsent request, they also say which node it should try next.
+func (r *Result) SetOutcomeHeaders(header http.Header) {
+	header.Set(protocol.OutcomeHeader, string(r.Outcome))
+	if r.Outcome != protocol.Unsent {
+		return
+	}
+	header.Set(protocol.NodeHeader, r.node)
+	if refusal, ok := errors.AsType[*NotLeaderError](r.Err); ok && refusal.Leader != "" {
+		header.Set(protocol.LeaderHeader, refusal.Leader)
+	}
+}
+
 // failure returns the result of a request that the broker has not answered.
 func (o *order) failure(outcome protocol.Outcome, why, message string) Result {
 	end := len(message)
@@ -63,7 +76,7 @@ func (o *order) failure(outcome protocol.Outcome, why, message string) Result {
 		end = at
 	}
 	message = "Warder: " + message[:end] + " (request " + o.request.ID + ")" + message[end:]
-	result := Result{Outcome: outcome, Reason: why, Message: message, Profile: o.profile, Host: o.host()}
+	result := Result{Outcome: outcome, Reason: why, Message: message, Profile: o.profile, Host: o.host(), node: o.cfg.Node}
 	if result.Profile == nil {
 		result.Profile = o.cfg.Profiles.ForHost(result.Host)
 	}

@@ -44,9 +44,11 @@ func (p *Path) maySendNonces(ctx context.Context, of credential.Handle, who iden
 // checkLeader returns an error if the request needs an increasing nonce, and this node may not send it. Any node may try a key that is not
 // stored yet: no bot uses its nonces.
 func (o *order) checkLeader(ctx context.Context, call broker.LeasedCall) error {
-	err := o.nonces.checkLeader(call)
-	if err == nil || o.unstoredKey != nil || !o.needsQuorum && o.maySendNonces(ctx, o.credential, o.sender) {
+	if !o.isForLeader(call) || o.unstoredKey != nil {
 		return nil
 	}
-	return err
+	if !o.needsQuorum && o.maySendNonces(ctx, o.credential, o.sender) {
+		return nil
+	}
+	return o.notLeaderError(ctx)
 }

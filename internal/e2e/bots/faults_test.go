@@ -10,10 +10,12 @@ import (
 	"testing"
 	"time"
 
+	"warder/api/client"
 	"warder/internal/testkit/seedtest"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/stubexchange/engine"
 	"warder/internal/testkit/testcluster"
+	"warder/internal/testkit/testnode"
 )
 
 func TestMain(m *testing.M) { os.Exit(testcluster.Main(m)) }
@@ -28,7 +30,11 @@ func (f *fixture) startCluster(t *testing.T, nodes int) *testcluster.Cluster {
 	certificate := f.permitBot(t)
 	f.bot = cluster.DialAs(t, certificate, cluster.Nodes...)
 	for _, node := range cluster.Nodes {
-		f.nodes = append(f.nodes, nodeClients{cluster.Dial(t, node), cluster.DialAs(t, certificate, node)})
+		pinned := testnode.Dial(t, client.Config{
+			Endpoints: []string{client.NodeEndpoint(node.Endpoint(), node.ID)}, CA: cluster.RootCAs(t), TrustDomain: testcluster.TrustDomain,
+			Certificate: client.StaticCertificate(*certificate),
+		})
+		f.nodes = append(f.nodes, nodeClients{cluster.Dial(t, node), cluster.DialAs(t, certificate, node), pinned})
 	}
 	return cluster
 }

@@ -49,8 +49,8 @@ type fixture struct {
 	prepare func(*testnode.Node)                  // changes the node of startNode; may be nil
 }
 
-// nodeClients reach only one node.
-type nodeClients struct{ operator, bot *client.Client }
+// nodeClients have the endpoint of only one node. pinnedBot's endpoint also names the node, so that it never goes on to the leader.
+type nodeClients struct{ operator, bot, pinnedBot *client.Client }
 
 // nextClient returns the client for the bot's next request. Each node gets some of the requests.
 func (f *fixture) nextClient() *client.Client {

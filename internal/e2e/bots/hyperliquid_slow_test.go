@@ -81,7 +81,10 @@ func TestHyperliquidChangeOfLeader(t *testing.T) {
 	replay("same nonce was already sent")
 	leader := cluster.Leader(t)
 	for i, node := range cluster.Nodes {
-		if _, err := s.openSocket(f.nodes[i].bot, spec); (err == nil) != (node == leader) {
+		if _, err := s.openSocket(f.nodes[i].bot, spec); err != nil {
+			t.Errorf("a bot that knows only node %d cannot open a WebSocket: %v", i, err)
+		}
+		if _, err := s.openSocket(f.nodes[i].pinnedBot, spec); (err == nil) != (node == leader) {
 			t.Errorf("node %d answers the opening of a WebSocket with %v", i, err)
 		}
 	}

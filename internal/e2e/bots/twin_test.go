@@ -301,11 +301,7 @@ func newTwins(t *testing.T, m *twinMarket, events []twinEvent) *twins {
 	if p.accountKind = "shared"; m.exchange.profile.SpotNeedsCoins || len(m.exchange.profile.Account.Balances) > 0 { // elsewhere, no account can be dedicated
 		p.accountKind = pick(random, "shared", "dedicated")
 	}
-	node := startVirtualNode(t, members, p.guarded.stub)
-	if m.exchange.profile.HasNonces() && slices.Contains(p.events, "clock-far-ahead") {
-		node.tellBotOfAllMembers() // only the leader sends nonces, and a leader with a wrong clock steps down
-	}
-	p.guarded.connectThrough(node, p.accountKind == "dedicated")
+	p.guarded.connectThrough(startVirtualNode(t, members, p.guarded.stub), p.accountKind == "dedicated")
 	time.Sleep(roundTime) // the user starts the bot
 	return p
 }

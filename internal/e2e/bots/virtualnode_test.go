@@ -109,15 +109,6 @@ func startVirtualNode(t *testing.T, members int, exchanges exchangeProxy) *virtu
 	return v
 }
 
-// tellBotOfAllMembers gives the bot the endpoints that "warder setup --cluster" writes.
-func (v *virtualNode) tellBotOfAllMembers() {
-	cfg := v.configFor(v.botCertificate)
-	for _, m := range v.members[1:] {
-		cfg.Endpoints = append(cfg.Endpoints, "https://"+m.Config.API.Advertise)
-	}
-	v.bot = v.dial(cfg)
-}
-
 func (v *virtualNode) addMember(name string) *member {
 	m, index := &member{Node: testnode.New(v.t, name), peers: memnet.NewLink(v.t)}, len(v.members)
 	m.Config.Staleness = 5 * time.Second                // the default

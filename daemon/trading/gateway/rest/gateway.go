@@ -58,7 +58,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if result.Reason == "session_ended" {
 		w.Header().Set("Connection", "close") // the agent then tries once more, with the certificate of its new session
 	}
-	w.Header().Set(protocol.OutcomeHeader, string(result.Outcome))
+	result.SetOutcomeHeaders(w.Header())
 	w.Header().Set(protocol.RequestHeader, request.ID)
 	writeResponse(w, response)
 	h.cfg.Observe(gateway.RESTName, result.Reason, time.Since(began))

@@ -64,7 +64,8 @@ func services(p *accesstest.Pipeline, credentials *exchangekey.Store) []*rpc.Ser
 			p.Policies, p.Tokens, nil, consumer.New(consumer.Config{DB: p.DB}), &rotation.Store{DB: p.DB}, time.Now),
 		secrets.NewKeyService(nil, nil),
 		trading.NewLeaseService(nil, nil, nil, nil, nil, nil, nil),
-		trading.NewRiskService(nil, nil, nil, nil, nil, nil, nil, nil), trading.NewBotService(nil, nil, nil, nil, nil, nil, nil, nil),
+		trading.NewRiskService(nil, nil, nil, nil, nil, trading.Leadership{}, nil, nil),
+		trading.NewBotService(nil, nil, nil, nil, nil, trading.Leadership{}, nil, nil),
 		devices.NewDeviceService(nil, nil),
 	}
 }
