@@ -135,7 +135,16 @@ type endpoint struct {
 	base   *url.URL
 	node   string // the only node that may answer; empty for any
 	socket string // path of the unix socket; empty for an https endpoint
+	// balancers are further addresses at which the node may answer. Only a leader that a follower has named has them.
+	balancers []string
+}
 
+// isForAnyNode reports whether the caller has left open which node answers.
+func (e *endpoint) isForAnyNode() bool { return e.socket == "" && e.node == "" }
+
+// address returns the host:port of an https endpoint.
+func (e *endpoint) address() string {
+	return net.JoinHostPort(e.base.Hostname(), cmp.Or(e.base.Port(), "443"))
 }
 
 // nodeLetters are the characters of a node's name.

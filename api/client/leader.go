@@ -14,43 +14,46 @@ import (
 // Only the leader sends requests to exchanges that demand increasing nonces. A follower refuses such a request, and names the leader.
 // This file leads the request there if no configured endpoint has taken it, as with a single endpoint or a load balancer.
 
-// waysToLeader returns the endpoints that may reach the leader which a follower has named: the address that the leader advertises, and
-// the follower's own address, which may be a load balancer's. Both accept only that node's certificate.
-func (c *Client) waysToLeader(follower *endpoint, named string) []*endpoint {
+// leaderNamedBy returns an endpoint for the leader that a follower has named. It returns nil if the client should not go there.
+func (c *Client) leaderNamedBy(follower *endpoint, named string) *endpoint {
 	leader := parseEndpoint(named)
-	switch {
-	case leader == nil || leader.node == "":
-		return nil
-	case follower.socket != "" || follower.node != "": // the caller has chosen this one node
-		return nil
-	case leader.base.Host == follower.base.Host:
-		return []*endpoint{leader}
-	case slices.ContainsFunc(c.endpoints, func(e *endpoint) bool { return e.base.Host == leader.base.Host }):
+	if leader == nil || leader.node == "" || !follower.isForAnyNode() {
 		return nil
 	}
-	return []*endpoint{leader, parseEndpoint(NodeEndpoint(follower.text, leader.node))}
-}
-
-// attemptAtLeader sends an RPC to the leader that a follower's refusal names. If no way leads there, it returns that refusal.
-func (c *call) attemptAtLeader(ctx context.Context, follower *endpoint, refusal *Error) (connect.AnyResponse, *Error) {
-	for _, way := range c.client.waysToLeader(follower, refusal.leader) {
-		response, failure := c.attempt(ctx, way)
-		if failure == nil || failure.sent {
-			return response, failure
+	for _, e := range c.endpoints {
+		if e != follower && e.base.Host == leader.base.Host { // the request goes there anyway
+			return nil
+		}
+		if e.isForAnyNode() {
+			leader.balancers = append(leader.balancers, e.address())
 		}
 	}
+	return leader
+}
+
+// attemptAtLeader sends an RPC to the leader that a follower's refusal names. If it does not get there, it returns that refusal.
+func (c *call) attemptAtLeader(ctx context.Context, follower *endpoint, refusal *Error) (connect.AnyResponse, *Error) {
+	leader := c.client.leaderNamedBy(follower, refusal.leader)
+	if leader == nil {
+		return nil, refusal
+	}
+	response, failure := c.attempt(ctx, leader)
+	if failure == nil || failure.sent {
+		return response, failure
+	}
+	refusal.Message += ": " + failure.Message
 	return nil, refusal
 }
 
 // brokerRoute is the way of one request to a broker, from node to node until one takes it.
 type brokerRoute struct {
 	client   *Client
-	toLeader []*endpoint
-	refusers []string // the nodes that have responded without sending the request
+	leader   *endpoint // as a follower has named it; may be nil
+	refusers []string  // the nodes that have responded without sending the request
 }
 
-// endpoints returns the endpoints to try: the leader that has taken the last request, the configured endpoints, and then the ways to
-// the leader that one of them has named.
+// endpoints returns the endpoints to try: the leader that has taken the last request, the configured endpoints, and then the leader
+// that one of them has named.
 func (r *brokerRoute) endpoints() iter.Seq[*endpoint] {
 	return func(yield func(*endpoint) bool) {
 		if leader := r.client.leader.Load(); leader != nil && !yield(leader) {
@@ -61,10 +64,8 @@ func (r *brokerRoute) endpoints() iter.Seq[*endpoint] {
 				return
 			}
 		}
-		for _, way := range r.toLeader {
-			if slices.Contains(r.refusers, way.node) || !yield(way) {
-				return
-			}
+		if r.leader != nil && !slices.Contains(r.refusers, r.leader.node) {
+			yield(r.leader)
 		}
 	}
 }
@@ -72,8 +73,8 @@ func (r *brokerRoute) endpoints() iter.Seq[*endpoint] {
 // noteUnsent records the headers of a node's response which says that the broker has got nothing.
 func (r *brokerRoute) noteUnsent(at *endpoint, header http.Header) {
 	r.refusers = append(r.refusers, header.Get(gateway.NodeHeader))
-	if r.toLeader == nil {
-		r.toLeader = r.client.waysToLeader(at, header.Get(gateway.LeaderHeader))
+	if r.leader == nil {
+		r.leader = r.client.leaderNamedBy(at, header.Get(gateway.LeaderHeader))
 	}
 }
 
@@ -96,14 +97,4 @@ func (c *Client) leave(e *endpoint) {
 		return
 	}
 	c.prefer(at + 1)
-}
-
-// CheckLeader is [Client.CheckReady] for a leader that takes the requests to brokers, although the configuration does not list it.
-// It returns nil if there is no such leader.
-func (c *Client) CheckLeader(ctx context.Context) error {
-	leader := c.leader.Load()
-	if leader == nil {
-		return nil
-	}
-	return c.checkReady(ctx, leader)
 }

@@ -43,11 +43,7 @@ func (c *Client) NodeAt(ctx context.Context) (string, error) {
 	if e.socket != "" {
 		return "", fmt.Errorf("endpoint %q is a local socket, where a node shows no certificate", e.text)
 	}
-	address := e.base.Host
-	if e.base.Port() == "" {
-		address += ":443"
-	}
-	conn, err := dialNode(ctx, c.config.dialer(net.Dialer{}), c.config, address)
+	conn, err := dialNode(ctx, c.config.dialer(net.Dialer{}), c.config, e.address())
 	if err != nil {
 		return "", err
 	}
@@ -65,8 +61,22 @@ func nodeOf(conn net.Conn) string {
 	return ""
 }
 
+// dialEndpoint opens a connection to a node that an https endpoint accepts.
+func dialEndpoint(ctx context.Context, dialer sockets.Dialer, config Config, e *endpoint, protocols ...string) (net.Conn, error) {
+	dial := func(ctx context.Context, address string) (net.Conn, error) {
+		return dialNode(ctx, dialer, config, address, protocols...)
+	}
+	switch {
+	case len(e.balancers) > 0:
+		return dialLeader(ctx, e, config.DialTimeout, dial)
+	case e.node != "":
+		return dialNamedNode(ctx, e, dial)
+	}
+	return dial(ctx, e.address())
+}
+
 // dialNamedNode connects to an address until the named node answers. A balancer may also accept a connection for a node that is down, and then close it.
-func dialNamedNode(ctx context.Context, dialer sockets.Dialer, config Config, address, node string, protocols ...string) (net.Conn, error) {
+func dialNamedNode(ctx context.Context, e *endpoint, dial dialFunc) (net.Conn, error) {
 	// A request that ends early does not wait for this function's error. So its attempt records who has answered.
 	a, ok := ctx.Value(attemptKey{}).(*attempt)
 	if !ok { // a request to a broker waits for the error
@@ -74,9 +84,9 @@ func dialNamedNode(ctx context.Context, dialer sockets.Dialer, config Config, ad
 	}
 	other := ""
 	for dials := range maxBalancedDials {
-		conn, err := dialNode(ctx, dialer, config, address, protocols...)
+		conn, err := dial(ctx, e.address())
 		if err == nil {
-			if other = nodeOf(conn); other == node {
+			if other = nodeOf(conn); other == e.node {
 				a.otherNode.Store(nil)
 				return conn, nil
 			}

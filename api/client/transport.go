@@ -86,8 +86,8 @@ func (t *transport) newOwnTransport(e *endpoint) *http.Transport {
 		}
 	}
 	own := t.network.Clone()
-	own.DialTLSContext = func(ctx context.Context, _, address string) (net.Conn, error) {
-		return dialNamedNode(ctx, dialer, t.config, address, e.node, "h2", "http/1.1")
+	own.DialTLSContext = func(ctx context.Context, _, _ string) (net.Conn, error) {
+		return dialEndpoint(ctx, dialer, t.config, e, "h2", "http/1.1")
 	}
 	return own
 }
@@ -97,7 +97,7 @@ func (t *transport) brokersAt(e *endpoint) *http1.Transport {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.brokers[e.text] == nil {
-		t.brokers[e.text] = newBrokerTransport(t.config, e.node)
+		t.brokers[e.text] = newBrokerTransport(t.config, e)
 	}
 	return t.brokers[e.text]
 }
@@ -121,18 +121,14 @@ func withFewPings(network *http.Transport, config Config) *http.Transport {
 
 // newBrokerTransport returns the HTTP/1.1 transport for requests to brokers. With HTTP/1.1, each request has a connection of its own while it runs.
 // With HTTP/2, all requests would wait for the goroutines that read and write the same connection.
-// If node is not empty, the transport connects only to that node.
-func newBrokerTransport(config Config, node string) *http1.Transport {
+func newBrokerTransport(config Config, e *endpoint) *http1.Transport {
 	dialer := config.dialer(net.Dialer{
 		Control:         setTCPUserTimeout,
 		KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: maxSilence / 2, Interval: maxSilence / 4, Count: 2},
 	})
 	// A node waits 5 s for the first request of a connection.
-	return &http1.Transport{IdleTimeout: 90 * time.Second, SpareTimeout: time.Second, Dial: func(ctx context.Context, address string) (net.Conn, error) {
-		if node != "" {
-			return dialNamedNode(ctx, dialer, config, address, node, "http/1.1", http1.StopWarning)
-		}
-		return dialNode(ctx, dialer, config, address, "http/1.1", http1.StopWarning)
+	return &http1.Transport{IdleTimeout: 90 * time.Second, SpareTimeout: time.Second, Dial: func(ctx context.Context, _ string) (net.Conn, error) {
+		return dialEndpoint(ctx, dialer, config, e, "http/1.1", http1.StopWarning)
 	}}
 }
 
@@ -207,7 +203,7 @@ func (t *transport) Do(request *http.Request) (*http.Response, error) {
 	}
 	network := current.network
 	switch {
-	case a.endpoint.socket != "", a.endpoint.node != "":
+	case !a.endpoint.isForAnyNode():
 		network = current.ownAt(a.endpoint)
 	case t.hasStore.Load():
 		network = current.quiet

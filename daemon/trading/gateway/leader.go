@@ -11,7 +11,7 @@ import (
 )
 
 var errNotLeader = problem.Public(problem.NoLeader, "this node is not the leader",
-	problem.Hint("check that this machine can reach the leader, directly or through your load balancer"))
+	problem.Hint("use the leader's endpoint, and check that this machine can reach it, directly or through your load balancer"))
 
 // NotLeaderError refuses a request that only the leader sends to an exchange. It names the leader, so that a client finds it even if its
 // endpoints do not list it.

@@ -53,7 +53,7 @@ func (n *clientNetwork) choose(address string) (to int, isReachable bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.dials++
-	if address == balancerAddress {
+	if address == balancerAddress && len(n.balanced) > 0 {
 		return n.balanced[n.dials%len(n.balanced)], true
 	}
 	to = slices.IndexFunc(n.node.members, func(m *member) bool { return m.Config.API.Advertise == address })
@@ -157,10 +157,19 @@ func TestOperatorClosesThroughAFollower(t *testing.T) {
 func TestBotHearsWhichLeaderItCannotReach(t *testing.T) {
 	forClosingMarkets(t, needLeader, func(t *testing.T, w *twin) {
 		c := enterWithStop(t, w, 3, false)
-		w.node.bot = newClientNetwork(w, []int{1}, nil).client(w.node.botCertificate, w.node.endpointOf(1))
+		network := newClientNetwork(w, []int{1}, nil)
+		w.node.bot = network.client(w.node.botCertificate, w.node.endpointOf(1))
 		got := w.bidBelowTheMarket(c.stop.Qty / 2)
 		if got.outcome != gateway.Unsent || !strings.Contains(got.body, w.node.endpointOf(0)+"#one") {
 			t.Errorf("an entry got %+v, want a refusal that names the leader", got)
+		}
+		if dials := network.countDials(); dials > 20 {
+			t.Errorf("one order has opened %d connections", dials)
+		}
+
+		owner := closingOperator{t, network.client(w.node.ownerCertificate, w.node.endpointOf(1))}
+		if _, err := owner.call(&warderv1.ClosePositionsRequest{Scope: scopeOfBot()}); err == nil || !strings.Contains(err.Error(), "no route to host") {
+			t.Errorf("closing got %v, want the reason why the leader was not reached", err)
 		}
 	})
 }
@@ -202,5 +211,38 @@ func TestBotBehindABalancerLeavesASealedNode(t *testing.T) {
 			t.Error("the sealed node has passed the check")
 		}
 		w.expectExit()
+	})
+}
+
+func TestBotBehindABalancerKeepsItsExitWithoutQuorum(t *testing.T) {
+	forClosingMarkets(t, titled("binance-spot", "kraken-spot"), func(t *testing.T, w *twin) {
+		enterWithStop(t, w, 3, false)
+		network := newClientNetwork(w, nil, []int{0})
+		w.node.bot = network.client(w.node.botCertificate, "https://"+balancerAddress)
+		must(t, w.node.bot.CheckReady(t.Context(), "https://"+balancerAddress))
+
+		w.node.loseQuorum()
+		network.balanceOver()
+		if w.node.bot.CheckReady(t.Context(), "https://"+balancerAddress) == nil {
+			t.Error("a node without quorum has passed the check")
+		}
+		w.expectExit()
+	})
+}
+
+func TestFrozenNodeBehindABalancerDoesNotHideTheLeader(t *testing.T) {
+	forClosingMarkets(t, needLeader, func(t *testing.T, w *twin) {
+		c := enterWithStop(t, w, 3, false)
+		network := newClientNetwork(w, nil, []int{1})
+		w.node.bot = network.client(w.node.botCertificate, "https://"+balancerAddress)
+		must(t, w.node.bot.CheckReady(t.Context(), "https://"+balancerAddress))
+
+		network.links[2].Block()
+		defer network.links[2].Repair()
+		network.balanceOver(2, 2, 2, 2, 2, 2, 1, 0)
+		began := time.Now()
+		if got := w.bidBelowTheMarket(c.stop.Qty / 2); got.outcome != gateway.Answered || time.Since(began) > 2*time.Second {
+			t.Errorf("an entry got %+v after %v of virtual time", got, time.Since(began))
+		}
 	})
 }
