@@ -47,7 +47,7 @@ import (
 	"warder/internal/version"
 )
 
-// restores returns each feature's part in a restore.
+// restores returns each feature's part in a restore. It is a table, because a node restores before it has a database to construct features.
 func restores(program Program) feature.Restores {
 	all := feature.Restores{"node": {feature.NothingToList}, erasure.Feature: {feature.NothingToList}}
 	for _, product := range []feature.Restores{

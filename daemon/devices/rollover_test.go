@@ -269,6 +269,27 @@ func TestCommandRenewsAnEnrolmentThatARestoreHasLost(t *testing.T) {
 	})
 }
 
+// The guide to devices states this limit. Nodes' clocks can differ, so a certificate that is hardly newer could be a revoked one.
+func TestRenewalThatARestoreHasLostMustBeTwoMinutesNewer(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := setUpFleet(testnode.NewBackupFixture(t), "--lifetime 121d")
+		asHasty, asPatient := f.enrol("hasty"), f.enrol("patient")
+		f.Warder("device profile put plant/meters --issuer devices --group meters --lifetime 365d --yes")
+		backup := f.BackUp("", "full")
+		time.Sleep(110 * time.Second)
+		f.Warder("identity renew" + asHasty)
+		time.Sleep(20 * time.Second)
+		f.Warder("identity renew" + asPatient)
+		f.Restore(backup)
+
+		f.Warder("feed token --out $DIR/feed" + asPatient)
+		f.Warder("identity renew" + asPatient)
+		f.Fails("identity renew"+asHasty, "CERTIFICATE_WRONG_KEY")
+		f.Pipe(f.Warder("device token plant/hasty --re-enrol --keep-readings"), "device enrol --enrolment-token - --out $DIR/again")
+		f.Warder("identity renew --context $DIR/again/context.yaml")
+	})
+}
+
 // makersRoot is the offline root of a maker of devices.
 type makersRoot struct {
 	certificate *x509.Certificate

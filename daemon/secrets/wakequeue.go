@@ -21,6 +21,7 @@ const (
 )
 
 // wakeQueue wakes programs as fast as the node serves them. A program holds a slot until it waits again.
+// A fixed rate would have to suit a busy node, and would be far too slow for an idle one.
 type wakeQueue struct {
 	slots  chan struct{} // has one element for each slot; a program waits in line to send one
 	length atomic.Int64  // how many programs wait in line

@@ -343,6 +343,6 @@ func (r *restore) apply(ctx context.Context, plan *warderv1.RestorePlan) error {
 	if err != nil {
 		return err
 	}
-	r.PrintText("the cluster is restored at %s: add the other nodes with warder operator join", output.Safe(last.GetEndpoint()))
+	r.PrintText("the cluster is restored at %s; if it had other nodes, add them with warder operator join", output.Safe(last.GetEndpoint()))
 	return nil
 }
