@@ -186,6 +186,9 @@ func TestBotAddWorksAtEachExchange(t *testing.T) {
 				if limit := s.defaultLimit(); limit.GetNoBorrowing() && len(limit.GetMarkets()) == 1 && limit.GetMarkets()[0] == "spot" {
 					atRisk = "1510 "
 				}
+				if e.name == "alpaca" { // a stock broker, where a market order has no price limit
+					atRisk = "all free cash"
+				}
 				f.newUser(t, s.key).run("bot show "+s.credential, "at a position of 1000 ", "at a turnover of 20000 ", "at a loss of 200 ", atRisk, "!cannot be read")
 			})
 		}
