@@ -13,6 +13,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 	"sync"
@@ -144,19 +145,30 @@ func (c Client) Market(name string) *trade.Market { return c.Profile.MarketIn(c.
 
 // read returns the rows of all pages of a query. With errIncomplete, it returns the rows that it could read.
 func (c Client) read(ctx context.Context, q *accountspec.Query, a accountspec.Arguments) (rows []expr.Row, err error) {
-	for range maxPages {
-		page, err := c.readPage(ctx, q, a)
+	for page, err := range c.pages(ctx, q, a) {
 		if err != nil {
 			return nil, err
 		}
 		if rows = append(rows, page.Rows...); !page.HasMore {
 			return rows, nil
 		}
-		if a.Page = page.Next; a.Page == "" {
-			break
-		}
 	}
 	return rows, fmt.Errorf("%s: %w (%d so far)", q.HostIn(c.environment()), errIncomplete, len(rows))
+}
+
+// pages reads at most maxPages pages of a query, each when the caller asks for it. An error ends them.
+func (c Client) pages(ctx context.Context, q *accountspec.Query, a accountspec.Arguments) iter.Seq2[accountspec.Page, error] {
+	return func(yield func(accountspec.Page, error) bool) {
+		for range maxPages {
+			page, err := c.readPage(ctx, q, a)
+			if !yield(page, err) || err != nil {
+				return
+			}
+			if a.Page = page.Next; !page.HasMore || a.Page == "" {
+				return
+			}
+		}
+	}
 }
 
 func (c Client) readPage(ctx context.Context, q *accountspec.Query, a accountspec.Arguments) (accountspec.Page, error) {

@@ -136,6 +136,32 @@ func symbolsOf(names []accountspec.OrderName) []string {
 	return slices.Compact(symbols)
 }
 
+// SearchRecent returns those of [Client.Recent]'s orders whose IDs are wanted, as far as that is cheap. It stops at an error, and after a
+// page without a wanted order: the whole history of a busy account can take more than its rate limit has.
+func (c Client) SearchRecent(ctx context.Context, list, symbol string, since time.Time, isWanted func(id string) bool) (found []trade.ListedOrder) {
+	c = c.forOneCall(ctx)
+	f := Filter{Lists: []string{list}, Symbols: []string{symbol}}
+	for _, l := range c.listsWithRecent(f) {
+		for page, err := range c.pages(ctx, l.Recent, accountspec.Arguments{Symbol: symbol, Since: since}) {
+			if err != nil {
+				break
+			}
+			names, _ := f.names(page.Rows, l.NameOf) // the caller looks up what is missing
+			names = slices.DeleteFunc(names, func(name accountspec.OrderName) bool { return !isWanted(name.ID) })
+			orders, _ := readAll(names, l.Read)
+			if len(orders) == 0 {
+				break
+			}
+			found = append(found, orders...)
+		}
+	}
+	return withoutRepeated(found)
+}
+
+func (c Client) listsWithRecent(f Filter) []*accountspec.OrderListSpec {
+	return slices.DeleteFunc(c.lists(f), func(l *accountspec.OrderListSpec) bool { return l.Recent == nil || !l.Recent.ExistsIn(c.environment()) })
+}
+
 func readAll[T any](names []accountspec.OrderName, read func(accountspec.OrderName) (T, error)) (all []T, err error) {
 	all = make([]T, len(names))
 	for i, name := range names {
@@ -199,7 +225,7 @@ func (c Client) withFees(ctx context.Context, l *accountspec.OrderListSpec, orde
 func (c Client) Recent(ctx context.Context, list, symbol string, since time.Time) ([]trade.ListedOrder, error) {
 	c = c.forOneCall(ctx)
 	f := Filter{Lists: []string{list}, Symbols: []string{symbol}}
-	lists := slices.DeleteFunc(c.lists(f), func(l *accountspec.OrderListSpec) bool { return l.Recent == nil || !l.Recent.ExistsIn(c.environment()) })
+	lists := c.listsWithRecent(f)
 	if len(lists) == 0 {
 		return nil, c.unsupported("list ended orders")
 	}

@@ -32,6 +32,7 @@ type Source interface {
 	Positions(context.Context, account.Filter) ([]trade.Position, error)
 	LookUp(ctx context.Context, list, symbol, id string) (trade.ListedOrder, error)
 	Recent(ctx context.Context, list, symbol string, since time.Time) ([]trade.ListedOrder, error)
+	SearchRecent(ctx context.Context, list, symbol string, since time.Time, isWanted func(id string) bool) []trade.ListedOrder
 	Equity(context.Context, account.Filter) (trade.Equity, error)
 	Flows(ctx context.Context, filter account.Filter, since time.Time) ([]trade.Flow, error)
 	Balances(ctx context.Context, assets []string) (map[string]money.Amount, error)

@@ -152,6 +152,11 @@ func (e *exchange) Recent(_ context.Context, _, name string, since time.Time) ([
 	})
 }
 
+func (e *exchange) SearchRecent(ctx context.Context, list, name string, since time.Time, isWanted func(string) bool) []trade.ListedOrder {
+	found, _ := e.Recent(ctx, list, name, since)
+	return slices.DeleteFunc(found, func(o trade.ListedOrder) bool { return !isWanted(o.ID) })
+}
+
 func (e *exchange) LookUp(_ context.Context, _, _, id string) (trade.ListedOrder, error) {
 	found, err := e.list(func(o *trade.ListedOrder) bool { return o.ID == id })
 	if len(found) == 0 {

@@ -203,6 +203,11 @@ func (a *api) Recent(ctx context.Context, _, name string, since time.Time) (foun
 	return found, nil
 }
 
+func (a *api) SearchRecent(ctx context.Context, list, name string, since time.Time, isWanted func(string) bool) []trade.ListedOrder {
+	found, _ := a.Recent(ctx, list, name, since)
+	return slices.DeleteFunc(found, func(o trade.ListedOrder) bool { return !isWanted(o.ID) })
+}
+
 func (a *api) Balances(ctx context.Context, assets []string) (map[string]money.Amount, error) {
 	shown, err := a.read(ctx, "balances")
 	if err != nil {

@@ -258,6 +258,30 @@ func TestGridGoesOnAfterAWickHasFilledAllItsOrders(t *testing.T) {
 	})
 }
 
+// Since the bids were placed, Kraken's history has got more pages than its rate limit lets Warder read at once.
+func TestCloseFindsTheFillsOfOldBidsInABusyAccount(t *testing.T) {
+	forClosingMarkets(t, titled("kraken-spot"), func(t *testing.T, w *twin) {
+		w.account.SetBalance(w.instrument.Wallet, w.instrument.Base, ownersCoins)
+		w.connectThrough(startVirtualNode(t, 1, w.stub), false)
+		time.Sleep(roundTime)
+		for range 8 {
+			w.bidBelowTheMarket(0.001)
+		}
+		for range 2000 {
+			w.account.Cancel(engine.Filter{ID: w.account.Rest(engine.Order{Instrument: w.instrument, Side: engine.Buy, Qty: 1, Price: 1}).ID})
+		}
+		w.movePrice(0.96)
+		if held := w.account.Holding(w.instrument) - ownersCoins; held < 0.0079 {
+			t.Fatalf("the bids have bought only %g", held)
+		}
+		time.Sleep(time.Minute)
+		w.node.closingOperator().close(scopeOfBot(), true)
+		if left := w.account.Holding(w.instrument) - ownersCoins; math.Abs(left) > 1e-6 {
+			t.Errorf("closing has left %g", left)
+		}
+	})
+}
+
 func TestRefusedAmendmentOfABidNamesTheReason(t *testing.T) {
 	inEveryRun(t, "okx-spot", func(b *ordinaryBot) {
 		smaller := b.newOrder(engine.Buy, b.lots(200), 0.98*b.price())

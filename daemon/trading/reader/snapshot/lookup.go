@@ -45,17 +45,8 @@ func (e Exchange) NewReport() *book.Report {
 
 // history returns the ended orders since an order was sent: in its list, or else in all lists of its market.
 func (e Exchange) history(ctx context.Context, o *book.Order, since time.Time) (h book.History, err error) {
-	lists := []string{o.List}
-	if o.List == "" {
-		lists = nil
-		for i := range e.Profile.Account.Orders {
-			if list := &e.Profile.Account.Orders[i]; list.Recent != nil && slices.Contains(list.Markets(), o.Market) {
-				lists = append(lists, list.Name)
-			}
-		}
-	}
 	h.IsPartial = true
-	for _, list := range lists {
+	for _, list := range e.listsOf(o) {
 		ended, err := e.inOwnTime(e.Recent(ctx, list, o.Symbol, since.Add(e.ahead)))
 		isAbsent := errors.Is(err, account.ErrUnsupported) || o.List == "" && errors.Is(err, account.ErrNoAccess)
 		if err != nil && !isAbsent {
@@ -64,6 +55,19 @@ func (e Exchange) history(ctx context.Context, o *book.Order, since time.Time) (
 		h.Ended, h.IsPartial = append(h.Ended, ended...), h.IsPartial && isAbsent
 	}
 	return h, nil
+}
+
+// listsOf returns the names of the lists whose history can have an order.
+func (e Exchange) listsOf(o *book.Order) (lists []string) {
+	if o.List != "" {
+		return []string{o.List}
+	}
+	for i := range e.Profile.Account.Orders {
+		if list := &e.Profile.Account.Orders[i]; list.Recent != nil && slices.Contains(list.Markets(), o.Market) {
+			lists = append(lists, list.Name)
+		}
+	}
+	return lists
 }
 
 // filterFor selects the lists and symbols of some orders.
@@ -150,10 +154,22 @@ func (e Exchange) findInHistory(ctx context.Context, orders []*book.Order) (ende
 		if len(wanted) < manyOrders {
 			continue
 		}
-		oldest := slices.MinFunc(wanted, func(a, b *book.Order) int { return a.Sent.Compare(b.Sent) })
-		history, _ := e.history(ctx, oldest, later(oldest.Sent.Add(-timing.ClockError), e.clock().Add(-timing.History)))
-		for _, state := range history.Ended {
-			if state.Ended && slices.ContainsFunc(wanted, func(o *book.Order) bool { return o.HasID(state.Symbol, state.ID) }) {
+		ended = append(ended, e.searchHistory(ctx, wanted)...)
+	}
+	return ended
+}
+
+// searchHistory returns the ends of some orders of one symbol and list, as far as the history shows them cheaply.
+func (e Exchange) searchHistory(ctx context.Context, wanted []*book.Order) (ended []trade.ListedOrder) {
+	oldest := slices.MinFunc(wanted, func(a, b *book.Order) int { return a.Sent.Compare(b.Sent) })
+	since := later(oldest.Sent.Add(-timing.ClockError), e.clock().Add(-timing.History))
+	isWanted := func(id string) bool {
+		return slices.ContainsFunc(wanted, func(o *book.Order) bool { return o.HasID(oldest.Symbol, id) })
+	}
+	for _, list := range e.listsOf(oldest) {
+		found, _ := e.inOwnTime(e.SearchRecent(ctx, list, oldest.Symbol, since.Add(e.ahead), isWanted), nil)
+		for _, state := range found {
+			if state.Ended && book.IsSamePair(state.Symbol, oldest.Symbol) {
 				ended = append(ended, state)
 			}
 		}
