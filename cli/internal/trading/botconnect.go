@@ -193,6 +193,12 @@ func (s *botSetup) addLibraries(file settings.BotFile) {
 	}
 }
 
+// refusalsOfALateNode are what a node answers while it does not know a new identity, key or policy.
+var refusalsOfALateNode = []warderv1.Reason{
+	warderv1.Reason_REASON_UNAUTHENTICATED, warderv1.Reason_REASON_CERTIFICATE_UNKNOWN, warderv1.Reason_REASON_CERTIFICATE_WRONG_KEY,
+	warderv1.Reason_REASON_PERMISSION_DENIED,
+}
+
 // createBotLease tries for some seconds, because a node may not know a new certificate or policy yet.
 func createBotLease(ctx context.Context, c *session.Client, file settings.BotFile) (*warderv1.CreateLeaseResponse, error) {
 	request := &warderv1.CreateLeaseRequest{Ttl: durationpb.New(botLeaseTTL), KeyType: file.KeyType}
@@ -200,7 +206,7 @@ func createBotLease(ctx context.Context, c *session.Client, file settings.BotFil
 	backoff := wait.Backoff{First: 100 * time.Millisecond, Max: 2 * time.Second}
 	for pause := backoff.First; ; pause = backoff.Next(pause) {
 		lease, err := c.Leases.CreateLease(client.Linearizable(ctx), request)
-		if reason := client.Reason(err); pause > time.Second || reason != warderv1.Reason_REASON_UNAUTHENTICATED && reason != warderv1.Reason_REASON_PERMISSION_DENIED {
+		if pause > time.Second || !slices.Contains(refusalsOfALateNode, client.Reason(err)) {
 			return lease, err
 		}
 		if session.Sleep(ctx, pause) != nil {

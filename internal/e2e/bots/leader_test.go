@@ -16,6 +16,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubexchange/engine"
+	"warder/internal/testkit/testnode"
 )
 
 // clientNetwork is what a client reaches of a cluster.
@@ -244,5 +245,19 @@ func TestFrozenNodeBehindABalancerDoesNotHideTheLeader(t *testing.T) {
 		if got := w.bidBelowTheMarket(c.stop.Qty / 2); got.outcome != gateway.Answered || time.Since(began) > 2*time.Second {
 			t.Errorf("an entry got %+v after %v of virtual time", got, time.Since(began))
 		}
+	})
+}
+
+func TestBotIsAddedAlthoughTheBalancerChoosesALateNode(t *testing.T) {
+	forClosingMarkets(t, titled("binance-spot"), func(t *testing.T, w *twin) {
+		w.node = startVirtualNode(t, 3, w.stub)
+		network, address := newClientNetwork(w, nil, []int{0}), testnode.NewAddress()
+		memnet.Route(t, address, func(ctx context.Context, kind, _ string) (net.Conn, error) {
+			defer network.balanceOver(2) // the operator's connection reaches the leader, and the bot's the late node
+			return network.dial(ctx, kind, balancerAddress)
+		})
+		owner := (&fixture{contextFile: writeContext(t, w.node.Node, w.node.ownerCertificate, namespace)}).newUser(t, w.key)
+		w.node.members[2].peers.Stall(500 * time.Millisecond)
+		owner.run("bot add late --out DIR/late --endpoint https://"+address+atBinance, "WARDERLEASE")
 	})
 }
