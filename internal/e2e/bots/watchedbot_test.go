@@ -66,12 +66,13 @@ func (b *watchedBot) report(request *warderv1.ReportAgentRequest) {
 	_, _ = client.Service(b.node.bot, warderv1connect.NewAlertServiceClient).ReportAgent(b.t.Context(), request) // as an agent does
 }
 
+// putSecret stores a secret as the administrator. If the owner had stored it, reading it back would be no search for secrets.
 func (b *watchedBot) putSecret(name string, fields map[string]string) {
 	request := &warderv1.PutCredentialRequest{Namespace: namespace, Name: name, Profile: "static"}
 	for name, value := range fields {
 		request.Fields = append(request.Fields, &warderv1.SecretField{Name: name, Value: []byte(value)})
 	}
-	_, err := b.node.owner.Credentials.PutCredential(b.t.Context(), request)
+	_, err := b.node.Client.Credentials.PutCredential(b.t.Context(), request)
 	must(b.t, err)
 }
 
