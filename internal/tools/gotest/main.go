@@ -2,7 +2,7 @@
 // command that repeats it. With -costs as its first argument, it also lists the packages that have taken the most CPU time.
 //
 // With "-marked NAME" as its first arguments, it runs only the tests that have the line "//suite:NAME" in their comment, and with
-// "-unmarked NAME" only the others.
+// "-unmarked NAME" only the others. A build tag would cover a whole file, and a package for each suite would link another test binary.
 package main
 
 import (
