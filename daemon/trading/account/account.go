@@ -39,11 +39,15 @@ var (
 	ErrUnsupported  = problem.Internal("the exchange's profile has no such request")
 	ErrNoCollateral = problem.Internal("Warder cannot read the account's collateral in its mode, or with this key's rights")
 
+	// ErrTooLong marks the error of a query that has failed after several pages. Its time or its rate limit may never suffice for all.
+	ErrTooLong = errors.New("the exchange's list is too long")
+
 	errIncomplete = errors.New("the exchange has more entries than Warder can read")
 )
 
 const (
 	maxPages      = 50  // that one query reads
+	manyPages     = 3   // after which a failure is [ErrTooLong]
 	maxConcurrent = 8   // requests for the symbols or the orders of one list
 	maxQuoted     = 300 // bytes of a broker's answer in an error
 )
@@ -145,15 +149,24 @@ func (c Client) Market(name string) *trade.Market { return c.Profile.MarketIn(c.
 
 // read returns the rows of all pages of a query. With errIncomplete, it returns the rows that it could read.
 func (c Client) read(ctx context.Context, q *accountspec.Query, a accountspec.Arguments) (rows []expr.Row, err error) {
+	count := 0
 	for page, err := range c.pages(ctx, q, a) {
 		if err != nil {
-			return nil, err
+			return nil, markIfLong(err, count)
 		}
+		count++
 		if rows = append(rows, page.Rows...); !page.HasMore {
 			return rows, nil
 		}
 	}
-	return rows, fmt.Errorf("%s: %w (%d so far)", q.HostIn(c.environment()), errIncomplete, len(rows))
+	return rows, markIfLong(fmt.Errorf("%s: %w (%d so far)", q.HostIn(c.environment()), errIncomplete, len(rows)), count)
+}
+
+func markIfLong(err error, pagesRead int) error {
+	if pagesRead < manyPages {
+		return err
+	}
+	return fmt.Errorf("%w: %w", ErrTooLong, err)
 }
 
 // pages reads at most maxPages pages of a query, each when the caller asks for it. An error ends them.

@@ -258,7 +258,35 @@ func TestGridGoesOnAfterAWickHasFilledAllItsOrders(t *testing.T) {
 	})
 }
 
-// Since the bids were placed, Kraken's history has got more pages than its rate limit lets Warder read at once.
+// lengthenHistory adds more ended orders than Kraken's rate limit lets Warder read at once.
+func (w *twin) lengthenHistory() {
+	for range 2000 {
+		w.account.Cancel(engine.Filter{ID: w.account.Rest(engine.Order{Instrument: w.instrument, Side: engine.Buy, Qty: 1, Price: 1}).ID})
+	}
+}
+
+func TestLostOrdersInABusyAccountDoNotBlockClosing(t *testing.T) {
+	forClosingMarkets(t, titled("kraken-spot"), func(t *testing.T, w *twin) {
+		c := enterWithStop(t, w, 1, false)
+		w.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Orders, Failure: stubexchange.AnswerLost, Count: 4})
+		for range 4 {
+			w.bidBelowTheMarket(0.0002)
+		}
+		w.account.Cancel(engine.Filter{Match: func(o engine.Order) bool { return o.Qty == 0.0002 }})
+		w.lengthenHistory()
+		time.Sleep(10 * time.Minute)
+
+		reply, err := c.call(&warderv1.ClosePositionsRequest{Scope: scopeOfBot()})
+		must(t, err)
+		if !strings.Contains(reply.String(), "limit assign") {
+			t.Errorf("the result does not ask the owner about the lost orders: %v", reply)
+		}
+		if left := w.account.Holding(w.instrument) - ownersCoins; math.Abs(left) > c.stop.Qty/100 {
+			t.Errorf("closing has left %g: %v", left, reply)
+		}
+	})
+}
+
 func TestCloseFindsTheFillsOfOldBidsInABusyAccount(t *testing.T) {
 	forClosingMarkets(t, titled("kraken-spot"), func(t *testing.T, w *twin) {
 		w.account.SetBalance(w.instrument.Wallet, w.instrument.Base, ownersCoins)
@@ -267,9 +295,7 @@ func TestCloseFindsTheFillsOfOldBidsInABusyAccount(t *testing.T) {
 		for range 8 {
 			w.bidBelowTheMarket(0.001)
 		}
-		for range 2000 {
-			w.account.Cancel(engine.Filter{ID: w.account.Rest(engine.Order{Instrument: w.instrument, Side: engine.Buy, Qty: 1, Price: 1}).ID})
-		}
+		w.lengthenHistory()
 		w.movePrice(0.96)
 		if held := w.account.Holding(w.instrument) - ownersCoins; held < 0.0079 {
 			t.Fatalf("the bids have bought only %g", held)

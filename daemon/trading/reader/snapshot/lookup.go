@@ -106,23 +106,13 @@ func (e Exchange) AddLookups(ctx context.Context, p *book.Report, orders []*book
 	)
 	reading.SetLimit(fewOrders)
 	states := make([][]trade.ListedOrder, len(orders))
-	p.Searches = map[string]book.History{}
+	reading.Go(func() error { return e.addSearches(ctx, p, orders) })
 	for i, o := range orders {
 		p.Asked = append(p.Asked, o.Key)
+		if o.ID == "" {
+			continue
+		}
 		reading.Go(func() error {
-			if o.ID == "" {
-				since := o.Sent.Add(-timing.ClockError)
-				if !e.Profile.Account.FollowsSpot() { // a search on credit accepts more orders
-					since = since.Add(-timing.Delivery)
-				}
-				history, err := e.history(ctx, o, since)
-				mu.Lock()
-				defer mu.Unlock()
-				if err == nil {
-					p.Searches[o.Key] = history
-				}
-				return err
-			}
 			found, err := e.lookUpWithNext(ctx, o)
 			if errors.Is(err, account.ErrNotFound) { // the order keeps counting
 				mu.Lock()
@@ -137,6 +127,30 @@ func (e Exchange) AddLookups(ctx context.Context, p *book.Report, orders []*book
 	err := reading.Wait()
 	p.States = append(ended, slices.Concat(states...)...)
 	return err
+}
+
+// addSearches adds the history of each order without an ID to a report. It reads one at a time: side by side, they could all run out of
+// the rate limit. A history that is too long to read counts as missing, so that the book assumes the worst and stops searching.
+func (e Exchange) addSearches(ctx context.Context, p *book.Report, orders []*book.Order) (failure error) {
+	p.Searches = map[string]book.History{}
+	for _, o := range orders {
+		if o.ID != "" {
+			continue
+		}
+		since := o.Sent.Add(-timing.ClockError)
+		if !e.Profile.Account.FollowsSpot() { // a search on credit accepts more orders
+			since = since.Add(-timing.Delivery)
+		}
+		switch history, err := e.history(ctx, o, since); {
+		case err == nil:
+			p.Searches[o.Key] = history
+		case errors.Is(err, account.ErrTooLong):
+			p.Searches[o.Key] = book.History{IsPartial: true}
+		default:
+			failure = cmp.Or(failure, err)
+		}
+	}
+	return failure
 }
 
 // findInHistory returns the ends of plain orders, for each symbol that has many. Lookups find the others, and missing fees.
