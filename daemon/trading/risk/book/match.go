@@ -7,6 +7,7 @@ import (
 
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/risk/timing"
 )
 
 // matchFills compares the fills of the book's orders with the change of the positions since the last reading. It returns the new sizes.
@@ -108,7 +109,8 @@ func (s *Snapshot) candidates(waiting []*Order, last, now money.Amount) []*Order
 		slices.Reverse(orders)
 	}
 	reduces := func(o *Order) bool { return o.IsExit && signed(last, o.Side).Sign() < 0 }
-	return withFirst(withFirst(orders, reduces), (*Order).isFilled)
+	isListedIfOpen := func(o *Order) bool { return o.isFilled() || s.Began.Sub(o.Sent) >= timing.Listing } // a newer one may just rest
+	return withFirst(withFirst(withFirst(orders, isListedIfOpen), reduces), (*Order).isFilled)
 }
 
 // closeBy ends an entry's fill if a position's sorted history has as many fills on the other side from then on. That uses up these fills.
