@@ -92,6 +92,9 @@ func TestAccountThatIsDedicated(t *testing.T) {
 	withBalances(t, inSpot, func(t *testing.T, w *twin) {
 		w.giveCoins(700)
 		w.add(true)
+		if w.exchange.name == "okx" { // while it lends nothing, Warder leaves the refusal of a sale to the exchange
+			w.account.Set("autoLoan", "true")
+		}
 		w.mustTrade(engine.Sell, w.quantityFor(100))
 		time.Sleep(time.Minute)
 		w.mustBeRefused(engine.Buy, w.quantityFor(500), "all long positions")
