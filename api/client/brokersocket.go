@@ -149,7 +149,9 @@ func (c *Client) openSocketAt(ctx context.Context, e *endpoint, path string, hea
 	if len(message) == 0 {
 		message = fmt.Appendf(nil, "the exchange has refused the WebSocket with the status %d", refusal.Status)
 	}
-	refused := &SocketRefusedError{Outcome: outcome, Status: refusal.Status, Message: string(message), Body: refusal.Body, header: refusal.Header}
+	refused := &SocketRefusedError{
+		Outcome: outcome, Status: refusal.Status, Message: string(message), Body: refusal.Body, header: refusal.Header,
+	}
 	if status, isSet := statusForBot(refusal.Header); isSet {
 		refused.Status, refused.onlyAtNode = status, true
 	}

@@ -126,10 +126,11 @@ func newBrokerTransport(config Config, e *endpoint) *http1.Transport {
 		Control:         setTCPUserTimeout,
 		KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: maxSilence / 2, Interval: maxSilence / 4, Count: 2},
 	})
-	// A node waits 5 s for the first request of a connection.
-	return &http1.Transport{IdleTimeout: 90 * time.Second, SpareTimeout: time.Second, Dial: func(ctx context.Context, _ string) (net.Conn, error) {
+	dial := func(ctx context.Context, _ string) (net.Conn, error) {
 		return dialEndpoint(ctx, dialer, config, e, "http/1.1", http1.StopWarning)
-	}}
+	}
+	// A node waits 5 s for the first request of a connection.
+	return &http1.Transport{IdleTimeout: 90 * time.Second, SpareTimeout: time.Second, Dial: dial}
 }
 
 // maxSilence limits the wait for a node's TCP acknowledgement during broker requests. After this time, the connection counts as broken.

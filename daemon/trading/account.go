@@ -31,7 +31,8 @@ func (s riskService) GetAccount(ctx context.Context, request *warderv1.GetAccoun
 	}
 	rpc.Release(ctx) // the broker may be slow
 	refresh := request.GetRefresh() && profile.Account.ListsOpenOrders()
-	if (refresh || request.GetEquityFor() != nil && len(profile.Account.Equity) > 0) && profile.HasNonces() && !s.leadership.IsLeader() {
+	readsEquity := request.GetEquityFor() != nil && len(profile.Account.Equity) > 0
+	if (refresh || readsEquity) && s.leadership.isForLeader(profile) {
 		return nil, s.leadership.notLeaderError(ctx, profile.Title)
 	}
 	status, err := s.controls.Accounts.Ledger().Status(ctx, of, refresh)

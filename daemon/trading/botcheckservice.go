@@ -78,7 +78,7 @@ func (s botCheckService) findBot(ctx context.Context, message *warderv1.Principa
 		return b, err
 	case !b.Profile.SupportsTrading():
 		return b, fmt.Errorf("%w: a bot cannot trade with a credential of the profile %s", rpc.ErrField, b.Profile.Name)
-	case b.Profile.HasNonces() && !s.leadership.IsLeader():
+	case s.leadership.isForLeader(b.Profile):
 		return b, s.leadership.notLeaderError(ctx, b.Profile.Title)
 	}
 	return b, b.LoadLimits(ctx, s.Risk)

@@ -140,7 +140,7 @@ func (s botService) PlanBot(ctx context.Context, request *warderv1.PlanBotReques
 		response.Warnings = append(response.Warnings, Exchanges{Store: s.credentials}.DuplicateKeyWarnings(ctx,
 			credential.Credential{Handle: of.Credential, Profile: of.Profile.Name, ProfileVersion: of.Profile.Version}, values)...)
 	}
-	if of.Profile.HasNonces() && len(of.Profile.Account.Key) > 0 && !s.leadership.IsLeader() {
+	if len(of.Profile.Account.Key) > 0 && s.leadership.isForLeader(of.Profile) {
 		return nil, s.leadership.notLeaderError(ctx, of.Profile.Title)
 	}
 	rpc.Release(ctx) // the broker may be slow

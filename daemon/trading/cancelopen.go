@@ -34,7 +34,7 @@ func (s riskService) CancelOpenOrders(ctx context.Context, _ *warderv1.CancelOpe
 	caller := rpc.CallerOf(ctx)
 	for _, c := range found {
 		// A caller on the local socket cannot ask another node, so it gets the results of the other credentials.
-		if c.Profile.Account.CancelsOpenOrders() && c.Profile.HasNonces() && !caller.Local() && !s.leadership.IsLeader() {
+		if c.Profile.Account.CancelsOpenOrders() && !caller.Local() && s.leadership.isForLeader(c.Profile) {
 			return nil, s.leadership.notLeaderError(ctx, c.Profile.Title)
 		}
 	}

@@ -184,7 +184,7 @@ func (s closeService) credentialsToClose(ctx context.Context, scope risk.Scope) 
 			return nil, errMayNotCloseAll
 		}
 		// A caller on the local socket cannot ask another node, so it gets the results of the other credentials.
-		if len(c.Profile.Account.Closing.Orders) > 0 && c.Profile.HasNonces() && !caller.Local() && !s.leadership.IsLeader() {
+		if len(c.Profile.Account.Closing.Orders) > 0 && !caller.Local() && s.leadership.isForLeader(c.Profile) {
 			return nil, s.leadership.notLeaderError(ctx, c.Profile.Title)
 		}
 	}

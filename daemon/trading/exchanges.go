@@ -77,7 +77,7 @@ func (s Exchanges) try(
 			return keycheck.KeyCheck{}, err
 		}
 		defer key.Wipe()
-	} else if d.Profile.HasNonces() && !s.Leadership.IsLeader() {
+	} else if s.Leadership.isForLeader(d.Profile) {
 		return keycheck.KeyCheck{}, s.Leadership.notLeaderError(ctx, d.Profile.Title)
 	}
 	timeout := checkTimeout

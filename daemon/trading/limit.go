@@ -161,7 +161,7 @@ func (s riskService) keepExits(
 		rpc.Release(ctx) // the exchange may be slow
 		reading, cancel := context.WithTimeout(ctx, sameaccount.MaxIdentifying)
 		defer cancel()
-		canRead := profile.Account.ListsOpenOrders() && (!profile.HasNonces() || s.leadership.IsLeader())
+		canRead := profile.Account.ListsOpenOrders() && !s.leadership.isForLeader(profile)
 		account, _ = books.Status(reading, limit.Credential, canRead) // a limit must be changeable while the exchange is down
 	}
 	if account.Left, err = s.controls.Limits.LeftPositions(ctx, limit, previous); err != nil {

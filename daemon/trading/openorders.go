@@ -83,7 +83,7 @@ func (s riskService) AssignOrders(ctx context.Context, request *warderv1.AssignO
 		return nil, fmt.Errorf("%w: select %s orders, or name their symbols or IDs", rpc.ErrField, bot.AllOrders)
 	case !profile.Account.FollowsSpot():
 		return nil, bot.NotFollowed(profile)
-	case profile.HasNonces() && !s.leadership.IsLeader():
+	case s.leadership.isForLeader(profile):
 		return nil, s.leadership.notLeaderError(ctx, profile.Title)
 	}
 	if err := s.controls.Rules.Reload(ctx); err != nil { // another node may just have stored the limit

@@ -138,7 +138,9 @@ func symbolsOf(names []accountspec.OrderName) []string {
 
 // SearchRecent returns those of [Client.Recent]'s orders whose IDs are wanted, as far as that is cheap. It stops at an error, and after a
 // page without a wanted order: the whole history of a busy account can take more than its rate limit has.
-func (c Client) SearchRecent(ctx context.Context, list, symbol string, since time.Time, isWanted func(id string) bool) (found []trade.ListedOrder) {
+func (c Client) SearchRecent(
+	ctx context.Context, list, symbol string, since time.Time, isWanted func(id string) bool,
+) (found []trade.ListedOrder) {
 	c = c.forOneCall(ctx)
 	f := Filter{Lists: []string{list}, Symbols: []string{symbol}}
 	for _, l := range c.listsWithRecent(f) {
@@ -159,7 +161,9 @@ func (c Client) SearchRecent(ctx context.Context, list, symbol string, since tim
 }
 
 func (c Client) listsWithRecent(f Filter) []*accountspec.OrderListSpec {
-	return slices.DeleteFunc(c.lists(f), func(l *accountspec.OrderListSpec) bool { return l.Recent == nil || !l.Recent.ExistsIn(c.environment()) })
+	return slices.DeleteFunc(c.lists(f), func(l *accountspec.OrderListSpec) bool {
+		return l.Recent == nil || !l.Recent.ExistsIn(c.environment())
+	})
 }
 
 func readAll[T any](names []accountspec.OrderName, read func(accountspec.OrderName) (T, error)) (all []T, err error) {

@@ -169,7 +169,8 @@ func TestBotHearsWhichLeaderItCannotReach(t *testing.T) {
 		}
 
 		owner := closingOperator{t, network.client(w.node.ownerCertificate, w.node.endpointOf(1))}
-		if _, err := owner.call(&warderv1.ClosePositionsRequest{Scope: scopeOfBot()}); err == nil || !strings.Contains(err.Error(), "no route to host") {
+		_, err := owner.call(&warderv1.ClosePositionsRequest{Scope: scopeOfBot()})
+		if err == nil || !strings.Contains(err.Error(), "no route to host") {
 			t.Errorf("closing got %v, want the reason why the leader was not reached", err)
 		}
 	})

@@ -146,8 +146,8 @@ func (e Exchange) addSearches(ctx context.Context, p *book.Report, orders []*boo
 			p.Searches[o.Key] = history
 		case errors.Is(err, account.ErrTooLong):
 			p.Searches[o.Key] = book.History{IsPartial: true}
-		default:
-			failure = cmp.Or(failure, err)
+		case failure == nil:
+			failure = err
 		}
 	}
 	return failure
