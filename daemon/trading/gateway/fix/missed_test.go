@@ -23,6 +23,7 @@ func (n *memoryNode) tradeAndLeave(l gatewaytest.Lease) {
 	bot.expect("35=A")
 	bot.send(order("a"))
 	exchange.expect(order("a"))
+	synctest.Wait() // the node counts the order as handled after it has sent it, and the next report carries that count
 	exchange.send(accepted("other"))
 	bot.expect(accepted("other"))
 	bot.close()
