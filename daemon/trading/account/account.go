@@ -40,7 +40,7 @@ var (
 	ErrNoCollateral = problem.Internal("Warder cannot read the account's collateral in its mode, or with this key's rights")
 
 	// ErrTooLong marks the error of a query that has failed after several pages. Its time or its rate limit may never suffice for all.
-	ErrTooLong = errors.New("the exchange's list is too long")
+	ErrTooLong = problem.Internal("the exchange's list is too long")
 
 	errIncomplete = errors.New("the exchange has more entries than Warder can read")
 )
