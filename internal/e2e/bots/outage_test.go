@@ -3,6 +3,7 @@
 package bots_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -215,6 +216,11 @@ func TestConnectionsAndTimersWithoutQuorum(t *testing.T) {
 			return errors.New("it is not")
 		}
 		return nil
+	})
+	// Without quorum, a node renews only the timers that it knows. A follower learns of a commit a moment after the leader.
+	o.operate(t, "the survivor knows the timer", func(linearizable context.Context) error {
+		_, err := o.operator.Credentials.ListCredentials(linearizable, &warderv1.ListCredentialsRequest{Namespace: namespace})
+		return err
 	})
 
 	o.begin()
