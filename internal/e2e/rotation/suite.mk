@@ -1,5 +1,6 @@
 # The tests of dynamic secrets and rotation at real servers; needs micromamba.
-SUITE_FLAGS := -parallel 3
+# The simulated years need about an hour of processor time.
+SUITE_FLAGS := -parallel 3 -timeout 120m
 
 $(BIN)/pgbouncer:
 	internal/tools/fetch-program $@
