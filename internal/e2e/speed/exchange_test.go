@@ -66,6 +66,13 @@ const (
 // afterSaleID is afterOrderID for a sale, whose fee is in money.
 var afterSaleID = strings.NewReplacer(`"BUY"`, `"SELL"`, `"0.00000001","commissionAsset":"BTC"`, `"0.0005","commissionAsset":"USDT"`).Replace(afterOrderID)
 
+// publicResponses are the responses that need no signature, by path. A node needs the tick size to bound the price of a market order.
+var publicResponses = map[string]string{
+	"/api/v3/ticker/price": `[{"symbol":"BTCUSDT","price":"50000.00"},{"symbol":"ETHUSDT","price":"2500.00"}]`,
+	"/api/v3/exchangeInfo": `{"symbols":[{"symbol":"BTCUSDT","status":"TRADING","filters":[{"filterType":"PRICE_FILTER","tickSize":"0.01"},` +
+		`{"filterType":"LOT_SIZE","minQty":"0.00001","maxQty":"9000","stepSize":"0.00001"}]}]}`,
+}
+
 // accountResponses are the responses to what a node reads by itself, by path.
 var accountResponses = map[string]string{
 	"/api/v3/openOrders":               `[]`,
@@ -94,8 +101,8 @@ func runExchange(in io.Reader, out io.Writer) error {
 			serveSocket(w, r)
 			return
 		}
-		if r.URL.Path == "/api/v3/ticker/price" {
-			_, _ = io.WriteString(w, `[{"symbol":"BTCUSDT","price":"50000.00"},{"symbol":"ETHUSDT","price":"2500.00"}]`)
+		if response, isPublic := publicResponses[r.URL.Path]; isPublic {
+			_, _ = io.WriteString(w, response)
 			return
 		}
 		query, signature, _ := strings.Cut(r.URL.RawQuery, "&signature=")
