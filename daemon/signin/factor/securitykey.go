@@ -42,7 +42,7 @@ func (s *Store) AddKey(ctx context.Context, invitation string, name identity.Nam
 	}
 	attestation := &parsed.Response.AttestationObject
 	attestation.Format, attestation.AttStatement = "none", nil // keys of all makers are accepted, so their certificates are not parsed
-	_, err = parsed.Verify(
+	_, err = parsed.Verify(ctx,
 		base64.RawURLEncoding.EncodeToString(challenge.Enrolment(invitation)), challenge.RelyingParty, allowedOrigins(parsed.Response.CollectedClientData),
 		nil, nil, protocol.TopOriginExplicitVerificationMode, allowCrossOrigin, requireVerification, requirePresence,
 		nil, algorithms(), protocol.AttestationPolicy{}, protocol.SignaturePolicy{})
