@@ -141,11 +141,15 @@ func readAuditLog(ctx context.Context, store storage.Store, key *Key, sections [
 	var next uint64
 	var fault error // the first one
 	for _, section := range sections {
-		if section.First > next {
-			fault = cmp.Or(fault, fmt.Errorf("%w: no backup has the audit records %d to %d; backups of an earlier recovery key or destination may have them", ErrDamaged, next, section.First-1))
+		if fault == nil && section.First > next {
+			fault = fmt.Errorf("%w: no backup has the audit records %d to %d; backups of an earlier recovery key or destination may have them",
+				ErrDamaged, next, section.First-1)
 		}
 		for entry, err := range section.backup.AuditRecords(ctx, store, key, section.AuditLog) {
-			if fault = cmp.Or(fault, err); err != nil || entry.Index < next {
+			if fault == nil {
+				fault = err
+			}
+			if err != nil || entry.Index < next {
 				continue
 			}
 			if err := visit(entry); err != nil {

@@ -2,7 +2,6 @@ package archive
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -63,7 +62,10 @@ func Expire(ctx context.Context, store storage.Store, key *Key, clusterID string
 	if err == nil && notMoved != nil {
 		err = e.moveToExpired(ctx, expired)
 	}
-	return cmp.Or(err, e.refusal)
+	if err != nil {
+		return err
+	}
+	return e.refusal
 }
 
 // expiry is the state of one call of [Expire].
@@ -78,7 +80,9 @@ func (e *expiry) isRefusal(err error) bool {
 	if !errors.Is(err, fs.ErrPermission) {
 		return false
 	}
-	e.refusal = cmp.Or(e.refusal, err)
+	if e.refusal == nil {
+		e.refusal = err
+	}
 	return true
 }
 

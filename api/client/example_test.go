@@ -53,7 +53,7 @@ func ExampleError() {
 
 	_, err = c.Credentials.RevealCredential(context.Background(), &warderv1.RevealCredentialRequest{Namespace: "shop", Name: "queue"})
 	fmt.Println(errors.Is(err, client.ErrNotFound))
-	if refusal := (*client.Error)(nil); errors.As(err, &refusal) {
+	if refusal, ok := errors.AsType[*client.Error](err); ok {
 		fmt.Println(refusal.Reason, refusal.Message)
 	}
 	// Output:

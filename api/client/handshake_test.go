@@ -27,8 +27,7 @@ func TestServersOfOtherClustersAreRefused(t *testing.T) {
 			if !errors.Is(err, client.ErrUnreachable) || n.calls.Load() != 0 {
 				t.Errorf("%s: got %v after %d calls", name, err, n.calls.Load())
 			}
-			var failure *client.Error
-			if errors.As(err, &failure) && failure.Attempts != 1 {
+			if failure, ok := errors.AsType[*client.Error](err); ok && failure.Attempts != 1 {
 				t.Errorf("%s: a server that is not trusted was tried %d times", name, failure.Attempts)
 			}
 		}

@@ -231,8 +231,11 @@ func TestAttemptsAreLimited(t *testing.T) {
 		c := dial(t, ca, func(config *client.Config) { config.Retry.Attempts = 3 }, first)
 		first.refuse(warderv1.Reason_REASON_OVERLOADED)
 		_, err := status(t, c)
-		var failure *client.Error
-		if !errors.As(err, &failure) || failure.Attempts != 3 || first.calls.Load() != 3 || failure.Hint == "" {
+		failure, ok := errors.AsType[*client.Error](err)
+		if !ok {
+			t.Fatalf("got %v, want an error of the client", err)
+		}
+		if failure.Attempts != 3 || first.calls.Load() != 3 || failure.Hint == "" {
 			t.Errorf("got %v after %d calls", err, first.calls.Load())
 		}
 	})

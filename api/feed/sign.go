@@ -1,7 +1,6 @@
 package feed
 
 import (
-	"cmp"
 	"crypto"
 	"crypto/ecdsa"
 	"crypto/ed25519"
@@ -112,7 +111,10 @@ func NewSigner(token string, key crypto.Signer, at Position) (*Signer, error) {
 // Append signs a reading, and appends its line to out. Now and then, the token's line comes first. After an error, out is unchanged.
 func (s *Signer) Append(out []byte, data string, at time.Time) ([]byte, error) {
 	reading := line{TokenID: s.TokenID, Stream: s.Stream, Sequence: s.Sequence + 1, Time: at.UnixMilli(), Data: data}
-	err := cmp.Or(s.token.checkUse(at, s.Uses), reading.check())
+	err := s.token.checkUse(at, s.Uses)
+	if err == nil {
+		err = reading.check()
+	}
 	if err == nil {
 		input, hash := reading.input(s.token.Key)
 		reading.Signature, err = s.key.Sign(rand.Reader, input, hash)

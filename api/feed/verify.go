@@ -138,7 +138,10 @@ func (v *Verifier) Verify(text []byte) (*Reading, error) {
 		return nil, fmt.Errorf("%w: its time is %s", ErrStale, at.Format(time.RFC3339))
 	}
 	position, err := v.subjects[token.Subject].find(&l)
-	if err := cmp.Or(err, token.checkUse(at, token.uses)); err != nil {
+	if err != nil {
+		return nil, err
+	}
+	if err := token.checkUse(at, token.uses); err != nil {
 		return nil, err
 	}
 	if l.Sequence > position.sequence+1 && (position.sequence > 0 || v.options.FromStart) {

@@ -1,7 +1,6 @@
 package verify
 
 import (
-	"cmp"
 	"encoding/binary"
 	"fmt"
 	"net/netip"
@@ -150,7 +149,11 @@ type writer struct {
 	err error
 }
 
-func (w *writer) fail(err error) { w.err = cmp.Or(w.err, err) }
+func (w *writer) fail(err error) {
+	if w.err == nil {
+		w.err = err
+	}
+}
 
 func (w *writer) writeUint8(v uint8)   { w.b = append(w.b, v) }
 func (w *writer) writeUint64(v uint64) { w.b = binary.BigEndian.AppendUint64(w.b, v) }

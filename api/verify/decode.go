@@ -1,7 +1,6 @@
 package verify
 
 import (
-	"cmp"
 	"encoding/binary"
 	"fmt"
 	"net/netip"
@@ -88,7 +87,11 @@ type reader struct {
 	err error
 }
 
-func (d *reader) fail(err error) { d.err = cmp.Or(d.err, err) }
+func (d *reader) fail(err error) {
+	if d.err == nil {
+		d.err = err
+	}
+}
 
 // expect fails unless a read has succeeded.
 func (d *reader) expect(ok bool) {

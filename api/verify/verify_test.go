@@ -206,8 +206,8 @@ func TestEachFaultIsFoundAndLocated(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := verify.Log(c.entries, verify.Evidence{Checkpoint: c.checkpoint, Keys: keys(t), Anchors: c.anchors})
-			var fault *verify.Fault
-			if !errors.As(err, &fault) || !errors.Is(err, c.kind) {
+			fault, ok := errors.AsType[*verify.Fault](err)
+			if !ok || !errors.Is(err, c.kind) {
 				t.Fatalf("got %v, want %v", err, c.kind)
 			}
 			if fault.From != c.from || fault.To != c.to || fault.Exact != c.exact {

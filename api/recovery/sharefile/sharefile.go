@@ -84,7 +84,7 @@ func parseEncrypted(file io.Reader, identities []age.Identity) ([]recovery.Share
 		return nil, ErrNoIdentity
 	}
 	decrypted, err := age.Decrypt(file, identities...)
-	if noMatch := (*age.NoIdentityMatchError)(nil); errors.As(err, &noMatch) {
+	if _, ok := errors.AsType[*age.NoIdentityMatchError](err); ok {
 		return nil, ErrNoIdentity
 	}
 	if err != nil {
