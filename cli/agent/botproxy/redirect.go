@@ -72,8 +72,8 @@ func (a *Agent) refuseSelfConnection(state tls.ConnectionState) error {
 
 // isSelfConnection reports whether a request failed because the agent connected to itself, whether or not it trusts its own CA.
 func (a *Agent) isSelfConnection(err error) bool {
-	var untrusted *tls.CertificateVerificationError
-	return errors.Is(err, errLoop) || errors.As(err, &untrusted) && a.isOwnCertificate(untrusted.UnverifiedCertificates[0])
+	untrusted, ok := errors.AsType[*tls.CertificateVerificationError](err)
+	return errors.Is(err, errLoop) || (ok && a.isOwnCertificate(untrusted.UnverifiedCertificates[0]))
 }
 
 func (a *Agent) isOwnCertificate(certificate *x509.Certificate) bool {

@@ -2,7 +2,6 @@ package crl
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/pem"
 	"os"
@@ -27,7 +26,10 @@ func findIssuers(ctx context.Context, c Config) (found issuers) {
 		given := output.FullName(input.SplitName(arg, c.Namespace))
 		text, err := c.Keeper.Fetch(ctx, "/device-ca/"+given+".issuers")
 		if err != nil {
-			found.failed, found.cause = append(found.failed, arg), cmp.Or(found.cause, err)
+			found.failed = append(found.failed, arg)
+			if found.cause == nil {
+				found.cause = err
+			}
 		}
 		for _, name := range strings.Fields(string(text)) {
 			if !slices.Contains(found.names, name) {
@@ -45,7 +47,10 @@ func updateChains(ctx context.Context, c Config, of issuers, path string) (chang
 	var all, text []byte
 	for _, name := range of.names {
 		chain, err := c.Keeper.Fetch(ctx, "/device-ca/"+name+".pem")
-		all, cause = append(all, chain...), cmp.Or(cause, err)
+		all = append(all, chain...)
+		if cause == nil {
+			cause = err
+		}
 	}
 	if cause != nil {
 		all = append(all, old...)
@@ -61,5 +66,8 @@ func updateChains(ctx context.Context, c Config, of issuers, path string) (chang
 	if bytes.Equal(text, old) {
 		return false, cause
 	}
-	return true, cmp.Or(certfile.WriteShared(path, text, 0o644), cause)
+	if err := certfile.WriteShared(path, text, 0o644); err != nil {
+		return true, err
+	}
+	return true, cause
 }

@@ -2,7 +2,6 @@ package crl
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"crypto/x509"
 	"encoding/pem"
@@ -31,7 +30,10 @@ func updateLists(ctx context.Context, c Config, of issuers, path string, file []
 	for _, name := range names {
 		list, err := fetchList(ctx, c, name)
 		if err != nil {
-			failed, cause = append(failed, name), cmp.Or(cause, err)
+			failed = append(failed, name)
+			if cause == nil {
+				cause = err
+			}
 			continue
 		}
 		if at := slices.IndexFunc(old, hasIssuerOf(list)); at >= 0 && isAsNew(old[at], list) {
@@ -45,7 +47,10 @@ func updateLists(ctx context.Context, c Config, of issuers, path string, file []
 	for _, path := range rootLists {
 		list, err := readRootList(ctx, c, path, names)
 		if err != nil {
-			failed, cause = append(failed, path), cmp.Or(cause, err)
+			failed = append(failed, path)
+			if cause == nil {
+				cause = err
+			}
 		}
 		if list != nil {
 			lists = append(lists, list)

@@ -3,7 +3,6 @@ package keptfile
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"math/rand/v2"
 	"os"
@@ -63,7 +62,10 @@ func (k Keeper) Keep(ctx context.Context, file File, fetch func(ctx context.Cont
 		}
 		if err == nil && file.Also != nil {
 			changed, failed := file.Also(ctx)
-			incomplete, mustRunHook = cmp.Or(incomplete, failed), mustRunHook || changed
+			mustRunHook = mustRunHook || changed
+			if incomplete == nil {
+				incomplete = failed
+			}
 		}
 		if err == nil && !bytes.Equal(content, old) {
 			err, mustRunHook = certfile.WriteShared(file.Path, content, 0o644), true
@@ -77,7 +79,10 @@ func (k Keeper) Keep(ctx context.Context, file File, fetch func(ctx context.Cont
 			}
 			mustRunHook = err != nil
 		}
-		if err = cmp.Or(err, incomplete); file.Once {
+		if err == nil {
+			err = incomplete
+		}
+		if file.Once {
 			return err
 		} else if err != nil && ctx.Err() == nil {
 			k.Noticef("%s; next attempt in %s", failure.Summary(err), pause.Round(time.Second))

@@ -111,9 +111,12 @@ func (c *Client) do(ctx context.Context, method, path, query string, body any) (
 
 // useAccount reads the files for each request, because the kubelet replaces them.
 func (c *Client) useAccount(request *http.Request, transport *http.Transport) error {
-	token, tokenErr := os.ReadFile(filepath.Join(c.dir, "token"))
+	token, err := os.ReadFile(filepath.Join(c.dir, "token"))
+	if err != nil {
+		return fmt.Errorf("read the service account: %w", err)
+	}
 	certificates, err := os.ReadFile(filepath.Join(c.dir, "ca.crt"))
-	if err = cmp.Or(tokenErr, err); err != nil {
+	if err != nil {
 		return fmt.Errorf("read the service account: %w", err)
 	}
 	roots := x509.NewCertPool()

@@ -105,8 +105,11 @@ func (m databaseMount) Serve(ctx context.Context, r *Request) (*Response, error)
 // staticCredentials makes Vault's clients read again after a minute, because a rotation can begin at any time.
 func (d databases) staticCredentials(ctx context.Context, name string) (*Response, error) {
 	secret, err := d.secret(ctx, name)
-	if err != nil || secret.Fields["username"] == "" {
-		return nil, cmp.Or[error](err, Errorf(http.StatusBadRequest, "the secret %s has no field username", name))
+	if err != nil {
+		return nil, err
+	}
+	if secret.Fields["username"] == "" {
+		return nil, Errorf(http.StatusBadRequest, "the secret %s has no field username", name)
 	}
 	return &Response{Data: map[string]any{
 		"username": secret.Fields["username"], "password": secret.Fields["password"], "ttl": 60, "rotation_period": 60,

@@ -182,8 +182,11 @@ func (t *Transit) serveBatch(ctx context.Context, verb, key string, body transit
 
 func (t *Transit) serveItem(ctx context.Context, verb, key string, item transitItem) (map[string]any, error) {
 	namespace, name, _ := strings.Cut(key, "/")
+	if err := item.checkForEncryption(); err != nil {
+		return nil, err
+	}
 	associated, err := item.bytes("associated_data")
-	if err = cmp.Or(item.checkForEncryption(), err); err != nil {
+	if err != nil {
 		return nil, err
 	}
 	if verb == "decrypt" {

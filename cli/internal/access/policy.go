@@ -269,7 +269,10 @@ func explainIncident(c *session.Client, incident string) error {
 		err = audit.Search(c.Context(), c, query, keep)
 	}
 	if record == nil {
-		return cmp.Or(err, failure.Refusal("check the ID", "no node has a record of incident %s", incident))
+		if err == nil {
+			err = failure.Refusal("check the ID", "no node has a record of incident %s", incident)
+		}
+		return err
 	}
 	// Test the policies only if they made the decision. They may permit a request that was refused for another reason.
 	explanation := &warderv1.TestPolicyResponse{}
@@ -327,7 +330,7 @@ func testRecordedRequest(sess *session.Session, record *warderv1.AuditRecord) (e
 		})
 		return err
 	})
-	if invalid := (*client.Error)(nil); errors.As(err, &invalid) && invalid.Reason == warderv1.Reason_REASON_INVALID_ARGUMENT {
+	if invalid, ok := errors.AsType[*client.Error](err); ok && invalid.Reason == warderv1.Reason_REASON_INVALID_ARGUMENT {
 		return &warderv1.TestPolicyResponse{Errors: []string{"the request was refused before all facts that policies need were known: " + invalid.Message}}, nil
 	}
 	return explanation, err

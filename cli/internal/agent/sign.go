@@ -73,7 +73,10 @@ func runSigningTool(issuer *session.Client, o signOptions) error {
 	args := issuer.Args[1:]
 	tool := exec.Command(args[0], args[1:]...) //nolint:gosec // the user's own command
 	module, err := p11.FindClientModule(o.module)
-	if err := cmp.Or(tool.Err, err); err != nil { // before an approval is used up
+	if tool.Err != nil {
+		err = tool.Err
+	}
+	if err != nil { // before an approval is used up
 		return failure.New("check the command, and install p11-kit's modules or give --module", "%w", err)
 	}
 	request := &warderv1.CreateSigningGrantRequest{Signatures: o.signatures, Ttl: durationpb.New(o.ttl), Command: strings.Join(session.NamesOf(args, quoteIfNeeded), " ")}

@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"cmp"
 	"path"
 
 	"github.com/spf13/cobra"
@@ -29,10 +28,10 @@ func (o *transitOptions) isUsed() bool { return len(o.keys)+len(o.signingKeys) >
 
 func (o *transitOptions) parse(namespace string) error {
 	o.engines = map[string]*vault.Transit{}
-	return cmp.Or(
-		o.addKeys("--vault-key", o.keys, namespace, func(t *vault.Transit) map[string]string { return t.Keys }),
-		o.addKeys("--vault-signing-key", o.signingKeys, namespace, func(t *vault.Transit) map[string]string { return t.SigningKeys }),
-	)
+	if err := o.addKeys("--vault-key", o.keys, namespace, func(t *vault.Transit) map[string]string { return t.Keys }); err != nil {
+		return err
+	}
+	return o.addKeys("--vault-signing-key", o.signingKeys, namespace, func(t *vault.Transit) map[string]string { return t.SigningKeys })
 }
 
 // addKeys puts the values of a flag into one map of their mounts' engines.

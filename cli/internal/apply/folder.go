@@ -1,7 +1,6 @@
 package apply
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -97,7 +96,10 @@ func readObject(dir, file string, r ref, audience string) (*object, error) {
 	}
 	text, err := usertext.ReadShortFile(filepath.Join(dir, file), limit)
 	if err != nil {
-		return nil, cmp.Or(errors.Unwrap(err), err) // the caller adds the path
+		if cause := errors.Unwrap(err); cause != nil { // the caller adds the path
+			return nil, cause
+		}
+		return nil, err
 	}
 	if err := usertext.Check(text); err != nil {
 		return nil, err

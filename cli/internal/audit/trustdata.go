@@ -1,7 +1,6 @@
 package audit
 
 import (
-	"cmp"
 	"context"
 	"crypto/ed25519"
 	"errors"
@@ -36,10 +35,13 @@ func fetchAuditTrustData(ctx context.Context, c *session.Client, nodes []session
 	answered := 0
 	for _, node := range nodes {
 		at, cancel := context.WithTimeout(client.Linearizable(client.At(ctx, node.Endpoint)), 5*time.Second)
-		members, membersErr := c.Cluster.ListMembers(at, &warderv1.ListMembersRequest{})
-		kept, anchorsErr := c.Audit.ListAuditAnchors(at, &warderv1.ListAuditAnchorsRequest{})
+		members, failed := c.Cluster.ListMembers(at, &warderv1.ListMembersRequest{})
+		var kept *warderv1.ListAuditAnchorsResponse
+		if failed == nil {
+			kept, failed = c.Audit.ListAuditAnchors(at, &warderv1.ListAuditAnchorsRequest{})
+		}
 		cancel()
-		if failed := cmp.Or(membersErr, anchorsErr); failed != nil {
+		if failed != nil {
 			err = failed
 			continue
 		}
@@ -72,7 +74,10 @@ func fetchAuditTrustData(ctx context.Context, c *session.Client, nodes []session
 		}
 	}
 	if answered == 0 {
-		return auditTrustData{}, cmp.Or(err, errors.New("the cluster lists no members"))
+		if err == nil {
+			err = errors.New("the cluster lists no members")
+		}
+		return auditTrustData{}, err
 	}
 	for member := range known.keys { // one node could have left a member out of its list
 		if !slices.ContainsFunc(nodes, func(node session.Node) bool { return node.ID == member }) {

@@ -1,7 +1,6 @@
 package audit
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -194,7 +193,10 @@ func verifyNodeLog(ctx context.Context, c *session.Client, node session.Node, kn
 	} else {
 		v.Cosignatures = nil
 	}
-	v.err = cmp.Or(err, unwitnessed)
+	v.err = err
+	if v.err == nil {
+		v.err = unwitnessed
+	}
 	v.Proved = v.err == nil
 	return v
 }

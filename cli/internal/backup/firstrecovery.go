@@ -1,7 +1,6 @@
 package backup
 
 import (
-	"cmp"
 	"errors"
 	"io/fs"
 	"os"
@@ -46,8 +45,8 @@ func EnsureRecovery(c *session.Client, status *warderv1.GetStatusResponse, setup
 		err = offerRecoveryKey(c, status.GetClusterName(), setup, drafts)
 		if err == nil || errors.Is(err, client.ErrConflict) {
 			refusal := err
-			if keyID, err = recoveryKeyID(c); keyID == "" {
-				err = cmp.Or(err, refusal)
+			if keyID, err = recoveryKeyID(c); keyID == "" && err == nil {
+				err = refusal
 			}
 		}
 	}

@@ -112,10 +112,10 @@ func unpack(ctx context.Context, files *tar.Reader, to storage.Folder, report ou
 
 // withBackupHint adds a next step to an error of reading or writing backups, unless it has one.
 func withBackupHint(err error) error {
-	var local *failure.Local
-	var remote *client.Error
+	_, isLocal := errors.AsType[*failure.Local](err)
+	_, isRemote := errors.AsType[*client.Error](err)
 	switch {
-	case err == nil, errors.As(err, &local), errors.As(err, &remote):
+	case err == nil, isLocal, isRemote:
 		return err
 	case errors.Is(err, archive.ErrWrongKey):
 		return failure.New("warder backup list shows the recovery key of each backup", "%w", err)

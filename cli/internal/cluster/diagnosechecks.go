@@ -40,9 +40,9 @@ const diagnoseLocally = "run as root on the node's machine: warder diagnose --so
 func explainFailure(node *nodeDiagnosis) []*warderv1.Finding {
 	failure, _ := failure.NewReport("", node.err)
 	found := faultFinding(warderv1.Check_CHECK_SERVICE, failure.Message, failure.Next)
-	var invalid x509.CertificateInvalidError
+	invalid, isInvalid := errors.AsType[x509.CertificateInvalidError](node.err)
 	switch reason := client.Reason(node.err); {
-	case errors.As(node.err, &invalid) && invalid.Reason == x509.Expired:
+	case isInvalid && invalid.Reason == x509.Expired:
 		found.Check, found.Message = warderv1.Check_CHECK_CERTIFICATES, "the certificate of the node or of its authority is not valid now: "+invalid.Detail
 		found.Remedy = "check the clock of this machine, then " + diagnoseLocally
 	case errors.Is(node.err, client.ErrUnreachable):

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -94,7 +93,10 @@ type workerResult struct {
 func runWorker(ctx context.Context, end time.Time, o benchOperation, c *session.Client) (t workerResult) {
 	for began := time.Now(); began.Before(end) && ctx.Err() == nil; began = time.Now() {
 		if _, err := o.call(ctx, c); err != nil {
-			t.errors, t.first = t.errors+1, cmp.Or(t.first, err)
+			t.errors++
+			if t.first == nil {
+				t.first = err
+			}
 		} else {
 			t.times = append(t.times, time.Since(began))
 		}

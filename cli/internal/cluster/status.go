@@ -91,12 +91,17 @@ func showStatuses(c *session.Client) error {
 	answered := false
 	var refused, unreached error
 	for _, one := range all {
-		err := cmp.Or(one.err, checkUnsealed(one.status))
+		err := one.err
+		if err == nil {
+			err = checkUnsealed(one.status)
+		}
 		answered = answered || one.err == nil
-		if errors.Is(err, client.ErrUnreachable) {
-			unreached = cmp.Or(unreached, err)
-		} else {
-			refused = cmp.Or(refused, err)
+		isUnreached := errors.Is(err, client.ErrUnreachable)
+		if isUnreached && unreached == nil {
+			unreached = err
+		}
+		if !isUnreached && refused == nil {
+			refused = err
 		}
 	}
 	if answered || len(all) > 1 {
@@ -104,7 +109,10 @@ func showStatuses(c *session.Client) error {
 			return err
 		}
 	}
-	return cmp.Or(refused, unreached)
+	if refused != nil {
+		return refused
+	}
+	return unreached
 }
 
 // checkUnsealed returns an error if a cluster member is sealed. A node that has not joined a cluster has no keys to unseal, which is

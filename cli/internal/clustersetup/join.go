@@ -42,7 +42,7 @@ func (s *setup) connect() (err error) {
 		return err
 	}
 	members, err := s.members()
-	if errors.As(err, &x509.UnknownAuthorityError{}) {
+	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
 		return failure.New("give --context with the context of one of its operators", "%s belongs to another cluster than %s", s.gateway.name, s.contextFile)
 	}
 	if err != nil {
@@ -72,7 +72,10 @@ func (s *setup) checkNewNodes() error {
 			return failure.Refusal("give it a name of its own in its configuration, and restart it",
 				"%s has the name of the member %s, which still runs", n.name, n.id())
 		}
-		if err := cmp.Or(err, s.checkNoOtherBackups(s.gateway, n)); err != nil {
+		if err != nil {
+			return err
+		}
+		if err := s.checkNoOtherBackups(s.gateway, n); err != nil {
 			return err
 		}
 	}

@@ -60,11 +60,17 @@ func findHeader(text, idColumn string) (header, error) {
 			if err == nil && (isWidest || idColumn != "") {
 				return h, nil
 			}
-			above, firstErr = append(above, line), cmp.Or(firstErr, err)
+			above = append(above, line)
+			if firstErr == nil {
+				firstErr = err
+			}
 		}
 		text = rest
 	}
-	return header{}, cmp.Or(firstErr, errors.New("it is empty"))
+	if firstErr == nil {
+		firstErr = errors.New("it is empty")
+	}
+	return header{}, firstErr
 }
 
 func guessComma(line string) rune {

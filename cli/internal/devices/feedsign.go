@@ -50,8 +50,10 @@ func signFeed(sess *session.Session, tokenPath, source string, exitsOnExpiry boo
 	}
 	lock := flock.New(tokenPath + ".lock")
 	if locked, err := lock.TryLock(); !locked {
-		cause := cmp.Or(err, errors.New("another command signs with "+tokenPath))
-		return failure.New("give each feed a token file of its own, in a writable directory", "%w", cause)
+		if err == nil {
+			err = errors.New("another command signs with " + tokenPath)
+		}
+		return failure.New("give each feed a token file of its own, in a writable directory", "%w", err)
 	}
 	defer lock.Close()
 	var position feed.Position

@@ -119,7 +119,10 @@ func checkSuccessor(c *session.Client, next *warderv1.DeviceCA, profiles []*ward
 	status, err := c.System.GetStatus(c.Context(), &warderv1.GetStatusRequest{})
 	trustDomain := cmp.Or(status.GetTrustDomain(), c.Settings.TrustDomain)
 	if trustDomain == "" {
-		return cmp.Or(err, failure.New("use a context that has it", "the node does not state its trust domain, which the check of the new CA needs"))
+		if err == nil {
+			err = failure.New("use a context that has it", "the node does not state its trust domain, which the check of the new CA needs")
+		}
+		return err
 	}
 	isShortened := false
 	for _, p := range profiles {

@@ -107,7 +107,7 @@ func newServerErrorReport(r Report, err error, remote *client.Error) (Report, in
 
 // WithHint replaces the server's hint if err has the given reason.
 func WithHint(err error, reason client.ReasonError, hint string) error {
-	if refused := (*client.Error)(nil); errors.Is(err, reason) && errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*client.Error](err); ok && errors.Is(err, reason) {
 		refused.Hint = hint
 	}
 	return err

@@ -2,7 +2,6 @@ package input
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -109,8 +108,11 @@ func (r *Reader) ReadSecretLine(what string) (string, error) {
 	}
 	line := r.readLine()
 	if len(line) == 0 {
-		return "", cmp.Or(r.CheckInterrupted(),
-			failure.New("run the command at a terminal, or pipe in one line for each value", "stdin has no line with the %s", strings.ToLower(what)))
+		if err := r.CheckInterrupted(); err != nil {
+			return "", err
+		}
+		return "", failure.New("run the command at a terminal, or pipe in one line for each value",
+			"stdin has no line with the %s", strings.ToLower(what))
 	}
 	return string(usertext.Trim(line)), nil
 }

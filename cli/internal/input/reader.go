@@ -3,7 +3,6 @@ package input
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"crypto/x509"
 	"encoding/pem"
@@ -168,11 +167,14 @@ func (r *Reader) Stream(ctx context.Context, to io.Writer, what, path string, re
 		return err
 	}
 	defer file.Close()
-	for done := int64(0); err == nil; err = cmp.Or(err, ctx.Err()) {
+	for done := int64(0); err == nil; {
 		var part int64
 		part, err = io.CopyN(to, file, 1<<20)
 		done += part
 		report(done)
+		if err == nil {
+			err = ctx.Err()
+		}
 	}
 	if !errors.Is(err, io.EOF) {
 		return failure.New("check the input", "%s: %w", what, err)

@@ -25,13 +25,17 @@ func (e exposure) rotate(c *session.Client, who *warderv1.Principal, revokeAfter
 		reply, err := c.Sources.StartRotation(c.Context(), request)
 		if err != nil {
 			c.Noticef("%s: not started: %s", secret, failure.Summary(err))
-			first = cmp.Or(first, fmt.Errorf("rotate %s: %w", secret, err))
+			if first == nil {
+				first = fmt.Errorf("rotate %s: %w", secret, err)
+			}
 			continue
 		}
 		started = append(started, reply.GetSource())
 	}
 	for _, source := range started {
-		first = cmp.Or(first, awaitRotation(c, source))
+		if failed := awaitRotation(c, source); first == nil {
+			first = failed
+		}
 	}
 	return first
 }

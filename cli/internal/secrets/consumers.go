@@ -160,7 +160,12 @@ func awaitConsumers(c *session.Client, namespace, name string, limit time.Durati
 	for {
 		reply, err := listConsumers(c, namespace, name)
 		source, seeStatus := reply.GetSource(), "see warder rotation status "+output.FullName(namespace, name)
-		report := func(result error) error { return cmp.Or(printConsumers(c, reply, isNotCurrent), result) }
+		report := func(result error) error {
+			if err := printConsumers(c, reply, isNotCurrent); err != nil {
+				return err
+			}
+			return result
+		}
 		switch {
 		case err != nil && (waiting.Err() != nil || !failure.IsTemporary(err)):
 			return err

@@ -63,12 +63,14 @@ func (f *fieldFlags) read(sess *session.Session) (fields []*warderv1.SecretField
 		return nil, err
 	}
 	if len(f.sources) > 0 {
-		fields, err = ReadFields(sess, f.sources)
+		if fields, err = ReadFields(sess, f.sources); err != nil {
+			return nil, err
+		}
 	}
 	for _, name := range f.generated {
 		fields = append(fields, &warderv1.SecretField{Name: name, Value: generate(charsets[f.charset], f.length)})
 	}
-	return fields, cmp.Or(err, checkSize(fields))
+	return fields, checkSize(fields)
 }
 
 // generate returns a value that is uniformly distributed among those with a character of each class, which many services demand.

@@ -1,7 +1,6 @@
 package session
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
 	"path/filepath"
@@ -147,7 +146,10 @@ func (sess *Session) ConfigWithoutToken(s settings.Context) (client.Config, erro
 	if s.Certificate == "" {
 		return config, nil
 	}
-	if err := cmp.Or(certfile.CheckKeyPermissions(s.Key), sess.checkLoginNotExpired(s)); err != nil {
+	if err := certfile.CheckKeyPermissions(s.Key); err != nil {
+		return config, err
+	}
+	if err := sess.checkLoginNotExpired(s); err != nil {
 		return config, err
 	}
 	config.Certificate = func(context.Context) (*tls.Certificate, error) { return devicekey.Pair(s.Certificate, s.Key, s.TPM) }

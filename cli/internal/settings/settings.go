@@ -37,7 +37,7 @@ func Read(path string) (Context, error) {
 	decoder := yaml.NewDecoder(bytes.NewReader(text))
 	decoder.KnownFields(true)
 	err = decoder.Decode(&s)
-	if invalid := (*yaml.TypeError)(nil); errors.As(err, &invalid) {
+	if invalid, ok := errors.AsType[*yaml.TypeError](err); ok {
 		reasons := strings.ReplaceAll(strings.Join(invalid.Errors, "; "), " not found in type settings.Context", " is unknown")
 		return Context{}, errors.New(reasons)
 	}

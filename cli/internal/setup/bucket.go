@@ -1,7 +1,6 @@
 package setup
 
 import (
-	"cmp"
 	"path/filepath"
 	"strings"
 
@@ -29,7 +28,10 @@ func (in *installer) tryBucket() error {
 		return nil
 	}
 	bucket, err := storage.Open(in.backups)
-	if err := cmp.Or(err, in.checkServiceReads(in.backups.CredentialsFile)); err != nil {
+	if err != nil {
+		return err
+	}
+	if err := in.checkServiceReads(in.backups.CredentialsFile); err != nil {
 		return err
 	}
 	in.Notice("trying the bucket")

@@ -54,7 +54,10 @@ func (in *installer) await(c *session.Client, reached func(*warderv1.GetStatusRe
 			return nil, failure.New(next, "the node cannot use its token: %s", hsm.GetDetail())
 		}
 		if time.Now().After(deadline) || session.Sleep(in.Context(), 200*time.Millisecond) != nil {
-			return nil, failure.New(next, "the node is not ready: %w", cmp.Or(err, errors.New(strings.Join(status.GetProblems(), "; "))))
+			if err == nil {
+				err = errors.New(strings.Join(status.GetProblems(), "; "))
+			}
+			return nil, failure.New(next, "the node is not ready: %w", err)
 		}
 	}
 }
@@ -72,7 +75,10 @@ func (in *installer) createCluster(c *session.Client, status *warderv1.GetStatus
 		}
 	}
 	status, err = in.await(c, func(s *warderv1.GetStatusResponse) bool { return s.GetInitialised() && len(s.GetProblems()) == 0 })
-	if err := cmp.Or(err, in.CheckWithout(status)); err != nil {
+	if err != nil {
+		return err
+	}
+	if err := in.CheckWithout(status); err != nil {
 		return err
 	}
 	if !certfile.MayExist(r.Context) {

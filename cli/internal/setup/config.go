@@ -1,7 +1,6 @@
 package setup
 
 import (
-	"cmp"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -65,7 +64,10 @@ func (in *installer) configure() (tokenKind, error) {
 	if !errors.Is(err, fs.ErrNotExist) {
 		return tokenKind{}, fileError(err)
 	}
-	if err := cmp.Or(checkNoNode(), in.checkPorts()); err != nil {
+	if err := checkNoNode(); err != nil {
+		return tokenKind{}, err
+	}
+	if err := in.checkPorts(); err != nil {
 		return tokenKind{}, err
 	}
 	if err := in.tryBucket(); err != nil {

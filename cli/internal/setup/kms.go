@@ -1,7 +1,6 @@
 package setup
 
 import (
-	"cmp"
 	"fmt"
 	"path/filepath"
 
@@ -38,7 +37,13 @@ func (in *installer) configureKMS() error {
 	}
 	in.Notice("trying AWS KMS")
 	report, err := in.Env.HSM.CheckToken(in.Context(), session.HSMToken{KMS: k})
-	if err := cmp.Or(err, report.RootKey, report.NodeKey); err != nil {
+	if err == nil {
+		err = report.RootKey
+	}
+	if err == nil {
+		err = report.NodeKey
+	}
+	if err != nil {
 		next := fmt.Sprintf("correct this; for the permissions, see: warder hsm policy --trust-domain %s --node %s", k.TrustDomain, in.node)
 		return failure.New(next, "a node cannot use AWS KMS: %w", err)
 	}

@@ -3,7 +3,6 @@ package setup
 
 import (
 	"bytes"
-	"cmp"
 	"os"
 	"os/exec"
 	"slices"
@@ -84,7 +83,16 @@ If the command is interrupted, run it again. It never replaces a configuration, 
 }
 
 func (in *installer) run() error {
-	err := cmp.Or(in.checkFlags(), input.CheckOneOf("--hsm", in.hsm, hsmChoices...), in.checkKMSFlags(), in.checkBackupFlags())
+	if err := in.checkFlags(); err != nil {
+		return err
+	}
+	if err := input.CheckOneOf("--hsm", in.hsm, hsmChoices...); err != nil {
+		return err
+	}
+	if err := in.checkKMSFlags(); err != nil {
+		return err
+	}
+	err := in.checkBackupFlags()
 	if err != nil {
 		return err
 	}

@@ -110,7 +110,12 @@ func (in *installer) tryToken(kind tokenKind, dir, pin string) (token, error) {
 	if err == nil {
 		var report session.HSMReport
 		report, err = in.Env.HSM.CheckToken(in.Context(), spec)
-		err = cmp.Or(err, report.RootKey, report.NodeKey)
+		if err == nil {
+			err = report.RootKey
+		}
+		if err == nil {
+			err = report.NodeKey
+		}
 	}
 	if err != nil {
 		return token{}, failure.New("choose another --hsm, such as tpm-2048, or see docs/operate/hsm.md", "%w: %v", errUnusable, err)

@@ -1,7 +1,6 @@
 package trading
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -27,12 +26,18 @@ func (r *botAdder) completeRequest(ctx context.Context) (request *warderv1.PlanB
 		o.exchange = r.ReadAnswer()
 	}
 	if o.exchange == "" {
-		return nil, cmp.Or(r.CheckInterrupted(), failure.New("add it; see the exchanges with: warder exchange list", "--exchange is missing"))
+		if err := r.CheckInterrupted(); err != nil {
+			return nil, err
+		}
+		return nil, failure.New("add it; see the exchanges with: warder exchange list", "--exchange is missing")
 	}
 	if r.broker, err = findExchange(ctx, r.Client, o.exchange); err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(checkKeyType(r.broker, o.keyType), r.chooseAccounts()); err != nil {
+	if err := checkKeyType(r.broker, o.keyType); err != nil {
+		return nil, err
+	}
+	if err := r.chooseAccounts(); err != nil {
 		return nil, err
 	}
 	symbols := strings.Join(o.symbols, ",")
@@ -124,7 +129,10 @@ func askIfEmpty(sess *session.Session, value *string, flag, what, example string
 		*value = sess.ReadAnswer()
 	}
 	if *value == "" {
-		return cmp.Or(sess.CheckInterrupted(), failure.New(fmt.Sprintf("add it, for example: %s %s", flag, example), "%s is missing", flag))
+		if err := sess.CheckInterrupted(); err != nil {
+			return err
+		}
+		return failure.New(fmt.Sprintf("add it, for example: %s %s", flag, example), "%s is missing", flag)
 	}
 	return nil
 }

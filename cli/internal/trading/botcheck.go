@@ -2,7 +2,6 @@ package trading
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -103,8 +102,11 @@ func (o *botCheckOptions) run(c *session.Client) error {
 		item.Answers = nil
 	}
 	result.Passed, result.Items = len(failed) == 0, output.MessageListJSON(items)
-	if err := c.Show(result, func(t *output.Table) { o.showItems(t, result, items) }); err != nil || len(failed) == 0 {
-		return cmp.Or(err, unwritten)
+	if err := c.Show(result, func(t *output.Table) { o.showItems(t, result, items) }); err != nil {
+		return err
+	}
+	if len(failed) == 0 {
+		return unwritten
 	}
 	hint := "follow the checklist, and run the command again; if Warder misreads an answer, add --report FILE, and attach the file to a bug report"
 	return errors.Join(failure.Refusal(hint, "the check of %s has failed: %s", b, strings.Join(failed, ", ")), unwritten)
@@ -159,7 +161,8 @@ func (o *botCheckOptions) placeTestOrder(c *session.Client, checks warderv1conne
 
 // mayHaveRun reports whether a node may have carried out a failed request. It has not if it has said why it refuses, or was not reached.
 func mayHaveRun(err error) bool {
-	if errors.As(err, new(*failure.Local)) || errors.Is(err, client.ErrUnreachable) { // the first is from the prompt for a second factor
+	_, isLocal := errors.AsType[*failure.Local](err) // from the prompt for a second factor
+	if isLocal || errors.Is(err, client.ErrUnreachable) {
 		return false
 	}
 	why := client.Reason(err)

@@ -1,7 +1,6 @@
 package trading
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -44,7 +43,10 @@ func (r *botAdder) askAboutLosses(ctx context.Context) error {
 		_, _ = fmt.Fprint(r.Stderr, "A loss limit only stops entries. Shall Warder then also close the positions in the bot's symbols, yours too (--close-on-loss)? [Y/n] ")
 		limit.CloseOnLoss = slices.Contains([]string{"", "y", "yes"}, strings.ToLower(r.ReadAnswer()))
 	}
-	return cmp.Or(err, r.CheckInterrupted())
+	if err != nil {
+		return err
+	}
+	return r.CheckInterrupted()
 }
 
 // askForBound proposes an amount, unless the flag states one. It repeats its question after a wrong answer, so that the user need not type
