@@ -90,9 +90,11 @@ func BackupParts(n *feature.Node, keeper *seal.Keeper, backups *backup.Service) 
 			ctx, cancel := context.WithTimeout(ctx, 2*time.Second) // the other findings must not wait for a destination that is down
 			defer cancel()
 			if missing := backups.CheckDestination(ctx); missing != nil && err == nil {
-				loss := &backup.LossError{Condition: attention.New("check backup.destination, and that the node reaches it", "%v", missing)}
-				_ = errors.As(missing, &loss) // a loss has a remedy of its own
-				state.Warnings = append(state.Warnings, loss.Condition)
+				warning := attention.New("check backup.destination, and that the node reaches it", "%v", missing)
+				if loss, ok := errors.AsType[*backup.LossError](missing); ok { // a loss has a remedy of its own
+					warning = loss.Condition
+				}
+				state.Warnings = append(state.Warnings, warning)
 			}
 			state.Warnings = append(state.Warnings, backups.OldSharesWarnings(ctx, status)...)
 			return diagnose.Backups(state)

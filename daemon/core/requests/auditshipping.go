@@ -2,7 +2,6 @@ package requests
 
 import (
 	"bytes"
-	"cmp"
 	"crypto/tls"
 	"encoding/json"
 	"errors"
@@ -61,11 +60,20 @@ func newShippers(n *feature.Node) (shippers []*ship.Shipper, err error) {
 }
 
 func readShippingCertificate(cfg config.Ship) (*tls.Certificate, error) {
-	certificate, certificateErr := usertext.ReadFile(cfg.CertificateFile)
-	key, keyErr := usertext.ReadFile(cfg.KeyFile)
+	invalid := func(err error) error {
+		return fmt.Errorf("%w: audit.ship.certificate_file and key_file: %w", config.ErrFile, err)
+	}
+	certificate, err := usertext.ReadFile(cfg.CertificateFile)
+	if err != nil {
+		return nil, invalid(err)
+	}
+	key, err := usertext.ReadFile(cfg.KeyFile)
+	if err != nil {
+		return nil, invalid(err)
+	}
 	pair, err := tls.X509KeyPair(usertext.Normalize(certificate), usertext.Normalize(key))
-	if err := cmp.Or(certificateErr, keyErr, err); err != nil {
-		return nil, fmt.Errorf("%w: audit.ship.certificate_file and key_file: %w", config.ErrFile, err)
+	if err != nil {
+		return nil, invalid(err)
 	}
 	return &pair, nil
 }

@@ -263,8 +263,8 @@ func TestErrorsOfInvalidPolicies(t *testing.T) {
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			_, err := policy.CompileAll(doc(t, "trading/p", c.text))
-			var invalid *policy.InvalidError
-			if !errors.As(err, &invalid) || !errors.Is(err, policy.ErrInvalid) || len(invalid.Problems) == 0 {
+			invalid, ok := errors.AsType[*policy.InvalidError](err)
+			if !ok || !errors.Is(err, policy.ErrInvalid) || len(invalid.Problems) == 0 {
 				t.Fatalf("got %v; want an error with at least one problem", err)
 			}
 			p := invalid.Problems[0]
@@ -450,8 +450,8 @@ func TestDamagedPolicies(t *testing.T) {
 		for _, by := range []string{"", "'", "=", "#", ";", "\"", ")", " "} {
 			damaged := text[:i] + by + text[i+1:]
 			_, err := policy.CompileAll(doc(t, "trading/p", damaged))
-			var invalid *policy.InvalidError
-			if !errors.As(err, &invalid) {
+			invalid, ok := errors.AsType[*policy.InvalidError](err)
+			if !ok {
 				continue
 			}
 			for _, p := range invalid.Problems {

@@ -304,8 +304,11 @@ func (v *statementValidator) hint(message, word string) string {
 
 // flatten returns the errors that errors.Join has joined, also those joined in several steps.
 func flatten(err error) []error {
-	var joined interface{ Unwrap() []error }
-	if !errors.As(err, &joined) {
+	joined, ok := errors.AsType[interface {
+		error
+		Unwrap() []error
+	}](err)
+	if !ok {
 		return []error{err}
 	}
 	var out []error

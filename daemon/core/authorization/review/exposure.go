@@ -69,7 +69,10 @@ func (n *Node) Exposure(ctx context.Context, who identity.Principal) (shown []*w
 	for _, source := range n.Sources {
 		if source.Exposure != nil {
 			some, sourceErr := source.Exposure(ctx, trail)
-			all, err = append(all, some...), cmp.Or(err, sourceErr)
+			all = append(all, some...)
+			if err == nil {
+				err = sourceErr
+			}
 		}
 	}
 	for _, e := range all {

@@ -6,7 +6,6 @@
 package review
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"iter"
@@ -113,7 +112,10 @@ func (s *scan) run(ctx context.Context) error {
 	s.distinct, s.held, s.onlyCounted = map[string]*entry{}, map[Holding]time.Time{}, map[[2]string]bool{}
 	options := audit.ScanOptions{Since: s.Since, Progress: s.Progress}
 	err := s.Log.Scan(ctx, options, func(record *audit.Record) error { return s.count(ctx, record) })
-	if err = cmp.Or(err, s.flush(ctx)); err != nil {
+	if err != nil {
+		return err
+	}
+	if err := s.flush(ctx); err != nil {
 		return err
 	}
 	for _, source := range s.Sources {
@@ -122,7 +124,9 @@ func (s *scan) run(ctx context.Context) error {
 		}
 		reads, err := source.Reads(ctx, func(who identity.Principal) bool { return s.matters == nil || s.matters(who) })
 		for i := 0; i < len(reads) && err == nil; i++ {
-			err = cmp.Or(ctx.Err(), s.addRead(ctx, reads[i]))
+			if err = ctx.Err(); err == nil {
+				err = s.addRead(ctx, reads[i])
+			}
 		}
 		if err != nil {
 			return fmt.Errorf("list the readers of secrets: %w", err)

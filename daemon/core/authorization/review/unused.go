@@ -59,7 +59,10 @@ func (n *Node) Objects(ctx context.Context) ([]*warderv1.ReviewedObject, error) 
 		u.permits[p.ID] = u.newObject("permit", p.ID, p.Stored)
 	}
 	s := scan{Node: n, isRead: policy.ReadAttributes(n.Policies), needsFacts: u.needsFacts, add: u.add}
-	if err := cmp.Or(s.run(ctx), s.addRecordedHoldings(ctx)); err != nil {
+	if err := s.run(ctx); err != nil {
+		return nil, err
+	}
+	if err := s.addRecordedHoldings(ctx); err != nil {
 		return nil, err
 	}
 	for _, d := range u.doubts {

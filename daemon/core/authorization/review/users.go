@@ -1,7 +1,6 @@
 package review
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -66,8 +65,13 @@ func (n *Node) Users(ctx context.Context, secret policy.Resource) ([]*warderv1.S
 			}
 		}
 	}}
-	err = cmp.Or(s.run(ctx), s.addRecordedHoldings(ctx))
-	return slices.Collect(maps.Values(users)), err
+	if err := s.run(ctx); err != nil {
+		return nil, err
+	}
+	if err := s.addRecordedHoldings(ctx); err != nil {
+		return nil, err
+	}
+	return slices.Collect(maps.Values(users)), nil
 }
 
 // addAccess raises what a user may do, and adds the permits that the response may name.

@@ -1,7 +1,6 @@
 package backup
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -162,7 +161,10 @@ func (s *Service) upload(ctx context.Context, j *job, m *archive.Manifest) error
 	for _, name := range missing {
 		file, err := m.ReadFile(groupCtx, s.uploads, name)
 		if err := errors.Join(err, j.advance(groupCtx, 1)); err != nil {
-			return cmp.Or(uploads.Wait(), err)
+			if uploadErr := uploads.Wait(); uploadErr != nil {
+				return uploadErr
+			}
+			return err
 		}
 		uploads.Go(func() error {
 			if err := s.cfg.Destination.Put(groupCtx, name, file); err != nil {

@@ -62,7 +62,8 @@ func (s *Service) recordLoss(ctx context.Context, j *job, key *archive.Key) erro
 }
 
 func (s *Service) findLoss(ctx context.Context, status Status, key *archive.Key) (Loss, error) {
-	if err := s.CheckDestination(ctx); !errors.As(err, new(*LossError)) {
+	err := s.CheckDestination(ctx)
+	if _, isLost := errors.AsType[*LossError](err); !isLost {
 		return Loss{}, err
 	}
 	if status.Loss.Backup == "" { // after a restore, the status names an old backup, which may have expired

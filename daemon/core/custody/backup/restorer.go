@@ -1,7 +1,6 @@
 package backup
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -103,12 +102,19 @@ func (r *Restorer) UploadFile(ctx context.Context, id, name string, file []byte)
 func (r *Restorer) Plan(ctx context.Context, request *warderv1.PlanRestoreRequest, token hsm.Token, send func(*warderv1.PlanRestoreResponse) error) error {
 	r.plan = nil
 	var sendErr error // the operator must not get a plan without the whole list of revocations
-	emit := func(message *warderv1.PlanRestoreResponse) { sendErr = cmp.Or(sendErr, send(message)) }
+	emit := func(message *warderv1.PlanRestoreResponse) {
+		if sendErr == nil {
+			sendErr = send(message)
+		}
+	}
 	plan, err := r.makePlan(ctx, request, token, emit)
 	if archive.IsUnusable(err) && !errors.Is(err, archive.ErrWrongKey) {
 		err = errors.Join(err, os.RemoveAll(r.cfg.Dir)) // the next attempt must not find these files
 	}
-	if err := cmp.Or(err, sendErr); err != nil {
+	if err == nil {
+		err = sendErr
+	}
+	if err != nil {
 		return err
 	}
 	r.plan = plan

@@ -1,7 +1,6 @@
 package access
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,7 +32,10 @@ func (p *Pipeline) authorize(ctx context.Context, g *Grant) error {
 	if err := p.checkLatestPolicies(ctx, g); err != nil {
 		return err
 	}
-	if err := cmp.Or(g.checkWorkload(), g.checkAsPlanned()); err != nil {
+	if err := g.checkWorkload(); err != nil {
+		return p.attributeRefusal(g, err)
+	}
+	if err := g.checkAsPlanned(); err != nil {
 		return p.attributeRefusal(g, err)
 	}
 	if g.change != nil {
@@ -93,8 +95,11 @@ func (p *Pipeline) checkLatestPolicies(ctx context.Context, g *Grant) error {
 		err = p.checkPolicies(g)
 	}
 	if err == nil && g.change == nil && g.operation.isChange() { // the earlier policies denied it, so nobody has judged it
-		if err := p.judge(ctx, g); err != nil || g.change == nil {
-			return cmp.Or(err, ErrDenied)
+		if err := p.judge(ctx, g); err != nil {
+			return err
+		}
+		if g.change == nil {
+			return ErrDenied
 		}
 		return p.checkPolicies(g)
 	}

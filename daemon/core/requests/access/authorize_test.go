@@ -44,8 +44,7 @@ func TestControlNeedsMoreThanItsAction(t *testing.T) {
 			}
 			_, err := p.Authorize(t.Context(), operation, &access.Request{ID: "one", Evidence: test.caller})
 			expect(t, name, err, test.want)
-			var refusal *access.Refusal
-			if errors.As(err, &refusal) && len(refusal.Policies) > 0 {
+			if refusal, ok := errors.AsType[*access.Refusal](err); ok && len(refusal.Policies) > 0 {
 				t.Errorf("%s: the refusal names the policies %v, which permit the request", name, refusal.Policies)
 			}
 		}
@@ -110,8 +109,7 @@ func TestOnlyOperatorsLearnWhichPoliciesRefused(t *testing.T) {
 		operation.NeedsToken = false
 		for kind, want := range map[identity.Kind][]string{identity.Operator: {"default/test/secret-plan"}, identity.Workload: nil} {
 			_, err := p.Authorize(t.Context(), operation, &access.Request{ID: "one", Evidence: accesstest.CallerNamed(kind, "default", "one")})
-			var refusal *access.Refusal
-			if !errors.As(err, &refusal) || !slices.Equal(refusal.Policies, want) {
+			if refusal, ok := errors.AsType[*access.Refusal](err); !ok || !slices.Equal(refusal.Policies, want) {
 				t.Errorf("a %s gets %+v; want the policies %v", kind, refusal, want)
 			}
 		}

@@ -1,7 +1,6 @@
 package access
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -255,7 +254,9 @@ func (p *Pipeline) resolveAndAuthorize(ctx context.Context, g *Grant) error {
 		err = checkRecordable(target.Context)
 	}
 	for _, part := range target.Parts {
-		err = cmp.Or(err, checkRecordable(part))
+		if err == nil {
+			err = checkRecordable(part)
+		}
 	}
 	g.target = target
 	if target.Action != "" {

@@ -332,8 +332,7 @@ func TestEveryDecisionIsRecordedOnce(t *testing.T) {
 		expect(t, "refused before authentication", v.Refuse(t.Context(), "unknown", &access.Request{ID: "one", Evidence: v.connection}, access.ErrFact), access.ErrFact)
 		v.connection = nil
 		_, unknown := v.ask(t, reveal())
-		var refusal *access.Refusal
-		if !errors.As(unknown, &refusal) || !refusal.UnknownCaller {
+		if refusal, ok := errors.AsType[*access.Refusal](unknown); !ok || !refusal.UnknownCaller {
 			t.Errorf("a request without a certificate: %v; want a refusal of an unknown caller", unknown)
 		}
 		records := v.AuditRecords(t)

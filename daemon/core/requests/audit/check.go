@@ -65,7 +65,7 @@ func (c *checker) checkSegment(s *segment, last bool) error {
 	err := s.scanGroups(entryOffset{c.tree.Size(), segmentHeader}, s.length.Load(),
 		func(f frame) error { return c.addEntry(s, f) },
 		func(f footer, after entryOffset) error { return c.checkFooter(s, f, after) })
-	if invalid := new(invalidDataError); errors.As(err, &invalid) {
+	if invalid, ok := errors.AsType[*invalidDataError](err); ok {
 		return invalid.damage(s)
 	}
 	if err != nil {

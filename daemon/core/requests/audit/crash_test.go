@@ -45,8 +45,7 @@ func wantDamage(t testing.TB, dir, file string, index uint64) {
 	if err == nil {
 		l.Close()
 	}
-	var damage *audit.Damage
-	if !errors.As(err, &damage) || damage.File != file || damage.Index != index {
+	if damage, ok := errors.AsType[*audit.Damage](err); !ok || damage.File != file || damage.Index != index {
 		t.Errorf("Open returns %v, want damage to %s at entry %d", err, file, index)
 	}
 }
@@ -195,8 +194,7 @@ func TestEveryChangedByteIsDetected(t *testing.T) {
 			if err == nil {
 				l.Close()
 			}
-			var damage *audit.Damage
-			if !errors.As(err, &damage) || damage.File != file {
+			if damage, ok := errors.AsType[*audit.Damage](err); !ok || damage.File != file {
 				t.Fatalf("byte %d of %s: Open returns %v, want damage to this file", i, file, err)
 			}
 			if after, err := os.ReadFile(path); err != nil || !bytes.Equal(after, changed) {
@@ -314,8 +312,8 @@ func TestChangedByteAfterTheMarkIsDetected(t *testing.T) {
 			if err == nil {
 				l.Close()
 			}
-			var damage *audit.Damage
-			if !errors.As(err, &damage) || damage.File != firstSegment {
+			damage, ok := errors.AsType[*audit.Damage](err)
+			if !ok || damage.File != firstSegment {
 				t.Fatalf("byte %d: Open returns %v, want damage to the segment", i, err)
 			}
 			inFirst, inFirstFooter := i < ends[0], i >= ends[0]-footerSize && i < ends[0]

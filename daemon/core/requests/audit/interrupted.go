@@ -22,7 +22,8 @@ func (s *segment) findEnd(acknowledged uint64) (end entryOffset, interrupted *in
 		end = after
 		return nil
 	})
-	if err == nil || !errors.As(err, &interrupted) {
+	interrupted, ok := errors.AsType[*invalidDataError](err)
+	if !ok {
 		return end, nil, err
 	}
 	tail, err := s.readTail(end.offset)

@@ -36,7 +36,7 @@ func classify(tail []byte, offset int64, first uint64) (complete, interrupted bo
 		if complete {
 			return true, false
 		}
-		if invalid := (*invalidDataError)(nil); errors.As(err, &invalid) {
+		if invalid, ok := errors.AsType[*invalidDataError](err); ok {
 			return false, isInterruptedWrite(bytes.TrimRight(tail, "\x00"), offset, invalid.offset-offset, testLogID)
 		}
 	}

@@ -1,7 +1,6 @@
 package audit
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -91,12 +90,14 @@ func (l *Log) readFrames(s *segment, from, to uint64, fn func(frame) error) erro
 			return nil
 		})
 	}
-	var invalid *invalidDataError
-	switch {
-	case errors.As(err, &invalid):
+	switch invalid, isInvalid := errors.AsType[*invalidDataError](err); {
+	case isInvalid:
 		return l.fail(invalid.damage(s))
 	case errors.Is(err, fs.ErrNotExist):
-		return cmp.Or(l.checkNotDeleted(from), err)
+		if deleted := l.checkNotDeleted(from); deleted != nil {
+			return deleted
+		}
+		return err
 	case err == nil && !found:
 		return l.fail(&Damage{s.name(), s.length.Load(), from, "the entry is missing"})
 	}
@@ -155,7 +156,7 @@ func (l *Log) checkOlderSegments(older []*segment) error {
 			times = times.withLeaf(f.leaf)
 			return nil
 		})
-		if invalid := new(invalidDataError); errors.As(err, &invalid) {
+		if invalid, ok := errors.AsType[*invalidDataError](err); ok {
 			return invalid.damage(s)
 		}
 		if err != nil {

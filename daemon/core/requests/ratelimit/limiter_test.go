@@ -28,8 +28,8 @@ func TestBurstThenRate(t *testing.T) {
 		}
 	}
 	err := limiter.Allow(principal("bot"), ratelimit.Read)
-	var limited *ratelimit.LimitedError
-	if !errors.As(err, &limited) || !errors.Is(err, ratelimit.ErrLimited) || limited.RetryAfter != 100*time.Millisecond {
+	limited, ok := errors.AsType[*ratelimit.LimitedError](err)
+	if !ok || !errors.Is(err, ratelimit.ErrLimited) || limited.RetryAfter != 100*time.Millisecond {
 		t.Fatalf("after the burst: %v; want a wait of 100ms", err)
 	}
 	if err := limiter.Allow(principal("bot"), ratelimit.Admin); err != nil {
@@ -110,8 +110,7 @@ func TestRateIsExact(t *testing.T) {
 		for _, pause := range rapid.SliceOfN(rapid.Int64Range(0, int64(100*time.Millisecond)), 1, 200).Draw(t, "pauses") {
 			now = now.Add(time.Duration(pause))
 			err := limiter.Allow(principal("bot"), ratelimit.Write)
-			var limited *ratelimit.LimitedError
-			if errors.As(err, &limited) {
+			if limited, ok := errors.AsType[*ratelimit.LimitedError](err); ok {
 				now = now.Add(limited.RetryAfter)
 				err = limiter.Allow(principal("bot"), ratelimit.Write)
 			}

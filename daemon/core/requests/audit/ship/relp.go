@@ -2,7 +2,6 @@ package ship
 
 import (
 	"bufio"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -39,12 +38,12 @@ func (r RELP) Send(ctx context.Context, records []Record) error {
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })() // the session reports it
 	s := relpSession{out: conn, in: bufio.NewReader(conn)}
 	if err := s.call("open", relpOffers); err != nil {
-		return fmt.Errorf("open a RELP session: %w; does the port take RELP, and not plain syslog?", cmp.Or(ctx.Err(), err))
+		return fmt.Errorf("open a RELP session: %w; does the port take RELP, and not plain syslog?", causeOf(ctx, err))
 	}
 	for window := range slices.Chunk(records, relpWindow) {
 		messages := slicesx.Map(window, syslogMessage)
 		if err := s.call("syslog", messages...); err != nil {
-			return fmt.Errorf("the RELP server has not acknowledged the records: %w", cmp.Or(ctx.Err(), err))
+			return fmt.Errorf("the RELP server has not acknowledged the records: %w", causeOf(ctx, err))
 		}
 	}
 	_ = s.call("close", "") // the server has all records
@@ -117,8 +116,19 @@ func readRELPFrame(in *bufio.Reader) (number int, command, data string, err erro
 		return 0, "", "", errFrame
 	}
 	rest := make([]byte, length+1)
-	if _, err := io.ReadFull(in, rest); err != nil || rest[length] != '\n' {
-		return 0, "", "", cmp.Or(err, errFrame)
+	if _, err := io.ReadFull(in, rest); err != nil {
+		return 0, "", "", err
+	}
+	if rest[length] != '\n' {
+		return 0, "", "", errFrame
 	}
 	return number, parts[2], string(rest[:length]), nil
+}
+
+// causeOf returns the error of ctx if it has ended, because that closes the connection. Otherwise it returns err.
+func causeOf(ctx context.Context, err error) error {
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	return err
 }

@@ -1,7 +1,6 @@
 package ship
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -175,12 +174,18 @@ func (s *stream) measureLag(c connection) error {
 		s.points = min(s.points+surprisePoints, maxPoints)
 	}
 	if c.rate == 0 {
-		return cmp.Or(c.badEnd, s.Failure())
+		if c.badEnd != nil {
+			return c.badEnd
+		}
+		return s.Failure()
 	}
 	if err := s.noteUnconfirmed(c); err != nil {
 		return err
 	}
-	return fmt.Errorf("%w: %w", ErrUnconfirmed, cmp.Or(c.badEnd, errUnsteady))
+	if c.badEnd != nil {
+		return fmt.Errorf("%w: %w", ErrUnconfirmed, c.badEnd)
+	}
+	return fmt.Errorf("%w: %w", ErrUnconfirmed, errUnsteady)
 }
 
 // judge returns an error unless a connection is good. It adapts the rate to the lag.

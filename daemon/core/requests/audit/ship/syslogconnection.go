@@ -1,7 +1,6 @@
 package ship
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -63,7 +62,10 @@ func (s *stream) send(ctx context.Context, c *connection) error {
 		}
 		select {
 		case <-closed:
-			c.badEnd, c.isCut = cmp.Or(readErr, errClosedEarly), readErr != nil || time.Since(c.wrote) < lagTolerance/2
+			c.badEnd, c.isCut = readErr, readErr != nil || time.Since(c.wrote) < lagTolerance/2
+			if c.badEnd == nil {
+				c.badEnd = errClosedEarly
+			}
 			return nil
 		default:
 		}
