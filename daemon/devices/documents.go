@@ -1,7 +1,6 @@
 package devices
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"encoding/pem"
@@ -51,7 +50,13 @@ func (d documents) routes() []feature.Route {
 // admit refuses a request if the node may be out of date. It could then miss a revocation.
 func (d documents) admit(r *http.Request) error {
 	remote, _ := netip.ParseAddrPort(r.RemoteAddr) // always valid for TCP
-	return cmp.Or(d.node.Access.Limiter.AllowAddress(remote.Addr(), ratelimit.Unauthenticated), d.node.Access.CheckNodeHealthy(), d.node.Access.CacheError())
+	if err := d.node.Access.Limiter.AllowAddress(remote.Addr(), ratelimit.Unauthenticated); err != nil {
+		return err
+	}
+	if err := d.node.Access.CheckNodeHealthy(); err != nil {
+		return err
+	}
+	return d.node.Access.CacheError()
 }
 
 func (d documents) route(path string, get document) feature.Route {
@@ -146,6 +151,9 @@ func (d documents) time(ctx context.Context, nonce string) (string, []byte, erro
 }
 
 func asJSON(value any, err error) (string, []byte, error) {
-	text, encodeErr := json.Marshal(value)
-	return "application/json", append(text, '\n'), cmp.Or(err, encodeErr)
+	if err != nil {
+		return "", nil, err
+	}
+	text, err := json.Marshal(value)
+	return "application/json", append(text, '\n'), err
 }

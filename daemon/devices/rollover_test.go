@@ -71,7 +71,10 @@ func TestDevicesOutliveTheClustersFirstCA(t *testing.T) {
 		passTime(f.Fixture, 3660*testnode.Day)
 		f.Check(awake.renewOverEST(""))
 		f.Check(shelved.renewOverEST(""))
-		if err := stubborn.fetchAnchors(); !errors.As(err, &x509.CertificateInvalidError{}) && !errors.As(err, &x509.UnknownAuthorityError{}) {
+		err := stubborn.fetchAnchors()
+		_, isInvalid := errors.AsType[x509.CertificateInvalidError](err)
+		_, isUnknown := errors.AsType[x509.UnknownAuthorityError](err)
+		if !isInvalid && !isUnknown {
 			t.Errorf("with only the first CA: %v", err)
 		}
 	})

@@ -1,7 +1,6 @@
 package acme
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
@@ -62,7 +61,10 @@ type accountName struct {
 
 func (a Account) put(tx *kv.Tx) error {
 	err := kvjson.Put(tx, publicKeyKey(a.Workload.Namespace, a.Profile, a.Key), accountName{a.Workload, a.ID})
-	return cmp.Or(err, kvjson.Put(tx, keyOf(accountPrefix, a.Workload, a.ID), a))
+	if err != nil {
+		return err
+	}
+	return kvjson.Put(tx, keyOf(accountPrefix, a.Workload, a.ID), a)
 }
 
 func publicKeyKey(namespace, profile identity.Name, public []byte) kv.Key {
@@ -124,7 +126,10 @@ func (s *Store) getBinding(tx *kv.Tx, profile ca.Profile, id string) (Binding, e
 	}
 	b, err := kvread.Require[Binding](tx, kv.K(bindingPrefix, id), errBinding)
 	if err == nil {
-		err = cmp.Or(registry.CheckCreatorTx(tx, b.Creator), registry.CheckCreatorTx(tx, b.Workload))
+		err = registry.CheckCreatorTx(tx, b.Creator)
+	}
+	if err == nil {
+		err = registry.CheckCreatorTx(tx, b.Workload)
 	}
 	isForOther := b.Workload.Principal.Namespace != profile.Namespace || b.Profile != profile.Name
 	if errors.Is(err, registry.ErrEpoch) || errors.Is(err, registry.ErrNotFound) || err == nil && (isForOther || s.clock().After(b.Expires)) {

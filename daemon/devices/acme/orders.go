@@ -1,7 +1,6 @@
 package acme
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
@@ -68,7 +67,10 @@ func (o Order) put(tx *kv.Tx) (err error) {
 	if len(o.Chain) > 0 {
 		err = kvjson.Put(tx, certificateKey(o.Workload.Namespace, o.Chain[0]), certificate{o.Workload, o.ID, o.Expires})
 	}
-	return cmp.Or(err, kvjson.Put(tx, keyOf(orderPrefix, o.Workload, o.ID), o))
+	if err != nil {
+		return err
+	}
+	return kvjson.Put(tx, keyOf(orderPrefix, o.Workload, o.ID), o)
 }
 
 // revoke changes the certificate's entry in its CA's revocation list.
@@ -127,8 +129,10 @@ func (s *Store) changeOrder(ctx context.Context, a Account, id string, change fu
 		if o, err = getOrder(tx, a, id); err != nil {
 			return err
 		}
-		err = change(tx, &o)
-		return cmp.Or(err, o.put(tx))
+		if err := change(tx, &o); err != nil {
+			return err
+		}
+		return o.put(tx)
 	})
 	return o, err
 }

@@ -1,7 +1,6 @@
 package acme
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -25,11 +24,20 @@ type merge struct{ backup.Merge }
 func KeepRevocations(ctx context.Context, from backup.Merge) error {
 	m := merge{from}
 	allOrders := func(tx *kv.Tx) ([]Order, error) { return kvjson.List[Order](tx, kv.K(orderPrefix)) }
-	accounts, accountsErr := kvjson.List[Account](m.Other, kv.K(accountPrefix))
-	others, othersErr := allOrders(m.Other)
-	own, ownErr := kvread.View(ctx, m.Restored, allOrders)
+	accounts, err := kvjson.List[Account](m.Other, kv.K(accountPrefix))
+	if err != nil {
+		return err
+	}
+	others, err := allOrders(m.Other)
+	if err != nil {
+		return err
+	}
+	own, err := kvread.View(ctx, m.Restored, allOrders)
+	if err != nil {
+		return err
+	}
 	bindings, err := kvread.View(ctx, m.Restored, func(tx *kv.Tx) ([]Binding, error) { return kvjson.List[Binding](tx, kv.K(bindingPrefix)) })
-	if err := cmp.Or(accountsErr, othersErr, ownErr, err); err != nil {
+	if err != nil {
 		return err
 	}
 	return errors.Join(
@@ -81,7 +89,10 @@ func (m merge) keepOrder(tx *kv.Tx, o Order) error {
 		return err
 	}
 	if _, err := enabledWorkload(tx, o.Workload); errors.Is(err, errDisabled) {
-		return cmp.Or(o.put(tx), o.revoke(tx, ca.OnHold, m.Now))
+		if err := o.put(tx); err != nil {
+			return err
+		}
+		return o.revoke(tx, ca.OnHold, m.Now)
 	} else if err != nil && !errors.Is(err, registry.ErrNotFound) {
 		return err
 	}

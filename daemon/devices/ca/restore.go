@@ -1,7 +1,6 @@
 package ca
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -43,11 +42,19 @@ func KeepRevocations(ctx context.Context, m backup.Merge, spared map[string]bool
 // list with a lower number. No backup knows the last number, so the count of changes jumps to the time in milliseconds, which grows faster.
 func RaiseListNumbers(tx *kv.Tx, now time.Time) error {
 	all, err := List(tx, identity.Name{})
+	if err != nil {
+		return err
+	}
 	for _, ca := range all {
 		changes := changesKey(ca.Namespace, ca.Name)
-		count, countErr := tx.Counter(changes)
+		count, err := tx.Counter(changes)
+		if err != nil {
+			return err
+		}
 		tx.Add(changes, max(1, now.UnixMilli()-count), kv.NoUpperLimit)
-		err = cmp.Or(err, countErr, kvjson.Put(tx, changes, now.UTC()))
+		if err := kvjson.Put(tx, changes, now.UTC()); err != nil {
+			return err
+		}
 	}
-	return err
+	return nil
 }

@@ -180,11 +180,17 @@ func (s *Store) storeRenewal(tx *kv.Tx, r record, profile ca.Profile, issued pki
 	if !r.registered { // a restore has lost the enrolment
 		r.Generation++
 		_, err := s.cfg.Identities.CreateTx(tx, r.Principal, profile.Groups, registryKey(profile, issued))
-		return cmp.Or(err, r.put(tx))
+		if err != nil {
+			return err
+		}
+		return r.put(tx)
 	}
 	bind := func(i *registry.Identity) {
 		i.BindKey(registryKey(profile, issued), steady)
 		i.Groups = followProfile(i.Groups, before, profile.Groups)
 	}
-	return cmp.Or(s.cfg.Identities.ChangeTx(tx, r.Principal, bind), r.put(tx))
+	if err := s.cfg.Identities.ChangeTx(tx, r.Principal, bind); err != nil {
+		return err
+	}
+	return r.put(tx)
 }

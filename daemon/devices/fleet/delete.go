@@ -1,7 +1,6 @@
 package fleet
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -90,14 +89,19 @@ func Unrevoked(tx *kv.Tx) (names []string, _ error) {
 // Invited names the device of each token that can still enrol it.
 func Invited(tx *kv.Tx, now time.Time) (names []string, _ error) {
 	tokens, err := enrolment.List(tx)
+	if err != nil {
+		return nil, err
+	}
 	for _, t := range tokens {
-		r, readErr := read(tx, t.Device)
-		err = cmp.Or(err, readErr)
+		r, err := read(tx, t.Device)
+		if err != nil {
+			return nil, err
+		}
 		if now.Before(t.Expires) && t.Generation == r.Generation && t.Round == r.TokenRound && registry.CheckCreatorTx(tx, t.Creator) == nil {
 			names = append(names, t.Device.Namespace.String()+"/"+t.Device.Name.String())
 		}
 	}
-	return names, err
+	return names, nil
 }
 
 // checkNoForgottenEnrolment refuses to delete a device whose signing tokens a restore may have forgotten, unless they are revoked.

@@ -1,7 +1,6 @@
 package fleet
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -34,7 +33,10 @@ func (s *Store) Count(ctx context.Context, namespace identity.Name) (Counts, err
 			issuerOf[profile.Name] = profile.CA
 		}
 		for item, err := range tx.Scan(kv.K(entryPrefix, namespace.String())) {
-			if err := cmp.Or(err, ctx.Err()); err != nil {
+			if err != nil {
+				return err
+			}
+			if err := ctx.Err(); err != nil {
 				return err
 			}
 			e, err := kvjson.Decode[Entry](item.Value)

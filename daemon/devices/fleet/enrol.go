@@ -374,8 +374,12 @@ func (s *Store) planByCertificate(tx *kv.Tx, a Application, p *plan) (err error)
 	if p.profile, err = ca.GetIssuingProfile(tx, a.Device.Namespace, a.Profile, s.cfg.Clock()); err != nil {
 		return err
 	}
-	if name, err := nameForID(tx, a.Device.Namespace, a.ID); err != nil || name != a.Device.Name {
-		return cmp.Or(err, ErrChanged)
+	name, err := nameForID(tx, a.Device.Namespace, a.ID)
+	if err != nil {
+		return err
+	}
+	if name != a.Device.Name {
+		return ErrChanged
 	}
 	own, err := p.ownGroups(tx)
 	if err != nil {

@@ -149,7 +149,13 @@ func importRow(tx *kv.Tx, namespace identity.Name, row Row, outcome *Outcome) (e
 	}
 	before := r.Entry
 	r.Model = cmp.Or(row.Model, r.Model)
-	if err := cmp.Or(checkText("model", row.Model, maxText), r.setLabels(row.Labels), r.setProfile(tx, row.Profile)); err != nil {
+	if err := checkText("model", row.Model, maxText); err != nil {
+		return err
+	}
+	if err := r.setLabels(row.Labels); err != nil {
+		return err
+	}
+	if err := r.setProfile(tx, row.Profile); err != nil {
 		return err
 	}
 	if row.ID != "" && !strings.EqualFold(row.ID, r.ID) {
@@ -249,6 +255,9 @@ func (k knownID) refuseImport(id string) error {
 
 // setID gives a device an ID that no other device of its namespace has. The caller stores the entry.
 func setID(tx *kv.Tx, e *Entry, id string) error {
+	if err := checkText("ID", id, maxText); err != nil {
+		return err
+	}
 	var holder identity.Name
 	key := idKey(e.Principal.Namespace, id)
 	found, err := kvjson.Find(tx, key, &holder)
@@ -258,7 +267,7 @@ func setID(tx *kv.Tx, e *Entry, id string) error {
 			err = fmt.Errorf("%w: %s has this ID", signingkey.ErrInput, other.Principal)
 		}
 	}
-	if err := cmp.Or(checkText("ID", id, maxText), err); err != nil {
+	if err != nil {
 		return err
 	}
 	e.ID = id

@@ -1,7 +1,6 @@
 package fleet
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -72,8 +71,11 @@ func SerialsOf(tx *kv.Tx, devices map[identity.Principal]bool) (map[string]bool,
 // keepToken deletes an unused token that the other state would refuse.
 func (m merge) keepToken(tx *kv.Tx, key kv.Key, token enrolment.Token) error {
 	r, err := read(tx, token.Device)
-	o, otherErr := read(m.Other, token.Device)
-	if err := cmp.Or(err, otherErr); err != nil || token.Generation != r.Generation || token.Round != r.TokenRound {
+	if err != nil {
+		return err
+	}
+	o, err := read(m.Other, token.Device)
+	if err != nil || token.Generation != r.Generation || token.Round != r.TokenRound {
 		return err
 	}
 	m.invited[token.Device] = true
@@ -88,8 +90,11 @@ func (m merge) keepToken(tx *kv.Tx, key kv.Key, token enrolment.Token) error {
 // list returns the other state's devices, and the keys of the IDs that belong to replaced or deleted hardware there.
 func (m merge) list() (devices []identity.Principal, barredIDs []kv.Key, _ error) {
 	entries, err := kvjson.List[Entry](m.Other, kv.K(entryPrefix))
-	known, knownErr := registry.ListKindTx(m.Other, identity.Device)
-	if err := cmp.Or(err, knownErr); err != nil {
+	if err != nil {
+		return nil, nil, err
+	}
+	known, err := registry.ListKindTx(m.Other, identity.Device)
+	if err != nil {
 		return nil, nil, err
 	}
 	all, inUse := map[identity.Principal]bool{}, map[kv.Key]bool{}
@@ -116,8 +121,12 @@ func (m merge) keepBarredID(tx *kv.Tx, key kv.Key) error {
 	if err != nil {
 		return err
 	}
-	if found, err := kvjson.Find(tx, key, &holder); err != nil || !found {
-		return cmp.Or(err, kvjson.Put(tx, key, holder))
+	found, err := kvjson.Find(tx, key, &holder)
+	if err != nil {
+		return err
+	}
+	if !found {
+		return kvjson.Put(tx, key, holder)
 	}
 	namespace, err := identity.ParseName(key.Parts()[1])
 	if err != nil {
@@ -125,8 +134,11 @@ func (m merge) keepBarredID(tx *kv.Tx, key kv.Key) error {
 	}
 	p := Principal(namespace, holder)
 	r, err := read(tx, p)
-	o, otherErr := read(m.Other, p)
-	if err := cmp.Or(err, otherErr); err != nil || o.Generation <= r.Generation || idKey(namespace, r.ID) != key {
+	if err != nil {
+		return err
+	}
+	o, err := read(m.Other, p)
+	if err != nil || o.Generation <= r.Generation || idKey(namespace, r.ID) != key {
 		return err
 	}
 	r.NeedsToken = true
@@ -135,8 +147,11 @@ func (m merge) keepBarredID(tx *kv.Tx, key kv.Key) error {
 
 func (m merge) keepDevice(tx *kv.Tx, p identity.Principal) error {
 	r, err := read(tx, p)
-	o, otherErr := read(m.Other, p)
-	if err := cmp.Or(err, otherErr); err != nil {
+	if err != nil {
+		return err
+	}
+	o, err := read(m.Other, p)
+	if err != nil {
 		return err
 	}
 	before, object := r, fmt.Sprintf("device %s/%s", p.Namespace, p.Name)

@@ -1,7 +1,6 @@
 package fleet
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -146,7 +145,10 @@ func (s *Store) Names(ctx context.Context, namespace identity.Name, filter Filte
 	for name := range unlisted {
 		names = append(names, name.String())
 	}
-	return names, cmp.Or(s.index.Problem(), s.cfg.Identities.Problem())
+	if err := s.index.Problem(); err != nil {
+		return names, err
+	}
+	return names, s.cfg.Identities.Problem()
 }
 
 // Suspended returns the suspended devices of a namespace. It sees every change that this node has applied.
