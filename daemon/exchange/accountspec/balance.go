@@ -239,7 +239,10 @@ func (s *FlowSpec) ReadOutflows(rows []expr.Row, a Arguments) (outflows []trade.
 			entry, _ := json.Marshal([]any{row.Key, row.Fields}) // the fields come from JSON
 			o.ID = shortDigest(cmp.Or(o.ID, string(entry)))
 		}
-		if err = cmp.Or(err, r.Err); r.Err == nil && o.Amount.Sign() > 0 && (at.IsZero() || !at.Before(a.Since)) {
+		if err == nil {
+			err = r.Err
+		}
+		if r.Err == nil && o.Amount.Sign() > 0 && (at.IsZero() || !at.Before(a.Since)) {
 			outflows = append(outflows, o)
 		}
 	}

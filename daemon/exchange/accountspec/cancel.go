@@ -76,10 +76,13 @@ func (l *OrderListSpec) Cancellations(e *wire.Environment, orders []OrderName, n
 			}
 		}
 		some, failed := spec.cancellations(selected, now)
-		all, err = append(all, some...), cmp.Or(err, failed)
+		all = append(all, some...)
+		if err == nil {
+			err = failed
+		}
 	}
-	if i := slices.Index(isCovered, false); i >= 0 {
-		err = cmp.Or(err, fmt.Errorf("no request cancels only the orders for %q; halt the credential without a symbol to cancel all", orders[i].Symbol))
+	if i := slices.Index(isCovered, false); i >= 0 && err == nil {
+		err = fmt.Errorf("no request cancels only the orders for %q; halt the credential without a symbol to cancel all", orders[i].Symbol)
 	}
 	return all, err
 }
@@ -90,8 +93,10 @@ func (c *cancelSpec) cancellations(orders []OrderName, now time.Time) (all []Can
 	groups := map[string][]OrderName{}
 	for _, order := range orders {
 		request, unsafe := c.arguments(order, now).fill(c.URL+" "+c.Body, true)
-		_, unsafeInBatch := c.arguments(order, now).fill(c.Order, true)
-		if unsafe = cmp.Or(unsafe, unsafeInBatch); unsafe != nil {
+		if unsafe == nil {
+			_, unsafe = c.arguments(order, now).fill(c.Order, true)
+		}
+		if unsafe != nil {
 			err = fmt.Errorf("cannot cancel an order for %q: %w", order.Symbol, unsafe)
 			continue
 		}

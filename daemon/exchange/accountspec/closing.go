@@ -148,8 +148,11 @@ func (s *ClosingSpec) compile(sc *accountScope) error {
 	}
 	for i := range s.Cancel {
 		r := &s.Cancel[i]
-		if err := r.compile(sc, cancels, "symbol", "symbol_id", "id", "field"); err != nil || !r.PerOrder() {
-			return syntax.Within("cancel", cmp.Or(err, errors.New("the request needs {id}")))
+		if err := r.compile(sc, cancels, "symbol", "symbol_id", "id", "field"); err != nil {
+			return syntax.Within("cancel", err)
+		}
+		if !r.PerOrder() {
+			return syntax.Within("cancel", errors.New("the request needs {id}"))
 		}
 		errs = append(errs, syntax.Within("cancel", r.check("")))
 	}

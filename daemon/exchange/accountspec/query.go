@@ -139,7 +139,10 @@ func (q *Query) Parse(e *wire.Environment, a Arguments, status int, body []byte)
 	case r.IsTrue(&q.NoAccess):
 		return Page{}, ErrNoAccess
 	case !r.IsSuccess(&q.OK, status):
-		return Page{}, cmp.Or(r.Err, fmt.Errorf("the exchange has refused the request (status %d)", status))
+		if r.Err != nil {
+			return Page{}, r.Err
+		}
+		return Page{}, fmt.Errorf("the exchange has refused the request (status %d)", status)
 	}
 	rows, err := q.rowsOf(whole)
 	if err == nil && len(rows) <= 1 { // {} can be the single row

@@ -130,9 +130,12 @@ func (t *RequestTemplate) Build(e *wire.Environment, a Arguments) (wire.Request,
 	if host == "" {
 		return wire.Request{}, fmt.Errorf("%s%s does not exist in the environment %s", t.host, t.path, e.Name)
 	}
-	target, urlErr := a.fill(strings.Replace(t.URL, t.host, host, 1), false)
-	body, bodyErr := a.fill(t.Body, t.hasJSONBody())
-	if err := cmp.Or(urlErr, bodyErr); err != nil {
+	target, err := a.fill(strings.Replace(t.URL, t.host, host, 1), false)
+	if err != nil {
+		return wire.Request{}, err
+	}
+	body, err := a.fill(t.Body, t.hasJSONBody())
+	if err != nil {
 		return wire.Request{}, err
 	}
 	r := wire.Request{Method: t.Method, URL: target, Header: http.Header{}, Body: []byte(body)}
@@ -142,7 +145,7 @@ func (t *RequestTemplate) Build(e *wire.Environment, a Arguments) (wire.Request,
 	} else if body != "" {
 		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	}
-	err := t.setPage(&r, a.Page)
+	err = t.setPage(&r, a.Page)
 	return r, err
 }
 

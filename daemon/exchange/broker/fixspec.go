@@ -238,5 +238,8 @@ func (a *FIXAnswers) compile(p *Profile) error {
 	}
 	sc := expr.NewRowScope(p.IsOwn)
 	expr.MarkGuards(&a.Unknown, &a.Fill)
-	return cmp.Or(sc.CompileAll(expr.Text, &a.ID, &a.IDOfChange, &a.OrderID), sc.CompileAll(expr.Bool, &a.Rejected, &a.Unknown, &a.Fill, &p.Account.Rejected))
+	if err := sc.CompileAll(expr.Text, &a.ID, &a.IDOfChange, &a.OrderID); err != nil {
+		return err
+	}
+	return sc.CompileAll(expr.Bool, &a.Rejected, &a.Unknown, &a.Fill, &p.Account.Rejected)
 }

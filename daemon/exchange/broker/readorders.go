@@ -272,7 +272,11 @@ func (r *orderReader) evaluate(x *expr.Expression) (v expr.Value, ok bool) {
 }
 
 // fail keeps the first error. err can be nil.
-func (r *orderReader) fail(err error) { r.err = cmp.Or(r.err, err) }
+func (r *orderReader) fail(err error) {
+	if r.err == nil {
+		r.err = err
+	}
+}
 
 // readStake reads from which account the order's stake comes.
 func (r *orderReader) readStake(x *Attributes, f *trade.OrderFacts) {

@@ -2,7 +2,6 @@ package expr
 
 import (
 	"bytes"
-	"cmp"
 	"crypto"
 	"crypto/hmac"
 	_ "crypto/md5"  // LBank signs an MD5 hash, with HMAC-SHA256
@@ -288,9 +287,12 @@ func addNumberOperations(ops map[string]operation) {
 
 func arithmeticOp(compute func(a, b money.Amount) money.Amount, emptyIsZero bool) operation {
 	return operation{params: []Type{Text, Text}, result: Text, run: func(_ *Evaluation, args []Value) (Value, error) {
-		a, errA := parseDecimal(args[0].Bytes)
-		b, errB := parseDecimal(args[1].Bytes)
-		if err := cmp.Or(errA, errB); err != nil {
+		a, err := parseDecimal(args[0].Bytes)
+		if err != nil {
+			return Value{}, err
+		}
+		b, err := parseDecimal(args[1].Bytes)
+		if err != nil {
 			return Value{}, err
 		}
 		if noA, noB := len(args[0].Bytes) == 0, len(args[1].Bytes) == 0; noA && noB || (noA || noB) && !emptyIsZero {
@@ -302,9 +304,12 @@ func arithmeticOp(compute func(a, b money.Amount) money.Amount, emptyIsZero bool
 
 // divide implements the operation divided(a, b). It rounds to 8 decimals. The result is empty if a is empty, or b is empty or 0.
 func divide(_ *Evaluation, args []Value) (Value, error) {
-	a, errA := parseDecimal(args[0].Bytes)
-	b, errB := parseDecimal(args[1].Bytes)
-	if err := cmp.Or(errA, errB); err != nil || len(args[0].Bytes) == 0 || b.IsZero() {
+	a, err := parseDecimal(args[0].Bytes)
+	if err != nil {
+		return Value{}, err
+	}
+	b, err := parseDecimal(args[1].Bytes)
+	if err != nil || len(args[0].Bytes) == 0 || b.IsZero() {
 		return Value{}, err
 	}
 	return textValue(a.Div(b, money.Nearest).String()), nil

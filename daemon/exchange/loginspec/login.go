@@ -3,7 +3,6 @@
 package loginspec
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -89,7 +88,10 @@ func (l *Login) Compile(p *Profile) error {
 	default:
 		err = errors.New("grant must be authorization_code, client_credentials or password")
 	}
-	if err = cmp.Or(err, l.TokenRequest.compile(p)); err != nil || l.Refresh == nil {
+	if err != nil {
+		return err
+	}
+	if err := l.TokenRequest.compile(p); err != nil || l.Refresh == nil {
 		return err
 	}
 	return syntax.Within("refresh", l.Refresh.compile(p))
@@ -126,7 +128,10 @@ func (l *Login) compileOAuth(p *Profile) error {
 	if address, err := url.Parse(l.AuthorizeURL); err != nil || address.Scheme != "https" || !wire.ValidHost(address.Host) {
 		return errors.New("authorize_url must begin with https:// and a host")
 	}
-	return cmp.Or(syntax.Within("redirect_url", CheckRedirectURL(l.RedirectURL)), syntax.Within("token_file", syntax.CheckPlaceholders(l.TokenFile, []string{accessToken, RefreshToken})))
+	if err := syntax.Within("redirect_url", CheckRedirectURL(l.RedirectURL)); err != nil {
+		return err
+	}
+	return syntax.Within("token_file", syntax.CheckPlaceholders(l.TokenFile, []string{accessToken, RefreshToken}))
 }
 
 func (l *Login) checkPassword(p *Profile) error {

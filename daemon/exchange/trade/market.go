@@ -152,8 +152,11 @@ func (m *Market) Check(hosts []string, all map[string]Market) error {
 	if m.Symbol != "" && !strings.Contains(m.Symbol, "{base}") {
 		return errors.New("symbol must contain {base}, as in {base}-{quote}")
 	}
-	if err := m.Ticker.check(hosts); err != nil || m.Ticker.Price == "" {
-		return fmt.Errorf("ticker: %w", cmp.Or(err, errors.New("the setting price is missing")))
+	if err := m.Ticker.check(hosts); err != nil {
+		return fmt.Errorf("ticker: %w", err)
+	}
+	if m.Ticker.Price == "" {
+		return errors.New("ticker: the setting price is missing")
 	}
 	for _, other := range all {
 		if other.Ticker.URL == m.Ticker.URL && (other.Ticker.Body != m.Ticker.Body || other.Ticker.ByName != m.Ticker.ByName) {
@@ -163,8 +166,11 @@ func (m *Market) Check(hosts []string, all map[string]Market) error {
 	if m.Contracts.URL == "" {
 		return nil
 	}
-	if err := m.Contracts.check(hosts); err != nil || m.Contracts.Size == "" {
-		return fmt.Errorf("contracts: %w", cmp.Or(err, errors.New("the setting size is missing")))
+	if err := m.Contracts.check(hosts); err != nil {
+		return fmt.Errorf("contracts: %w", err)
+	}
+	if m.Contracts.Size == "" {
+		return errors.New("contracts: the setting size is missing")
 	}
 	if (m.Contracts.Type == "") != (len(m.Contracts.Linear)+len(m.Contracts.Inverse) == 0) {
 		return errors.New("contracts: type must be set together with linear or inverse")

@@ -2,7 +2,6 @@ package wire
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/base64"
 	"fmt"
 	"mime"
@@ -65,7 +64,10 @@ func (d *Dialect) ParseRequest(r Request) (*Parsed, error) {
 			r.Body, p.isBase64 = decoded, true
 		}
 	}
-	if err := cmp.Or(p.SetMethod(r.Method), p.setURL(r.URL, d)); err != nil {
+	if err := p.SetMethod(r.Method); err != nil {
+		return nil, err
+	}
+	if err := p.setURL(r.URL, d); err != nil {
 		return nil, err
 	}
 	if r.Base != "" && !agentURL().MatchString(r.Base) {
@@ -74,7 +76,13 @@ func (d *Dialect) ParseRequest(r Request) (*Parsed, error) {
 	if err := p.setHeader(r.Header); err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(p.checkHeaderSpellings(d.MethodHeader, d.AccountHeader), p.readMethodHeader(d.MethodHeader), p.setBody(r.Body, d)); err != nil {
+	if err := p.checkHeaderSpellings(d.MethodHeader, d.AccountHeader); err != nil {
+		return nil, err
+	}
+	if err := p.readMethodHeader(d.MethodHeader); err != nil {
+		return nil, err
+	}
+	if err := p.setBody(r.Body, d); err != nil {
 		return nil, err
 	}
 	return p, p.readPayloadHeader(d.PayloadHeader)
