@@ -72,8 +72,11 @@ func (s exposedSecrets) list(ctx context.Context, trail review.Trail) ([]review.
 			}
 			all = append(all, copied...)
 			history, err := credential.ReadHistory(tx, h, s.node.Clock())
-			r, hasSource, sourceErr := rotation.Find(tx, h)
-			if err := cmp.Or(err, sourceErr); err != nil {
+			if err != nil {
+				return nil, err
+			}
+			r, hasSource, err := rotation.Find(tx, h)
+			if err != nil {
 				return nil, err
 			}
 			first, err := history.FirstSeen(tx)
@@ -158,7 +161,10 @@ func (s exposedSecrets) knownTo(ctx context.Context, trail review.Trail) (map[cr
 		mayCompare := now || withSteps && callerHasRead[h]
 		k.hidesChanges = !mayCompare
 	}
-	return known, cmp.Or(err, readersErr)
+	if err != nil {
+		return nil, err
+	}
+	return known, readersErr
 }
 
 // fields returns the state of each field that the identity knows.

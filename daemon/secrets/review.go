@@ -1,7 +1,6 @@
 package secrets
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -38,6 +37,9 @@ func (s Stores) reviewSource(n *feature.Node, consumers *consumer.Tracker, excha
 
 func (s Stores) listForReview(ctx context.Context, namespace identity.Name) (all []review.Secret, _ error) {
 	credentials, err := s.Credentials.List(ctx, namespace)
+	if err != nil {
+		return nil, err
+	}
 	for _, c := range credentials {
 		secret := review.Secret{Resource: policy.Resource{Type: policy.Credential, Namespace: namespace, Name: c.Handle.Name}, Created: c.Active().Created}
 		if c.Profile == "static" {
@@ -45,7 +47,10 @@ func (s Stores) listForReview(ctx context.Context, namespace identity.Name) (all
 		}
 		all = append(all, secret)
 	}
-	keys, keysErr := s.Keys.List(ctx, namespace)
+	keys, err := s.Keys.List(ctx, namespace)
+	if err != nil {
+		return nil, err
+	}
 	for _, k := range keys {
 		active, _ := k.Active()
 		secret := review.Secret{Resource: policy.Resource{Type: policy.Key, Namespace: namespace, Name: k.Name}, Created: active.Created}
@@ -59,7 +64,7 @@ func (s Stores) listForReview(ctx context.Context, namespace identity.Name) (all
 		}
 		all = append(all, secret)
 	}
-	return all, cmp.Or(err, keysErr)
+	return all, nil
 }
 
 func (s Stores) factsForReview(ctx context.Context, of policy.Resource, now time.Time) (facts review.Facts, err error) {

@@ -1,7 +1,6 @@
 package secrets
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -94,8 +93,11 @@ func (s credentialService) explainTakenName(ctx context.Context, wanted vaultori
 		return cause
 	}
 	path, text, err := s.describePath(ctx)
-	if err != nil || path == wanted.FullPath() {
-		return cmp.Or(err, cause)
+	if err != nil {
+		return err
+	}
+	if path == wanted.FullPath() {
+		return cause
 	}
 	taken, advice := AuthorizedCredential(ctx), "choose another name"
 	if names := vaultorigin.Names(wanted.Mount, wanted.Path); wanted.Mount != "" && names[len(names)-1] != taken.Name.String() {

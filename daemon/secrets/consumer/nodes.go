@@ -183,7 +183,10 @@ func (t *Tracker) askMembers(ctx context.Context, q query) (map[string]*queryRes
 // collect makes all members store their reads, and returns the logs whose reads may be missing.
 func (t *Tracker) collect(ctx context.Context) (missing []readLog, err error) {
 	responses, err := t.askMembers(ctx, query{})
-	if err := cmp.Or(err, t.cfg.DB.Barrier(ctx)); err != nil {
+	if err != nil {
+		return nil, err
+	}
+	if err := t.cfg.DB.Barrier(ctx); err != nil {
 		return nil, err
 	}
 	logs, err := kvread.View(ctx, t.cfg.DB, func(tx *kv.Tx) ([]readLog, error) { return kvjson.List[readLog](tx, kv.K(logPrefix)) })

@@ -80,8 +80,14 @@ func (t *Tracker) Status(ctx context.Context, h credential.Handle) (status Statu
 		if err == nil {
 			status.Entries, err = t.List(ctx, h)
 		}
-		after, findErr := t.Versions.Active(ctx, h)
-		switch err := cmp.Or(err, findErr, ctx.Err()); {
+		if err != nil {
+			return Status{}, err
+		}
+		after, err := t.Versions.Active(ctx, h)
+		if err == nil {
+			err = ctx.Err()
+		}
+		switch {
 		case err != nil:
 			return Status{}, err
 		case after.Revision == 0:

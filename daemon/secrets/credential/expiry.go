@@ -103,8 +103,11 @@ func (s *Store) DateOldCertificates(ctx context.Context) error {
 	var old []keystore.Ref
 	err := s.db.View(ctx, func(tx *kv.Tx) error {
 		for entry, err := range keystore.ListAll(tx, Kind) {
-			if err != nil || ctx.Err() != nil {
-				return cmp.Or(err, ctx.Err())
+			if err != nil {
+				return err
+			}
+			if err := ctx.Err(); err != nil {
+				return err
 			}
 			if !missingDate(tx, entry).IsZero() {
 				old = append(old, entry.Ref)
@@ -123,7 +126,10 @@ func (s *Store) DateOldCertificates(ctx context.Context) error {
 				v.CertificateExpires = date
 				return nil
 			})
-			return cmp.Or(err, noteOwnChange(tx, entry))
+			if err != nil {
+				return err
+			}
+			return noteOwnChange(tx, entry)
 		}))
 	}
 	return err

@@ -2,7 +2,6 @@ package credential
 
 import (
 	"bytes"
-	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -40,8 +39,11 @@ func (s *Store) checkSourceFields(tx *kv.Tx, h Handle, given, next Values) error
 	}
 	active, version, err := ActiveValues(tx, h)
 	defer active.Wipe()
-	if err != nil || isUnconfirmed(version) {
-		return cmp.Or(err, errUnconfirmed)
+	if err != nil {
+		return err
+	}
+	if isUnconfirmed(version) {
+		return errUnconfirmed
 	}
 	for _, name := range managed {
 		if _, isGiven := given[name]; isGiven || !bytes.Equal(next[name].Reveal(), active[name].Reveal()) {
@@ -85,10 +87,13 @@ func ActiveValues(tx *kv.Tx, h Handle) (Values, keystore.Version, error) {
 // ReplaceFields adds a version in which fields replace those with some names, and returns its number. The previous version is held
 // until [ReleaseHeld].
 func ReplaceFields(tx *kv.Tx, h Handle, names []string, fields map[string]string, now time.Time) (uint32, error) {
-	values, before, readErr := ActiveValues(tx, h)
+	values, before, err := ActiveValues(tx, h)
 	defer values.Wipe()
+	if err != nil {
+		return 0, err
+	}
 	entry, err := keystore.Get(tx, h.ref())
-	if err := cmp.Or(readErr, err); err != nil {
+	if err != nil {
 		return 0, err
 	}
 	for _, name := range names {
@@ -98,11 +103,14 @@ func ReplaceFields(tx *kv.Tx, h Handle, names []string, fields map[string]string
 	for name, text := range fields {
 		values[name] = keystore.NewSecret([]byte(text))
 	}
-	material, encodeErr := encode(values)
+	material, err := encode(values)
 	defer material.Wipe()
+	if err != nil {
+		return 0, err
+	}
 	inherited := versionInfo{Guesses: guessesAfterRotation(before, names, values)}
 	info, err := describeVersion(tx, &entry, Change{From: lastHeld(entry)}, values, inherited) // a cancellation returns to it
-	if err := cmp.Or(encodeErr, err); err != nil {
+	if err != nil {
 		return 0, err
 	}
 	entry, err = keystore.AddVersion(tx, entry, material, info, now, time.Time{})

@@ -134,7 +134,10 @@ func (s *Store) Put(ctx context.Context, id ID, server engine.Server, password s
 		if old.Address != d.Address {
 			left, err = kvjson.List[User](tx, id.key(userPrefix))
 		}
-		return cmp.Or(err, putDatabase(tx, Database{}, d))
+		if err != nil {
+			return err
+		}
+		return putDatabase(tx, Database{}, d)
 	})
 	left = slices.DeleteFunc(left, func(u User) bool { return !present[u.Name].IsZero() })
 	if err == nil && len(left) > 0 {
@@ -220,16 +223,25 @@ func (s *Store) checkReplacement(tx *kv.Tx, old, d Database) error {
 		return nil
 	}
 	users, err := kvjson.List[User](tx, d.key(userPrefix))
+	if err != nil {
+		return err
+	}
 	if len(users) > 0 {
 		return fmt.Errorf("%w: only %s can end its %d users, so the administrator cannot change", ErrInUse, current.Admin, len(users))
 	}
-	roles, failure := kvjson.List[Role](tx, below(rolePrefix, d.Namespace))
+	roles, err := kvjson.List[Role](tx, below(rolePrefix, d.Namespace))
+	if err != nil {
+		return err
+	}
 	for _, r := range roles {
-		if r.Database == d.Name {
-			err = cmp.Or(err, s.cfg.CheckUnused(tx, r.ID))
+		if r.Database != d.Name {
+			continue
+		}
+		if err := s.cfg.CheckUnused(tx, r.ID); err != nil {
+			return err
 		}
 	}
-	return cmp.Or(err, failure)
+	return nil
 }
 
 // Rotate gives the administrator a random password. The cluster stores it before the server gets it, and keeps the old one until the
@@ -275,7 +287,10 @@ func (s *Store) rotate(ctx context.Context, conn engine.Conn, d Database, passwo
 			d.Password, d.Rotated, d.Schedule = next, s.cfg.Clock(), Schedule{Every: d.Schedule.Every}
 		}
 	})
-	return d, cmp.Or(err, serverError(ErrUnavailable, failure))
+	if err != nil {
+		return d, err
+	}
+	return d, serverError(ErrUnavailable, failure)
 }
 
 // change modifies the stored record of a database, unless its server or administrator has changed.

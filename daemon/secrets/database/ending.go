@@ -174,7 +174,12 @@ func (s *Store) Sweep(ctx context.Context) error {
 			isDue, failure := mustEnd(tx, u, now)
 			if last := s.attempts[u.Name]; now.Sub(last).Abs() < retryAfter {
 				attempts[u.Name] = last
-			} else if err = cmp.Or(err, failure); isDue {
+				continue
+			}
+			if err == nil {
+				err = failure
+			}
+			if isDue {
 				due[u.Database] = append(due[u.Database], u)
 			}
 		}

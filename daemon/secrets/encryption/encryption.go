@@ -175,7 +175,11 @@ func (s *Service) load(tx *kv.Tx, ref VersionRef) (version loadedVersion, err er
 	key, err := s.cfg.Keys.Read(tx, ref.Namespace, ref.Name)
 	if errors.Is(err, keystore.ErrNotFound) {
 		return version, fmt.Errorf("%w: %s/%s", ErrNoKey, ref.Namespace, ref.Name)
-	} else if err = cmp.Or(err, key.CheckEncrypts()); err != nil {
+	}
+	if err != nil {
+		return version, err
+	}
+	if err := key.CheckEncrypts(); err != nil {
 		return version, err
 	}
 	active, _ := key.Active()

@@ -1,7 +1,6 @@
 package encryption
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -99,10 +98,16 @@ func (s *Service) rotateIfDue(ctx context.Context, ref VersionRef) error {
 	}
 	err := s.cfg.DB.View(ctx, func(tx *kv.Tx) error {
 		if count, err := tx.Counter(ref.counter()); count < s.cfg.RotateAfter {
-			return cmp.Or(err, errNotDue)
+			if err == nil {
+				err = errNotDue
+			}
+			return err
 		}
 		key, err := s.cfg.Keys.Read(tx, ref.Namespace, ref.Name)
-		return cmp.Or(err, checkActive(tx, key))
+		if err != nil {
+			return err
+		}
+		return checkActive(tx, key)
 	})
 	if err == nil {
 		err = s.cfg.AuditRotation(ctx, ref.Namespace, ref.Name)

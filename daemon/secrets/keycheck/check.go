@@ -2,7 +2,6 @@
 package keycheck
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -154,11 +153,12 @@ func (c *Checker) CheckDue(ctx context.Context) error {
 		if !c.IsLeader() || ctx.Err() != nil {
 			break
 		}
-		if failed := c.checkIfDue(ctx, h); !errors.Is(failed, ErrNoCheck) && !errors.Is(failed, credential.ErrNotFound) {
-			err = cmp.Or(err, failed)
+		failed := c.checkIfDue(ctx, h)
+		if err == nil && !errors.Is(failed, ErrNoCheck) && !errors.Is(failed, credential.ErrNotFound) {
+			err = failed
 		}
 	}
-	return cmp.Or(err, c.deleteOutdated(ctx))
+	return errors.Join(err, c.deleteOutdated(ctx))
 }
 
 func (c *Checker) checkIfDue(ctx context.Context, h credential.Handle) error {

@@ -1,7 +1,6 @@
 package keycheck
 
 import (
-	"cmp"
 	"context"
 
 	"warder/daemon/core/storage/kvwrite"
@@ -16,9 +15,15 @@ func partition[Record any](ctx context.Context, db *kv.DB, prefix string, keep f
 	err = db.View(ctx, func(tx *kv.Tx) error {
 		kept, others = nil, nil
 		all, err := kvjson.List[Record](tx, kv.K(prefix))
+		if err != nil {
+			return err
+		}
 		for _, record := range all {
 			isKept, failed := keep(record, tx)
-			if err = cmp.Or(err, failed); isKept {
+			if err == nil {
+				err = failed
+			}
+			if isKept {
 				kept = append(kept, record)
 			} else {
 				others = append(others, record)

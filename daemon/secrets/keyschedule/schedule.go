@@ -2,7 +2,6 @@
 package keyschedule
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -98,7 +97,10 @@ func (s *Schedules) Remove(ctx context.Context, key signingkey.Key) (Schedule, e
 	schedule.Active, _ = key.Active()
 	return schedule, s.DB.Update(ctx, func(tx *kv.Tx) error {
 		if found, err := kvjson.Find(tx, schedule.key(), new(Schedule)); !found {
-			return cmp.Or(err, fmt.Errorf("%w: %s/%s", ErrNoSchedule, key.Namespace, key.Name))
+			if err == nil {
+				err = fmt.Errorf("%w: %s/%s", ErrNoSchedule, key.Namespace, key.Name)
+			}
+			return err
 		}
 		tx.Delete(schedule.key())
 		return nil
@@ -111,7 +113,9 @@ func (s *Schedules) List(ctx context.Context) ([]Schedule, error) {
 		all, err := kvjson.List[Schedule](tx, kv.K(schedulePrefix))
 		for i := range all {
 			key, failed := s.Keys.Read(tx, all[i].Namespace, all[i].Name)
-			err = cmp.Or(err, failed)
+			if err == nil {
+				err = failed
+			}
 			if all[i].Active, _ = key.Active(); !all[i].IsDue(all[i].Failure.Time) {
 				all[i].Failure = keycheck.Failure{}
 			}
@@ -128,7 +132,9 @@ func (s *Schedules) RotateDue(ctx context.Context) error {
 	}
 	for _, schedule := range all {
 		if schedule.IsDue(s.SteadyClock()) && s.Clock().Sub(schedule.Failure.Time).Abs() >= retryInterval && ctx.Err() == nil {
-			err = cmp.Or(err, s.rotate(ctx, schedule))
+			if failed := s.rotate(ctx, schedule); err == nil {
+				err = failed
+			}
 		}
 	}
 	return err

@@ -5,7 +5,6 @@
 package rotation
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -254,8 +253,11 @@ func (s *Store) Put(
 // adopt takes the secret's present value as the active one.
 func (r *Record) adopt(tx *kv.Tx) error {
 	secret, err := credential.Read(tx, r.Secret)
-	if err != nil || secret.Profile != credential.Static {
-		return cmp.Or(err, fmt.Errorf("%w: %s is the key of an exchange", errSettings, r.Secret))
+	if err != nil {
+		return err
+	}
+	if secret.Profile != credential.Static {
+		return fmt.Errorf("%w: %s is the key of an exchange", errSettings, r.Secret)
 	}
 	values, active, err := credential.ActiveValues(tx, r.Secret)
 	if err != nil {

@@ -1,7 +1,6 @@
 package signer
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -149,7 +148,9 @@ func KeepRevocations(ctx context.Context, m backup.Merge) error {
 		var dropped []Key
 		for _, k := range slices.Clone(s.Keys) {
 			isNoted, readErr := kvjson.Find(m.Other, droppedKey(k), new(bool))
-			err = cmp.Or(err, readErr)
+			if err == nil {
+				err = readErr
+			}
 			wasDropped := !theirs.hasKey(k) && (isNoted || isSuccessor)
 			if err == nil && wasDropped {
 				m.Report("key "+k.ID+" of signer "+s.String(), "was dropped")
@@ -163,6 +164,9 @@ func KeepRevocations(ctx context.Context, m backup.Merge) error {
 			tx.Delete(s.key())
 			return noteDropped(tx, dropped)
 		}
-		return cmp.Or(noteDropped(tx, dropped), kvjson.Put(tx, s.key(), s))
+		if err := noteDropped(tx, dropped); err != nil {
+			return err
+		}
+		return kvjson.Put(tx, s.key(), s)
 	})
 }

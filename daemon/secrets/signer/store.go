@@ -58,13 +58,19 @@ func list(tx *kv.Tx, namespace identity.Name) (all []*Signer, _ error) {
 		prefix = kv.K(signerPrefix, namespace.String())
 	}
 	restores, err := countRestores(tx)
-	stored, listErr := kvjson.List[Signer](tx, prefix)
+	if err != nil {
+		return nil, err
+	}
+	stored, err := kvjson.List[Signer](tx, prefix)
+	if err != nil {
+		return nil, err
+	}
 	for _, s := range stored {
 		s.restores = restores
 		all = append(all, &s)
 	}
 	slices.SortFunc(all, func(a, b *Signer) int { return cmp.Compare(a.String(), b.String()) })
-	return all, cmp.Or(err, listErr)
+	return all, nil
 }
 
 // Put creates a signer with an active key, or changes its issuer's URL.
@@ -114,7 +120,10 @@ func (st Store) Update(ctx context.Context, id ID, change func(*Signer) error) (
 			return err
 		}
 		backup.Request(tx)
-		return cmp.Or(noteDropped(tx, slices.DeleteFunc(before, s.hasKey)), kvjson.Put(tx, id.key(), s))
+		if err := noteDropped(tx, slices.DeleteFunc(before, s.hasKey)); err != nil {
+			return err
+		}
+		return kvjson.Put(tx, id.key(), s)
 	})
 	return s, err
 }
@@ -123,9 +132,12 @@ func (st Store) Update(ctx context.Context, id ID, change func(*Signer) error) (
 func (st Store) Delete(ctx context.Context, id ID) error {
 	return st.DB.Update(ctx, func(tx *kv.Tx) error {
 		s, err := Read(tx, id)
+		if err != nil {
+			return err
+		}
 		tx.Delete(id.key())
 		backup.Request(tx)
-		return cmp.Or(err, noteDropped(tx, s.Keys))
+		return noteDropped(tx, s.Keys)
 	})
 }
 

@@ -1,7 +1,6 @@
 package signingkey
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/x509"
@@ -106,8 +105,12 @@ func (k *Keys) StoreCertificate(ctx context.Context, key Key, text string, repla
 	text = string(pki.EncodePEM(DER(chain)...))
 	return text, k.db.Update(ctx, func(tx *kv.Tx) error {
 		var old string
-		if found, err := kvjson.Find(tx, certificateKey(key, version.Number), &old); err != nil || found && old != text && !replace {
-			return cmp.Or(err, errCertified)
+		found, err := kvjson.Find(tx, certificateKey(key, version.Number), &old)
+		if err != nil {
+			return err
+		}
+		if found && old != text && !replace {
+			return errCertified
 		}
 		return kvjson.Put(tx, certificateKey(key, version.Number), text)
 	})

@@ -1,7 +1,6 @@
 package signingkey
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/subtle"
@@ -129,7 +128,10 @@ func (k *Keys) SetMinVersion(ctx context.Context, namespace, name identity.Name,
 			return entry, err
 		}
 		key, err := fromEntry(entry)
-		if err = cmp.Or(err, key.CheckEncrypts()); err != nil {
+		if err != nil {
+			return entry, err
+		}
+		if err := key.CheckEncrypts(); err != nil {
 			return entry, err
 		}
 		if newest := key.Newest().Number; number > newest {

@@ -137,7 +137,9 @@ func IsTLSFailure(err error) bool {
 	if _, isRejected := errors.AsType[*tls.CertificateVerificationError](err); isRejected {
 		return true
 	}
-	if errors.As(err, new(x509.UnknownAuthorityError)) || errors.As(err, new(x509.CertificateInvalidError)) { // with VerifyCA
+	_, isUnknownCA := errors.AsType[x509.UnknownAuthorityError](err)
+	_, isInvalid := errors.AsType[x509.CertificateInvalidError](err)
+	if isUnknownCA || isInvalid { // with VerifyCA
 		return true
 	}
 	return err != nil && lacksTLS().MatchString(err.Error())

@@ -3,7 +3,6 @@
 package mysql
 
 import (
-	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -73,7 +72,10 @@ func (Engine) Connect(ctx context.Context, server engine.Server, network engine.
 	}
 	if errors.Is(err, engine.ErrRefused) {
 		const advice = "set a password for the administrator in the server, and give it to warder database put"
-		return nil, cmp.Or(checkAnonymous(ctx, server, network), fmt.Errorf("%w; %s", err, advice))
+		if anonymousErr := checkAnonymous(ctx, server, network); anonymousErr != nil {
+			return nil, anonymousErr
+		}
+		return nil, fmt.Errorf("%w; %s", err, advice)
 	} else if err != nil {
 		return nil, err
 	}
@@ -81,9 +83,12 @@ func (Engine) Connect(ctx context.Context, server engine.Server, network engine.
 	const facts = "SELECT @@version LIKE '%MariaDB%', CONCAT(@@read_only) IN ('0', 'OFF'), " +
 		"SUBSTRING_INDEX(CURRENT_USER(), '@', -1), @@server_id"
 	err = c.session.QueryRowContext(ctx, facts).Scan(&c.isMariaDB, &isWritable, &c.adminHost, &c.serverID)
-	if err != nil || !isWritable { // MySQL would let this administrator change a replica
+	if err == nil && !isWritable { // MySQL would let this administrator change a replica
+		err = fmt.Errorf("%s is read-only; give the address of the primary server to warder database put", server.Address)
+	}
+	if err != nil {
 		c.Close()
-		return nil, cmp.Or(err, fmt.Errorf("%s is read-only; give the address of the primary server to warder database put", server.Address))
+		return nil, err
 	}
 	return c, nil
 }
@@ -177,7 +182,10 @@ func (c *Conn) column(ctx context.Context, query string, arguments ...any) (valu
 		err = rows.Scan(&value)
 		values = append(values, value)
 	}
-	return values, cmp.Or(err, rows.Err())
+	if err == nil {
+		err = rows.Err()
+	}
+	return values, err
 }
 
 // quote returns a name as an identifier. As an account, it has the host '%'.

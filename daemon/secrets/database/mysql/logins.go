@@ -1,7 +1,6 @@
 package mysql
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -45,14 +44,20 @@ func (c *Conn) Logins(ctx context.Context, prefix string) (all map[string]engine
 		name, mark, _ := strings.Cut(event, " ")
 		all[name] = engine.LoginState{CanLogIn: all[name].CanLogIn || !isComplete, IsOwn: true, Mark: mark}
 	}
-	return all, isComplete, cmp.Or(err, c.execute(ctx, c.needsEvent()))
+	if err == nil {
+		err = c.execute(ctx, c.needsEvent())
+	}
+	return all, isComplete, err
 }
 
 // Sessions implements [engine.Logins].
 func (c *Conn) Sessions(ctx context.Context, name string) ([]string, error) {
 	sessions, err := c.column(ctx, "SELECT DISTINCT CONCAT('ID ', id, ' from ', host) FROM "+
 		"information_schema.processlist WHERE user = ?", name)
-	return sessions, cmp.Or(err, c.execute(ctx, needsProcess))
+	if err == nil {
+		err = c.execute(ctx, needsProcess)
+	}
+	return sessions, err
 }
 
 // definedBy lists what runs with the rights of a user.

@@ -71,12 +71,18 @@ func (c *Conn) CheckAdmin(ctx context.Context) (warnings []string, err error) {
 			err, admin)
 	}
 	lacking, err := c.Reconcile(ctx, nil)
-	grants, failure := c.column(ctx, "SHOW GRANTS")
+	if err != nil {
+		return nil, err
+	}
+	grants, err := c.column(ctx, "SHOW GRANTS")
+	if err != nil {
+		return nil, err
+	}
 	if slices.ContainsFunc(grants, superuser().MatchString) {
 		warnings = append(warnings, admin+" is a superuser, so dropping a user breaks its views: give Warder an administrator of its own")
 	}
 	public, _ := c.checkGrants(ctx, ofPublic(grants)) // Obstacles reports the error
-	return slices.Concat(warnings, lacking, public), cmp.Or(err, failure)
+	return slices.Concat(warnings, lacking, public), nil
 }
 
 // CreateTrialUser implements [engine.Users]. It logs in as the user, because the administrator may not see a role's privileges.
@@ -93,7 +99,11 @@ func (c *Conn) CreateTrialUser(ctx context.Context, name, password, role string,
 	if err == nil {
 		warnings, err = c.checkGrants(ctx, grants)
 	}
-	return warnings, cmp.Or(err, c.endSessions(ctx, name, "TRUE"))
+	endErr := c.endSessions(ctx, name, "TRUE") // even if the role is refused
+	if err != nil {
+		return warnings, err
+	}
+	return warnings, endErr
 }
 
 // checkGrants returns an error if lines of SHOW GRANTS would let a user outlast its end.
@@ -107,7 +117,9 @@ func (c *Conn) checkGrants(ctx context.Context, grants []string) (warnings []str
 		if found := grant().FindStringSubmatch(line); found != nil && !onlyReads().MatchString(found[1]) {
 			privileges, schemas := found[1], cmp.Or(strings.ReplaceAll(found[2], "``", "`"), "%")
 			guarded, failure := c.column(ctx, "SELECT 'mysql' LIKE ? OR ? LIKE ?", schemas, c.server.Admin, schemas)
-			err = cmp.Or(err, failure)
+			if err == nil {
+				err = failure
+			}
 			if slices.Contains(guarded, "1") {
 				excess = fmt.Sprintf("%.100s on the schemas %s", privileges, quote(schemas))
 			} else if schedules().MatchString(privileges) {

@@ -1,7 +1,6 @@
 package mysql
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -28,7 +27,10 @@ func (c *Conn) CreateUser(ctx context.Context, name, password, role string, unti
 	if err := c.execute(ctx, "CREATE EVENT "+c.event(name)+schedule(until)+" DO "+body); err != nil {
 		return nil, err
 	}
-	return nil, cmp.Or(c.putUser(ctx, name, password, role), c.checkUnexpired(ctx, name))
+	if err := c.putUser(ctx, name, password, role); err != nil {
+		return nil, err
+	}
+	return nil, c.checkUnexpired(ctx, name)
 }
 
 // Extend implements [engine.Users]. It never unlocks the user, who may just have been revoked.
@@ -37,7 +39,13 @@ func (c *Conn) Extend(ctx context.Context, name string, until time.Time) error {
 	if hasCode(err, codeNoUser, codeNoEvent) { // the first statement only shows whether the user exists
 		return engine.ErrNoUser
 	}
-	return cmp.Or(err, c.enableEvents(ctx), c.checkUnexpired(ctx, name))
+	if err != nil {
+		return err
+	}
+	if err := c.enableEvents(ctx); err != nil {
+		return err
+	}
+	return c.checkUnexpired(ctx, name)
 }
 
 // enableEvents enables the users' events at a promoted replica, which has received them as disabled.
@@ -45,8 +53,8 @@ func (c *Conn) enableEvents(ctx context.Context) error {
 	names, err := c.column(ctx, `SELECT event_name FROM information_schema.events
 		WHERE event_schema = ? AND status LIKE '%SIDE_DISABLED' AND INSTR(event_name, 'warder_') = 1`, c.server.Admin)
 	for _, name := range names {
-		if failure := c.execute(ctx, "ALTER EVENT "+c.event(name)+" ENABLE"); !hasCode(failure, codeNoEvent) {
-			err = cmp.Or(err, failure)
+		if failure := c.execute(ctx, "ALTER EVENT "+c.event(name)+" ENABLE"); err == nil && !hasCode(failure, codeNoEvent) {
+			err = failure
 		}
 	}
 	return err
@@ -70,7 +78,10 @@ func (c *Conn) Users(ctx context.Context, prefix string) (map[string]time.Time, 
 		name, at, _ := strings.Cut(event, " ")
 		users[name], _ = time.Parse(time.DateTime, at) // the store repairs a wrong time
 	}
-	return users, cmp.Or(err, c.execute(ctx, c.needsEvent()))
+	if err == nil {
+		err = c.execute(ctx, c.needsEvent())
+	}
+	return users, err
 }
 
 // Reconcile implements [engine.Users]. Roles have no settings here, so it only makes sure that users expire.
@@ -110,7 +121,12 @@ func (c *Conn) putUser(ctx context.Context, name, password, role string) error {
 
 // Lock implements [engine.Users]. An expired password would not do, because the user could set a new one.
 func (c *Conn) Lock(ctx context.Context, name string) error {
-	return cmp.Or(c.execute(ctx, "ALTER USER IF EXISTS "+quote(name)+" ACCOUNT LOCK"), c.endSessions(ctx, name, "TRUE"))
+	lockErr := c.execute(ctx, "ALTER USER IF EXISTS "+quote(name)+" ACCOUNT LOCK")
+	endErr := c.endSessions(ctx, name, "TRUE") // even if the account is not locked
+	if lockErr != nil {
+		return lockErr
+	}
+	return endErr
 }
 
 // Drop implements [engine.Users]. MySQL needs the definer of a view, routine or trigger, so that account stays, disabled.
@@ -119,8 +135,12 @@ func (c *Conn) Drop(ctx context.Context, name, _ string) error {
 	if hasCode(err, codeIsDefiner) {
 		err = c.DisableLogin(ctx, name)
 	}
-	if err := cmp.Or(err, c.endSessions(ctx, name, "TRUE")); err != nil {
+	endErr := c.endSessions(ctx, name, "TRUE") // even if the account remains
+	if err != nil {
 		return err
+	}
+	if endErr != nil {
+		return endErr
 	}
 	return c.execute(ctx, "DROP EVENT IF EXISTS "+c.event(name))
 }
@@ -128,7 +148,10 @@ func (c *Conn) Drop(ctx context.Context, name, _ string) error {
 // Connected implements [engine.Users].
 func (c *Conn) Connected(ctx context.Context) ([]string, error) {
 	users, err := c.column(ctx, "SELECT DISTINCT user FROM information_schema.processlist")
-	return users, cmp.Or(err, c.execute(ctx, needsProcess))
+	if err == nil {
+		err = c.execute(ctx, needsProcess)
+	}
+	return users, err
 }
 
 // TakeOver marks the session with a lock of its own, and then ends the administrator's other sessions with such a mark. If all shared
@@ -157,6 +180,9 @@ func (c *Conn) endSessions(ctx context.Context, user, condition string, argument
 				return false, fmt.Errorf("cannot end a session, which needs CONNECTION_ADMIN, or EXECUTE on mysql.rds_kill or az_kill: %w", err)
 			}
 		}
-		return len(ids) == 0, cmp.Or(err, c.execute(ctx, needsProcess))
+		if err == nil {
+			err = c.execute(ctx, needsProcess)
+		}
+		return len(ids) == 0, err
 	})
 }

@@ -1,7 +1,6 @@
 package postgres
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -44,7 +43,10 @@ func (c *Conn) DisableLogin(ctx context.Context, name string) error {
 	if err == nil || hasCode(err, codeUndefined) {
 		err = c.endSessions(ctx, c.pg, name) // a login that was under way during Lock is visible by now
 	}
-	return cmp.Or(locking, err)
+	if locking != nil {
+		return locking
+	}
+	return err
 }
 
 // Logins implements [engine.Logins].
