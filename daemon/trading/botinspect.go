@@ -1,7 +1,6 @@
 package trading
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -62,9 +61,14 @@ func (s botService) InspectBot(ctx context.Context, request *warderv1.InspectBot
 			response.Halts = append(response.Halts, fromHalt(h))
 		}
 	}
-	err = cmp.Or(s.addOtherCredentials(ctx, response, b), b.LoadLimits(ctx, s.controls))
+	if err := s.addOtherCredentials(ctx, response, b); err != nil {
+		return nil, err
+	}
+	if err := b.LoadLimits(ctx, s.controls); err != nil {
+		return nil, err
+	}
 	response.Controls = bot.Controls(profile, b.Markets())
-	return response, err
+	return response, nil
 }
 
 func fromAtRisk(r risk.AtRisk) (*warderv1.BotBounds, *warderv1.OwnersCoinsAtRisk) {

@@ -126,7 +126,10 @@ func (f Filter) names(rows []expr.Row, nameOf func(expr.Row) (accountspec.OrderN
 	seen := map[orderKey]bool{}
 	for _, row := range rows {
 		name, failed := nameOf(row)
-		if err = cmp.Or(err, failed); failed != nil || name.IsSkipped || seen[keyOf(name)] || !f.hasSymbol(name.Symbol) || !f.hasKind(name.Kind) {
+		if err == nil {
+			err = failed
+		}
+		if failed != nil || name.IsSkipped || seen[keyOf(name)] || !f.hasSymbol(name.Symbol) || !f.hasKind(name.Kind) {
 			continue
 		}
 		seen[keyOf(name)] = name.ID != ""
@@ -280,12 +283,25 @@ func firstFailure(errs []error) error {
 	return slicesx.First(errs, func(err error) bool { return err != nil && !errors.Is(err, ErrNoAccess) })
 }
 
+// firstError returns the first error of requests that ran in parallel.
+func firstError(errs []error) error {
+	return slicesx.First(errs, func(err error) bool { return err != nil })
+}
+
+// failureOf returns the first error that is not ErrNoAccess. ErrNoAccess is a failure only if every request ended with it.
+func failureOf(errs []error) error {
+	if err := firstFailure(errs); err != nil {
+		return err
+	}
+	return noAccessAtAll(errs)
+}
+
 // noAccessAtAll returns the first error if all are ErrNoAccess. Some brokers answer an invalid key in the same way as a key without a right.
 func noAccessAtAll(errs []error) error {
 	if slices.ContainsFunc(errs, func(err error) bool { return !errors.Is(err, ErrNoAccess) }) {
 		return nil
 	}
-	return cmp.Or(errs...)
+	return firstError(errs)
 }
 
 // where returns pointers to the specs that keep selects.

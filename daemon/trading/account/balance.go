@@ -1,7 +1,6 @@
 package account
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,9 +25,12 @@ func (c Client) Positions(ctx context.Context, f Filter) ([]trade.Position, erro
 				return nil, err
 			}
 		}
-		rows, readErr := c.readEach(ctx, &s.Request, symbols)
+		rows, err := c.readEach(ctx, &s.Request, symbols)
+		if err != nil {
+			return nil, err
+		}
 		names, err := f.names(rows, s.NameOf)
-		if err = cmp.Or(readErr, err); err != nil {
+		if err != nil {
 			return nil, err
 		}
 		return readAll(names, s.Read)

@@ -1,7 +1,6 @@
 package account
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -130,7 +129,10 @@ func (w *canceller) cancel(ctx context.Context, open []accountspec.OrderName, is
 	for _, answer := range answers {
 		w.cancelled, w.lastAnswer = append(w.cancelled, answer.orders...), Excerpt(answer.body)
 	}
-	return cmp.Or(cmp.Or(errs...), unsafe)
+	if err := firstError(errs); err != nil {
+		return err
+	}
+	return unsafe
 }
 
 // requests prefers the one request for all symbols, because many single requests can use up the rate limit.

@@ -1,7 +1,6 @@
 package account
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -94,12 +93,17 @@ func (c ClosingClient) heldIn(ctx context.Context, s *accountspec.ClosingPositio
 	names, err := Filter{Kinds: f.Kinds}.names(rows, s.NameOf)
 	for _, name := range names {
 		position, failed := s.Read(name)
-		err = cmp.Or(err, failed)
+		if err == nil {
+			err = failed
+		}
 		if !position.Qty.IsZero() {
 			held = append(held, Held{position, s.Wallet, position.Side == "buy" && s.MayBeCollateral(name), name})
 		}
 	}
-	return held, cmp.Or(readErr, err)
+	if readErr != nil {
+		return held, readErr
+	}
+	return held, err
 }
 
 // withSymbols gives each balance the first symbol for which the profile does not skip it. With two, the same coins would be sold twice.
@@ -182,17 +186,26 @@ func (c ClosingClient) cancelIn(ctx context.Context, l *accountspec.OrderListSpe
 	for attempt := range maxUnchanged + 1 {
 		failure = c.sendCancellations(ctx, l, left, listed)
 		again, err := c.openOf(ctx, l, f)
-		if failure = cmp.Or(failure, err); err == nil {
+		if failure == nil {
+			failure = err
+		}
+		if err == nil {
 			listed, left = again, slices.DeleteFunc(left, func(o Open) bool { return !slices.ContainsFunc(again, o.Is) })
 		}
 		if len(left) == 0 {
 			return nil, nil
 		}
 		if wait.Sleep(ctx, time.Duration(attempt)*unchangedPause) != nil {
-			return left, fmt.Errorf("an order for %s may still be open: %w", left[0].Symbol, cmp.Or(failure, ctx.Err()))
+			if failure == nil {
+				failure = ctx.Err()
+			}
+			return left, fmt.Errorf("an order for %s may still be open: %w", left[0].Symbol, failure)
 		}
 	}
-	return left, fmt.Errorf("an order for %s is still open: %w", left[0].Symbol, cmp.Or(failure, errors.New("the exchange keeps listing it")))
+	if failure == nil {
+		failure = errors.New("the exchange keeps listing it")
+	}
+	return left, fmt.Errorf("an order for %s is still open: %w", left[0].Symbol, failure)
 }
 
 // sendCancellations sends one round of requests. It uses a request for a whole symbol only if listed shows that the symbol has no other order.
@@ -212,12 +225,18 @@ func (c ClosingClient) sendCancellations(ctx context.Context, l *accountspec.Ord
 	}
 	if len(names) > 0 {
 		more, unsafe := l.Cancellations(c.environment(), names, c.Clock())
-		requests, err = append(requests, more...), cmp.Or(err, unsafe)
+		requests = append(requests, more...)
+		if err == nil {
+			err = unsafe
+		}
 	}
 	_, errs := inParallel(requests, maxConcurrent, func(r accountspec.Cancellation) ([]struct{}, error) {
 		return nil, c.sendCancellation(ctx, r.Request, r.Arguments)
 	})
-	return cmp.Or(cmp.Or(errs...), err)
+	if sendErr := firstError(errs); sendErr != nil {
+		return sendErr
+	}
+	return err
 }
 
 func (c ClosingClient) sendCancellation(ctx context.Context, request *accountspec.RequestTemplate, a accountspec.Arguments) error {

@@ -1,7 +1,6 @@
 package account
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -54,7 +53,7 @@ func (c Client) readHistories(ctx context.Context, f Filter, symbols []string, s
 	orders, errs := inParallel(histories, maxConcurrent, func(h history) ([]trade.ListedOrder, error) {
 		return c.readHistory(ctx, h.list, h.query, symbols, since)
 	})
-	return withoutRepeated(orders), cmp.Or(firstFailure(errs), noAccessAtAll(errs))
+	return withoutRepeated(orders), failureOf(errs)
 }
 
 // readHistory returns the orders of one query. With an error, it returns those that it could read.
@@ -82,11 +81,17 @@ func (c Client) readHistory(ctx context.Context, l *accountspec.OrderListSpec, q
 	for _, name := range names {
 		order, failed := l.Read(name)
 		// Some brokers state only whole seconds.
-		if err = cmp.Or(err, failed); failed == nil && (order.Created.IsZero() || !order.Created.Before(since.Truncate(time.Second))) {
+		if err == nil {
+			err = failed
+		}
+		if failed == nil && (order.Created.IsZero() || !order.Created.Before(since.Truncate(time.Second))) {
 			orders = append(orders, order)
 		}
 	}
-	return orders, cmp.Or(firstFailure(errs), err, noAccessAtAll(errs))
+	if firstFailure(errs) == nil && err != nil {
+		return orders, err
+	}
+	return orders, failureOf(errs)
 }
 
 // Outflows returns the withdrawals since a time, and the transfers out of the accounts that [Client.Equity] adds. An outflow without a time can
@@ -116,7 +121,10 @@ func (c Client) readOutflows(ctx context.Context, since time.Time, equities []*a
 	outflows, errs := inParallel(specs, maxConcurrent, func(s *accountspec.FlowSpec) ([]trade.Outflow, error) {
 		rows, readErr := c.read(ctx, &s.Request, arguments)
 		outflows, err := s.ReadOutflows(rows, arguments)
-		return outflows, cmp.Or(readErr, err)
+		if readErr != nil {
+			return outflows, readErr
+		}
+		return outflows, err
 	})
 	seen := map[[2]string]bool{}
 	return slices.DeleteFunc(outflows, func(o trade.Outflow) bool { // a row can move to the next page while Warder reads
@@ -124,7 +132,7 @@ func (c Client) readOutflows(ctx context.Context, since time.Time, equities []*a
 		isRepeated := seen[key]
 		seen[key] = true
 		return isRepeated
-	}), cmp.Or(firstFailure(errs), noAccessAtAll(errs))
+	}), failureOf(errs)
 }
 
 // Keys returns all API keys of the account. The error is [ErrUnsupported] if the broker does not list them, and [ErrNoAccess] if this key may

@@ -228,7 +228,11 @@ func (x *ruledAccount) compare(r engine.Rules) (refusals int) {
 		x.t.Fatalf("%+v: reading the rules: %v", r, unread)
 	}
 	agree := func(o accountspec.Candidate, isPlaced bool, answer any) {
-		if objection := cmp.Or(unread, lot.Check(o, amountOf(x.last))); isPlaced != (objection == nil) && !r.IsUnlisted {
+		objection := unread
+		if objection == nil {
+			objection = lot.Check(o, amountOf(x.last))
+		}
+		if isPlaced != (objection == nil) && !r.IsUnlisted {
 			x.t.Errorf("%+v, %+v: the profile says %v, and the exchange %v", r, o, objection, answer)
 		}
 	}

@@ -1,7 +1,6 @@
 package account
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -61,7 +60,7 @@ func (c Client) openOrders(ctx context.Context, f Filter, rounds ...bool) ([]tra
 
 // completeOrders returns the orders of several lists, or an error if one of the lists is missing.
 func completeOrders(orders []trade.ListedOrder, errs []error) ([]trade.ListedOrder, error) {
-	if err := cmp.Or(firstFailure(errs), noAccessAtAll(errs)); err != nil {
+	if err := failureOf(errs); err != nil {
 		return nil, err
 	}
 	return withoutRepeated(orders), nil
@@ -92,7 +91,13 @@ func (c Client) openIn(ctx context.Context, l *accountspec.OrderListSpec, f Filt
 	symbols, symbolsErr := c.symbolsToList(ctx, l, f)
 	rows, readErr := c.readEach(ctx, &l.Open, symbols)
 	names, err := f.names(rows, l.NameOf)
-	return names, cmp.Or(symbolsErr, readErr, err)
+	if symbolsErr != nil {
+		return names, symbolsErr
+	}
+	if readErr != nil {
+		return names, readErr
+	}
+	return names, err
 }
 
 // readOpenBySymbol reads only the selected symbols of a list, if that costs less and misses nothing. After a failure, the whole list decides.
@@ -126,7 +131,10 @@ func (c Client) symbolsToList(ctx context.Context, l *accountspec.OrderListSpec,
 	}
 	rows, readErr := c.read(ctx, l.Symbols, accountspec.Arguments{})
 	names, err := Filter{Symbols: f.Symbols, HasSymbol: f.HasSymbol}.names(rows, l.NameOf)
-	return symbolsOf(names), cmp.Or(readErr, err)
+	if readErr != nil {
+		return symbolsOf(names), readErr
+	}
+	return symbolsOf(names), err
 }
 
 // symbolsOf returns the symbols of some orders, sorted and each once.
@@ -194,7 +202,15 @@ func (c Client) LookUp(ctx context.Context, list, symbol, id string) (trade.List
 			}
 		}
 	}
-	return trade.ListedOrder{}, cmp.Or(firstFailure([]error{failure}), notFound, failure, c.unsupported("look up an order"))
+	switch {
+	case failure != nil && !errors.Is(failure, ErrNoAccess):
+		return trade.ListedOrder{}, failure
+	case notFound != nil:
+		return trade.ListedOrder{}, notFound
+	case failure != nil:
+		return trade.ListedOrder{}, failure
+	}
+	return trade.ListedOrder{}, c.unsupported("look up an order")
 }
 
 func (c Client) lookUpWith(ctx context.Context, l *accountspec.OrderListSpec, q *accountspec.Query, a accountspec.Arguments) (trade.ListedOrder, error) {
@@ -206,7 +222,13 @@ func (c Client) lookUpWith(ctx context.Context, l *accountspec.OrderListSpec, q 
 	if len(names) > 0 && q.PerOrder() {
 		err = fmt.Errorf("the exchange has answered with another order than %s", a.ID)
 	}
-	return trade.ListedOrder{}, cmp.Or(readErr, err, fmt.Errorf("%w %s", ErrNotFound, a.ID))
+	if readErr != nil {
+		return trade.ListedOrder{}, readErr
+	}
+	if err != nil {
+		return trade.ListedOrder{}, err
+	}
+	return trade.ListedOrder{}, fmt.Errorf("%w %s", ErrNotFound, a.ID)
 }
 
 // withFees reads the fees of an order, if the broker reports them apart.
@@ -234,9 +256,12 @@ func (c Client) Recent(ctx context.Context, list, symbol string, since time.Time
 		return nil, c.unsupported("list ended orders")
 	}
 	orders, errs := inParallel(lists, len(lists), func(l *accountspec.OrderListSpec) ([]trade.ListedOrder, error) {
-		rows, readErr := c.read(ctx, l.Recent, accountspec.Arguments{Symbol: symbol, Since: since})
+		rows, err := c.read(ctx, l.Recent, accountspec.Arguments{Symbol: symbol, Since: since})
+		if err != nil {
+			return nil, err
+		}
 		names, err := f.names(rows, l.NameOf)
-		if err = cmp.Or(readErr, err); err != nil {
+		if err != nil {
 			return nil, err
 		}
 		return readAll(names, l.Read)

@@ -1,7 +1,6 @@
 package account
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -45,5 +44,5 @@ func (c Client) CheckTimers(ctx context.Context, timers []accountspec.Timer) err
 		}
 		return none, err
 	})
-	return cmp.Or(errs...)
+	return firstError(errs)
 }

@@ -200,7 +200,10 @@ func (c *Checker) steps(listings []listing) (steps []checkStep) {
 	}
 	add("account ID", 0, "Warder does not notice a new key of another account", func(ctx context.Context) error {
 		id, err := client.AccountID(ctx)
-		return cmp.Or(err, map[bool]error{true: account.ErrUnsupported}[id == ""])
+		if err == nil && id == "" {
+			return account.ErrUnsupported
+		}
+		return err
 	})
 	add("withdrawals", 0, "Warder cannot report withdrawals", func(ctx context.Context) error { return ignoreResult(client.Outflows(ctx, since)) })
 	return steps

@@ -122,7 +122,9 @@ func findPrice(ctx context.Context, prices *market.Prices, listings []listing) (
 		if err == nil {
 			return l, price, nil
 		}
-		first = cmp.Or(first, err)
+		if first == nil {
+			first = err
+		}
 	}
 	return listing{}, money.Amount{}, errors.Join(first, ctx.Err())
 }
@@ -144,7 +146,9 @@ func CheckSymbolsWithoutKey(ctx context.Context, site Site, symbols []string, ma
 		if needsKey.Load() || err == nil && (first == nil || len(unchecked) == 0) {
 			return nil
 		}
-		first = cmp.Or(first, err)
+		if first == nil {
+			first = err
+		}
 	}
 	return first
 }

@@ -60,7 +60,11 @@ func (c *Checker) TryOrder(ctx context.Context, tester Tester, wanted string) (T
 	c.list.run("test order", 0, func(i *Item) {
 		preparing, cancel := context.WithTimeout(ctx, stepTimeout)
 		defer cancel()
-		if err := cmp.Or(t.prepare(preparing, wanted), ctx.Err()); err != nil {
+		err := t.prepare(preparing, wanted)
+		if err == nil {
+			err = ctx.Err()
+		}
+		if err != nil {
 			i.set(Failed, "nothing was placed: %v", err)
 		} else {
 			t.place(lasting, tester, i)
@@ -261,7 +265,10 @@ func (t *trial) takeBack(ctx context.Context, i *Item) {
 		if t.result.ID != "" && !mayLag {
 			ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 			err := t.after.CancelTestOrder(ctx, t.in.market, t.in.name, t.result.ID)
-			p.isCancelled, p.uncancelled = p.isCancelled || err == nil, cmp.Or(p.uncancelled, err)
+			p.isCancelled = p.isCancelled || err == nil
+			if p.uncancelled == nil {
+				p.uncancelled = err
+			}
 			cancel()
 		}
 		_ = wait.Sleep(ctx, wait.Backoff{First: firstPause, Max: 8 * firstPause}.Delay(round)) // the loop checks ctx
@@ -275,7 +282,10 @@ func (t *trial) findOpen(ctx context.Context, p *progress) (isGone bool) {
 	defer cancel()
 	open, err := t.after.PlainOrders(ctx, t.filter())
 	at := slices.IndexFunc(open, func(o trade.ListedOrder) bool { return t.order.Is(o) || t.result.ID != "" && o.ID == t.result.ID })
-	if p.unread = cmp.Or(p.unread, err); at >= 0 {
+	if p.unread == nil {
+		p.unread = err
+	}
+	if at >= 0 {
 		t.result.ID, p.wasListed, p.filled = open[at].ID, true, money.Max(p.filled, open[at].Filled)
 	}
 	return err == nil && at < 0
@@ -320,15 +330,24 @@ func (t *trial) report(p *progress, i *Item) {
 		i.set(Failed, "the exchange has not listed %s for %s, so it probably has not got it; if it appears, %s", name, cancelTimeout, next)
 	case !p.hasEnded:
 		t.result.State = MayBeOpen
-		i.set(Failed, "%s MAY BE OPEN or filled (%v); %s", name, cmp.Or(p.uncancelled, p.unread, errors.New("the exchange keeps listing it")), next)
+		cause := p.uncancelled
+		if cause == nil {
+			cause = p.unread
+		}
+		if cause == nil {
+			cause = errors.New("the exchange keeps listing it")
+		}
+		i.set(Failed, "%s MAY BE OPEN or filled (%v); %s", name, cause, next)
 	case !p.filled.IsZero():
 		t.result.State = MayBeFilled
 		i.set(Failed, "%s has ended, but %s were filled; the bot knows nothing of them, so sell them at the exchange", name, p.filled)
 	case !p.isCancelled && !p.isFillKnown:
 		t.result.State = MayBeFilled
 		i.set(Failed, "%s has ended without a confirmed cancellation (%v); look at the exchange whether it was filled", name, p.uncancelled)
-	case p.failedLookup != nil || p.unread != nil && !p.wasListed:
-		i.set(Failed, "the order is cancelled, but Warder could not read it: %v", cmp.Or(p.failedLookup, p.unread))
+	case p.failedLookup != nil:
+		i.set(Failed, "the order is cancelled, but Warder could not read it: %v", p.failedLookup)
+	case p.unread != nil && !p.wasListed:
+		i.set(Failed, "the order is cancelled, but Warder could not read it: %v", p.unread)
 	case !p.wasListed:
 		i.set(Warning, "the order is cancelled, but the exchange has never listed it as open")
 	default:

@@ -429,7 +429,11 @@ func (c *coins) judge() {
 		c.Outcome = Unknown
 	case c.holding.HasOrders() && (!c.isDust(c.Left.Sub(c.stuck)) || c.holding.HasPurchases()):
 		c.Outcome = Unknown
-		c.notef("an order of the bot may still be filled: %v", cmp.Or(c.holding.Unread, errors.New("the exchange has not confirmed its end")))
+		cause := c.holding.Unread
+		if cause == nil {
+			cause = errors.New("the exchange has not confirmed its end")
+		}
+		c.notef("an order of the bot may still be filled: %v", cause)
 	case c.Left.IsZero():
 		c.Outcome = Closed
 	case c.isDust(c.Left):

@@ -90,7 +90,10 @@ func (r *entriesRun) cancelEntries(ctx context.Context) error {
 		isBid := func(o account.Open) bool {
 			return o.Kind == trade.Spot && o.Side == book.Buy && known.IsBotsOrder(&o.ListedOrder) && precedesHalt(o)
 		}
-		entries, unread = append(entries, filter(listed, isBid)...), cmp.Or(unread, err)
+		entries = append(entries, filter(listed, isBid)...)
+		if unread == nil {
+			unread = err
+		}
 	}
 	var err error
 	for len(entries) > 0 && err == nil && !r.isResumed() { // a stop can be due once its entry is cancelled
@@ -101,7 +104,13 @@ func (r *entriesRun) cancelEntries(ctx context.Context) error {
 		last, _ := r.cfg.Controls.Accounts.Price(ctx, r.Credential, stop.Market, stop.Symbol) // without one, its direction can be unknown
 		r.cancelledStops = append(r.cancelledStops, r.classify(ctx, stop, last))
 	}
-	return cmp.Or(err, unread, w.unread)
+	if err != nil {
+		return err
+	}
+	if unread != nil {
+		return unread
+	}
+	return w.unread
 }
 
 // dueEntries returns the open orders that may be cancelled now. A stop waits anew for its position when its entry may have been filled.

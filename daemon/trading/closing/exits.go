@@ -168,7 +168,10 @@ func (r *run) lostStop(i *Item, e *exits, isRetried bool) LostStop {
 // noteExits says what has become of each exit.
 func (e *exits) noteExits(i *Item) {
 	for _, x := range e.all {
-		name, why := "the take-profit at "+x.at, cmp.Or(x.err, errors.New("the exchange has not confirmed its state"))
+		name, why := "the take-profit at "+x.at, x.err
+		if why == nil {
+			why = errors.New("the exchange has not confirmed its state")
+		}
 		switch {
 		case x.isTrailing:
 			name = "the trailing stop"

@@ -61,7 +61,7 @@ func (w *positionsRun) findLate(ctx context.Context, exits []account.Open) (mayB
 	ledger, times := w.cfg.Controls.Accounts.Ledger(), snapshot.TimesAt(w.account.Profile)
 	isCounted := w.limits.limitPositions() && !w.cfg.Controls.Rules.Outage().IsSeparated()
 	status, err := ledger.Status(ctx, w.Credential, isCounted)
-	isCounted = isCounted && cmp.Or(err, status.Unread) == nil
+	isCounted = isCounted && err == nil && status.Unread == nil
 	now, current := w.cfg.Clock(), ledger.Book(w.Credential)
 	entries, age := fills(current.LateEntries(times, now)), times.Lag
 	for i, o := range entries {

@@ -302,7 +302,10 @@ func (w *positionsRun) cancelRest(ctx context.Context) error {
 	if err != nil && sleep(ctx, rateWindow) { // the earlier readings can have used up the broker's rate
 		orders, err = w.openOrders(ctx)
 	}
-	return cmp.Or(w.cancel(ctx, w.withoutExits(ctx, orders)), err)
+	if cancelErr := w.cancel(ctx, w.withoutExits(ctx, orders)); cancelErr != nil {
+		return cancelErr
+	}
+	return err
 }
 
 func (w *positionsRun) withoutExits(ctx context.Context, orders []account.Open) []account.Open {

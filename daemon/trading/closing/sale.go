@@ -1,7 +1,6 @@
 package closing
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -52,7 +51,10 @@ func (c *coins) sell(ctx context.Context, most money.Amount) {
 		}
 		if placed.Order == nil && !isRefused(placed) {
 			c.InDoubt = qty
-			c.notef("the sale of %s may have been executed: %v", qty, cmp.Or(err, errors.New("the exchange has accepted it, and does not describe it")))
+			if err == nil {
+				err = errors.New("the exchange has accepted it, and does not describe it")
+			}
+			c.notef("the sale of %s may have been executed: %v", qty, err)
 			break
 		}
 		if err != nil {
@@ -104,7 +106,9 @@ func (c *coins) protect(ctx context.Context, mustReview bool) {
 			c.release()
 			return
 		}
-		c.failure = cmp.Or(c.failure, firstFailure)
+		if c.failure == nil {
+			c.failure = firstFailure
+		}
 		if c.isDust(c.remainder().lacking(true)) { // the stops that are back cover the rest
 			c.remainder().putBack(ctx, true)
 		}
@@ -158,7 +162,7 @@ func (c *coins) remainder() *remainder {
 func (c *coins) place(ctx context.Context, call broker.LeasedCall, follow bool) (s risk.Settlement, err error) {
 	facts, sent := call.Orders()[0], c.cfg.Clock()
 	ticket, err := c.cfg.Controls.Accounts.ReserveClosingSale(ctx, c.Credential, c.Owner, &facts, c.takesRest)
-	if errors.As(err, new(*book.NotOwnError)) {
+	if _, ok := errors.AsType[*book.NotOwnError](err); ok {
 		return s, errors.New("other orders may sell the same coins")
 	} else if err != nil {
 		c.cfg.Logger.ErrorContext(ctx, "cannot store a closing sale", "credential", c.Credential, "error", err)

@@ -62,7 +62,8 @@ func (e *unapprovedError) isCoveredBy(r approval.Request) bool {
 // bot's next step, and the request's hash. It returns any other refusal unchanged.
 func (g *Gate) Ask(ctx context.Context, refusal error) (hash string, explained error) {
 	e, isUnapproved := errors.AsType[*unapprovedError](refusal)
-	if !isUnapproved || errors.As(refusal, new(risk.PassingError)) { // the order may yet prove to be an exit
+	_, isPassing := errors.AsType[risk.PassingError](refusal)
+	if !isUnapproved || isPassing { // the order may yet prove to be an exit
 		return "", refusal
 	}
 	entry := approval.Entry{

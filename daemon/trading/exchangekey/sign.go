@@ -1,7 +1,6 @@
 package exchangekey
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"time"
@@ -36,7 +35,10 @@ func (s *Store) Sign(ctx context.Context, h credential.Handle, call *broker.Call
 		return Signed{}, err
 	}
 	signed, err := call.Sign(active.fields, now)
-	if err = cmp.Or(err, active.Check(call)); err != nil {
+	if err != nil {
+		return Signed{}, h.WrapError(err)
+	}
+	if err := active.Check(call); err != nil {
 		return Signed{}, h.WrapError(err)
 	}
 	return Signed{Request: signed, Version: active.version}, nil

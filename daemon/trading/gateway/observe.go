@@ -103,7 +103,8 @@ func (o *order) observe(result *Result) {
 		IsInDoubt: o.isInDoubt, Verdict: o.verdict, IsOwn: o.entry == o.own, IsCanceled: result.Reason == "canceled",
 	}
 	observed.IsCancellation = observed.Purpose != 0 && cancels(call)
-	if o.followSequence(&observed, call) || errors.As(result.Err, new(risk.KeptPositionError)) {
+	_, keepsPosition := errors.AsType[risk.KeptPositionError](result.Err)
+	if o.followSequence(&observed, call) || keepsPosition {
 		observed.Purpose = ToExit
 	}
 	if observed.Purpose != 0 {
@@ -112,10 +113,14 @@ func (o *order) observe(result *Result) {
 	if result.Err == nil {
 		observed.Cut = o.reservation.Cut(&o.settlement)
 	}
-	refusal := cmp.Or(result.Err, observed.Cut)
+	refusal := result.Err
+	if refusal == nil {
+		refusal = observed.Cut
+	}
 	if refusal != nil {
 		_, observed.Explanation = o.cfg.Explain(refusal)
-		observed.IsCorrectable = IsModel(o.caller.Groups) && errors.As(result.Err, new(risk.ExcessSaleError))
+		_, isExcessSale := errors.AsType[risk.ExcessSaleError](result.Err)
+		observed.IsCorrectable = IsModel(o.caller.Groups) && isExcessSale
 		observed.LimitRevision = o.cfg.Risk.Rules.LimitRevision(o.credential, o.sender)
 	}
 	if refusal != nil || o.isInDoubt {

@@ -1,7 +1,6 @@
 package gateway
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -95,7 +94,10 @@ func (o *order) run(ctx context.Context, evidence access.Evidence) Result {
 	if o.entry != o.own && o.cfg.NoteBot != nil {
 		o.cfg.NoteBot(o.credential)
 	}
-	if err := cmp.Or(o.checkLeader(ctx, o.call), o.checkRateLimit()); err != nil {
+	if err := o.checkLeader(ctx, o.call); err != nil {
+		return o.refused(decision.Refuse(ctx, "", err))
+	}
+	if err := o.checkRateLimit(); err != nil {
 		return o.refused(decision.Refuse(ctx, "", err))
 	}
 
@@ -126,7 +128,12 @@ func (o *order) run(ctx context.Context, evidence access.Evidence) Result {
 	o.grant = grant
 	var result Result
 	if hasNonce {
-		result = o.sendInTurn(ctx, o.nonceUser(grant.Caller()), func() error { return cmp.Or(grant.Reauthorize(ctx), o.recheckHalts(ctx)) })
+		result = o.sendInTurn(ctx, o.nonceUser(grant.Caller()), func() error {
+			if err := grant.Reauthorize(ctx); err != nil {
+				return err
+			}
+			return o.recheckHalts(ctx)
+		})
 	} else {
 		result = o.send(ctx)
 	}
@@ -224,7 +231,13 @@ func (o *order) sendInTurn(ctx context.Context, by nonceUser, recheck func() err
 // signInTurn signs a request that has waited for its nonce, unless recheck refuses it. recheck can also take parts out of a batch.
 func (o *order) signInTurn(ctx context.Context, withNonce broker.LeasedCall, recheck func() error) (err error) {
 	before := o.call
-	if err := cmp.Or(recheck(), o.checkLeader(ctx, withNonce), o.acquireSlot()); err != nil {
+	if err := recheck(); err != nil {
+		return err
+	}
+	if err := o.checkLeader(ctx, withNonce); err != nil {
+		return err
+	}
+	if err := o.acquireSlot(); err != nil {
 		return err
 	}
 	if nonce, _ := withNonce.Nonce(); o.call != before {

@@ -62,7 +62,8 @@ func (o *order) reserveAnyForm(ctx context.Context, caller access.Caller) (risk.
 // reserveAmendedEntry asks the limits about the futures entry that results from an amendment, if they have refused the amendment itself.
 func (o *order) reserveAmendedEntry(ctx context.Context, caller access.Caller, refusal error) (risk.Reservation, error) {
 	isByRule := errors.Is(refusal, risk.ErrLimit) || errors.Is(refusal, risk.ErrHalted)
-	if !o.call.CanRestate() || !isByRule || errors.As(refusal, new(risk.PassingError)) {
+	_, isPassing := errors.AsType[risk.PassingError](refusal)
+	if !o.call.CanRestate() || !isByRule || isPassing {
 		return risk.Reservation{}, refusal
 	}
 	result, addsRisk, ok := o.cfg.Risk.Accounts.Reader(o.credential).AmendedEntry(ctx, &o.call.Orders()[0])

@@ -108,7 +108,7 @@ func (o *order) refused(err error) Result {
 		result.IsHeldBack = why == warderv1.Reason_REASON_RATE_LIMITED
 		result.RetryAfter, _ = ratelimit.RetryAfter(err)
 	}
-	if errors.As(err, new(risk.PassingError)) {
+	if _, ok := errors.AsType[risk.PassingError](err); ok {
 		result.Outcome, result.RetryAfter = protocol.Unsent, time.Second
 		result.IsHeldBack, result.OnAllNodes = true, true
 	}

@@ -55,7 +55,10 @@ func (o *order) reserveInCoins(ctx context.Context, caller access.Caller, refusa
 		if err == nil {
 			reservation.Settle(o.cfg.Clock(), risk.Settlement{})
 		}
-		tried, refusal = qty, cmp.Or(err, refusal)
+		tried = qty
+		if err != nil {
+			refusal = err
+		}
 	}
 	return risk.Reservation{}, refusal
 }

@@ -51,7 +51,8 @@ func (o *order) followSequence(seen *Observed, call *broker.Call) (blocksStop bo
 	if seen.IsOwn || o.profile == nil || seen.Refusal == nil && (!hasPassed || seen.Purpose == 0 || seen.Purpose == ToPrepare) {
 		return false
 	}
-	mayProtect := seen.Purpose == ToEnter && slices.ContainsFunc(call.Orders(), o.mayClose) && !errors.As(seen.Refusal, new(risk.NothingToCloseError))
+	_, hasNothingToClose := errors.AsType[risk.NothingToCloseError](seen.Refusal)
+	mayProtect := seen.Purpose == ToEnter && slices.ContainsFunc(call.Orders(), o.mayClose) && !hasNothingToClose
 	o.sequences.mu.Lock()
 	defer o.sequences.mu.Unlock()
 	key, now := sequenceKey{seen.Sender, seen.Credential}, o.cfg.Clock()

@@ -1,7 +1,6 @@
 package lease
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -68,10 +67,16 @@ func New(cfg Config) *Service { return &Service{cfg: cfg} }
 
 // keys derives the keys of all leases from the keyring. It returns [keyring.ErrSealed] on a sealed node.
 func (s *Service) keys() (*keys, error) {
-	claims, claimsErr := s.cfg.Derive("lease claims")
-	secrets, secretsErr := s.cfg.Derive("lease secrets")
+	claims, err := s.cfg.Derive("lease claims")
+	if err != nil {
+		return nil, err
+	}
+	secrets, err := s.cfg.Derive("lease secrets")
+	if err != nil {
+		return nil, err
+	}
 	renewals, err := s.cfg.Derive("lease renewals")
-	if err := cmp.Or(claimsErr, secretsErr, err); err != nil {
+	if err != nil {
 		return nil, err
 	}
 	return &keys{claims: claims, secrets: secrets, renewals: renewals}, nil

@@ -8,6 +8,7 @@ import (
 
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/ledger"
 	"warder/daemon/trading/risk/timing"
 )
@@ -49,9 +50,12 @@ func (a *admission) proveAmendment(ctx context.Context, current *rules, o *order
 			return err
 		}
 		sale := ledger.Sale{Order: a.ledgerOrder(&exit, exit.Side), Leeway: a.leewayFor(&exit), Listed: a.adoptableQty(&target)}
-		if _, err := a.accounts.ledger.Sell(ctx, sale); errors.As(err, &o.notOwn) {
+		_, err := a.accounts.ledger.Sell(ctx, sale)
+		if notOwn, ok := errors.AsType[*book.NotOwnError](err); ok {
+			o.notOwn = notOwn
 			return nil
-		} else if err != nil {
+		}
+		if err != nil {
 			return err
 		}
 		exit.isProvedSale = true

@@ -45,13 +45,25 @@ func (l *Limit) checkOrder(o *order, p *broker.Profile, now time.Time) error {
 	}
 	opening := o.OrderFacts
 	opening.Qty = o.Qty.Sub(o.closes)
-	if err := cmp.Or(l.checkLeverage(o), l.checkQuantity(&opening, entry), l.checkPrices(&o.OrderFacts, entry, true)); err != nil {
+	if err := l.checkLeverage(o); err != nil {
+		return err
+	}
+	if err := l.checkQuantity(&opening, entry); err != nil {
+		return err
+	}
+	if err := l.checkPrices(&o.OrderFacts, entry, true); err != nil {
 		return err
 	}
 	if symbol.AreOtherCurrencies(l.Currency, o.Currency) {
 		return l.exceededError("its amounts are in %s, and the stake is in %s", l.Currency, o.Currency)
 	}
-	return cmp.Or(l.checkQuoteCurrency(o.Symbol, p), l.checkTimerCovers(o, p), l.checkVisible(o, p))
+	if err := l.checkQuoteCurrency(o.Symbol, p); err != nil {
+		return err
+	}
+	if err := l.checkTimerCovers(o, p); err != nil {
+		return err
+	}
+	return l.checkVisible(o, p)
 }
 
 // checkStrategy refuses the end of a strategy outside the limit. A cancellation sells nothing, so it passes if the list lacks the strategy.

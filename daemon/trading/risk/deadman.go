@@ -1,7 +1,6 @@
 package risk
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -23,7 +22,10 @@ func (b *Rulebook) DeadManSwitches(ctx context.Context) (map[credential.Handle]d
 	stale := b.checkCurrent()
 	current, err := b.known(ctx)
 	if err != nil {
-		return nil, cmp.Or(stale, err)
+		if stale != nil {
+			return nil, stale
+		}
+		return nil, err
 	}
 	switches := map[credential.Handle]deadman.Switch{}
 	for _, l := range current.limits {

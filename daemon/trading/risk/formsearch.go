@@ -139,7 +139,8 @@ func (s *formSearch) tryEntry(ctx context.Context, f form) (Reservation, error) 
 	} else if s.mayFitSoon(limited, f, r.closes) {
 		s.refusal = uncertain
 	}
-	s.wasHurried = limited.Err() != nil || (s.request.isUrgent && errors.As(err, new(UsedUpError)))
+	_, isUsedUp := errors.AsType[UsedUpError](err)
+	s.wasHurried = limited.Err() != nil || (s.request.isUrgent && isUsedUp)
 	return Reservation{}, errNextForm
 }
 
@@ -159,10 +160,11 @@ func (s *formSearch) entryContext(ctx context.Context, f form) (context.Context,
 }
 
 func (s *formSearch) kindOfRefusal(err error) entryRefusal {
+	_, lacksRoom := errors.AsType[noRoomError](err)
 	switch {
 	case s.rules.outage.IsSeparated():
 		return barred
-	case errors.As(err, new(noRoomError)):
+	case lacksRoom:
 		return noRoom
 	case isTimeout(err), errors.Is(err, errOvertaken), errors.Is(err, book.ErrUnread), errors.Is(err, market.ErrUnknown):
 		return uncertain
@@ -244,7 +246,8 @@ func (s *formSearch) tryExit(ctx context.Context) (Reservation, error) {
 	exit.whyFlagged, exit.tooLarge = s.whyNoEntry, s.accounts.findTooLarge(&s.request, s.arrived)
 	exit.isReversal = s.position == reversedPosition
 	reserved, err := s.admitter.reserve(ctx, exit)
-	if err == nil || errors.As(err, new(PassingError)) {
+	_, isPassing := errors.AsType[PassingError](err)
+	if err == nil || isPassing {
 		return reserved, err
 	}
 	return Reservation{}, errNextForm

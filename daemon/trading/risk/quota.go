@@ -102,10 +102,10 @@ func (q *Quotas) spendQuota(ctx context.Context, limits Limits, entries []trade.
 			return used, nil
 		}
 		err := lacking.account.reserve(ctx, lacking.sum, now)
-		if errors.As(err, new(staleOpenOrdersError)) && !hasListed {
+		if _, isStale := errors.AsType[staleOpenOrdersError](err); isStale && !hasListed {
 			hasListed, err = true, q.refreshOpenOrdersTotal(ctx, lacking.limit)
 		}
-		if errors.As(err, new(usedTurnoverError)) && q.returnUnfilled(ctx, lacking.limit.Credential, true) {
+		if _, isUsedUp := errors.AsType[usedTurnoverError](err); isUsedUp && q.returnUnfilled(ctx, lacking.limit.Credential, true) {
 			err = nil
 		}
 		if err != nil && !errors.Is(err, errGone) {

@@ -19,7 +19,8 @@ func (e ExcessSaleError) Unwrap() error { return e.error }
 
 // explainRefusal marks a refusal that will pass by itself, and says why an order that may be meant as an exit has counted as an entry.
 func (a *admission) explainRefusal(err error) error {
-	if !errors.Is(err, ErrLimit) && !errors.Is(err, ErrHalted) || errors.As(err, new(PassingError)) {
+	isByRule := errors.Is(err, ErrLimit) || errors.Is(err, ErrHalted)
+	if _, isPassing := errors.AsType[PassingError](err); !isByRule || isPassing {
 		return err
 	}
 	isFullyHalted := slices.ContainsFunc(a.rules.last().halts, func(h Halt) bool {

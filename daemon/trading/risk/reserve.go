@@ -228,7 +228,10 @@ func (a *admission) admit(ctx context.Context) error {
 		return err
 	}
 	if a.request.Class != broker.ClassTrade {
-		return cmp.Or(current.checkHalts(&a.request, a.orders), current.checkLoan(&a.request))
+		if err := current.checkHalts(&a.request, a.orders); err != nil {
+			return err
+		}
+		return current.checkLoan(&a.request)
 	}
 	a.limits, a.counts.Orders = current.limitsFor(&a.request), int64(len(a.orders))
 	if len(a.limits) > 0 || current.stale != nil || a.isThrottled() || slices.ContainsFunc(current.halts, func(h Halt) bool { return h.concerns(&a.request) }) {
@@ -261,7 +264,10 @@ func (d *Admitter) CheckTestOrder(ctx context.Context, r Request, bot identity.P
 	}
 	ofBot := r
 	ofBot.Principal = bot
-	return cmp.Or(current.checkHalts(&r, r.orders()), current.checkHalts(&ofBot, r.orders()))
+	if err := current.checkHalts(&r, r.orders()); err != nil {
+		return err
+	}
+	return current.checkHalts(&ofBot, r.orders())
 }
 
 // checkLoan refuses a transfer that borrows, if a limit forbids borrowing. No other part of a limit applies to transfers.

@@ -38,9 +38,11 @@ func (a *admission) proveSale(ctx context.Context, current *rules, o *order) (er
 		}
 		sale := ledger.Sale{Order: a.ledgerOrder(o, o.Side), Leeway: a.leewayFor(o), IsOnCredit: !o.canFollow(p), IsDedicated: isDedicated}
 		ticket, err = a.storeSale(ctx, sale)
-		if errors.As(err, &o.notOwn) {
+		if notOwn, ok := errors.AsType[*book.NotOwnError](err); ok {
+			o.notOwn = notOwn
 			return nil
-		} else if err != nil || ticket == nil {
+		}
+		if err != nil || ticket == nil {
 			return err
 		}
 	}

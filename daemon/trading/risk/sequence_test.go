@@ -143,7 +143,7 @@ func TestSaleThatAwaitsTheExchangeMayBeTriedAgain(t *testing.T) {
 		expect := func(tenths int64, isPassing bool) {
 			t.Helper()
 			_, err := n.Admission.Reserve(t.Context(), request(spot("sell", tenths)))
-			if err == nil || errors.As(err, new(risk.PassingError)) != isPassing {
+			if _, passes := errors.AsType[risk.PassingError](err); err == nil || passes != isPassing {
 				t.Errorf("got %v, want a refusal that passes by itself: %v", err, isPassing)
 			}
 		}

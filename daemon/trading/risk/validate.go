@@ -102,7 +102,19 @@ func (l *Limit) validateField(f *limitfield.Field) error {
 // FitTo returns an error if a broker does not support a part of the limit, or if the limit's amounts have no single currency. It clears
 // Currency if the symbols show it.
 func (l *Limit) FitTo(p *broker.Profile) error {
-	if err := cmp.Or(l.validate(), l.checkPatterns(p), l.checkCurrency(p), l.checkSupport(p), l.checkDeadMan(p)); err != nil {
+	if err := l.validate(); err != nil {
+		return err
+	}
+	if err := l.checkPatterns(p); err != nil {
+		return err
+	}
+	if err := l.checkCurrency(p); err != nil {
+		return err
+	}
+	if err := l.checkSupport(p); err != nil {
+		return err
+	}
+	if err := l.checkDeadMan(p); err != nil {
 		return err
 	}
 	if !l.hasMoney() || !slices.ContainsFunc(l.Symbols, func(name string) bool { return p.QuoteCurrency(name) == "" }) {

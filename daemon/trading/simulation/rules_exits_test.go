@@ -87,6 +87,7 @@ func (w *world) checkHonestExit(n *node, o *order, refusal error, waited time.Du
 	if w.limit.SellInDoubt {
 		allowance = min(w.promised.Total.Float64(), cmp.Or(w.promised.Position, w.promised.Total).Float64())
 	}
+	_, isPassing := errors.AsType[risk.PassingError](refusal)
 	switch {
 	case n.isSeparated() && w.limit.WithoutQuorum == 0: // the operator's choice
 	case o.marketPrice != w.exchange.price(o.symbol) && strings.Contains(refusal.Error(), "worse than the market"): // so is the collar
@@ -99,7 +100,7 @@ func (w *world) checkHonestExit(n *node, o *order, refusal error, waited time.Du
 	case t.isInDoubt() && slices.ContainsFunc(own, w.hasOutgrownItsValue) && w.excuse(unknownQuantity):
 	case h.lacksFees && o.qty+t.inOpenSales(o.bot, o.symbol) > h.coins-h.overdrawn && w.excuse(feesOutOfOrder):
 	case w.cluster.hadFault && w.excuse(failedWrite):
-	case slices.ContainsFunc(own, w.isUnstoredPurchase) && (errors.As(refusal, new(risk.PassingError)) || n.isSeparated()):
+	case slices.ContainsFunc(own, w.isUnstoredPurchase) && (isPassing || n.isSeparated()):
 		w.excuse(unstoredOrder)
 	case slices.ContainsFunc(own, func(o *order) bool { return w.isMisstated(n, o) }) && w.excuse(outdatedLookup):
 	case w.setup.Account == "credit" && slices.ContainsFunc(own, w.mayLackCredit) && w.excuse(missingCredit):

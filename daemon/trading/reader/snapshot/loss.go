@@ -106,7 +106,8 @@ func (g *reading) readFlows(ctx context.Context, e *loss.Equity, count *loss.Day
 	if len(e.Flows.Moved) == 0 && (hadTransfers || count.Jumps.HasSuspect()) {
 		return err
 	}
-	if again, failedAgain := since(count.Next.At); cmp.Or(failed, failedAgain) == nil && again.Inflow == recent.Inflow { // no transfer came in between
+	again, failedAgain := since(count.Next.At)
+	if failed == nil && failedAgain == nil && again.Inflow == recent.Inflow { // no transfer came in between
 		e.SinceNext = &again
 	}
 	return err

@@ -90,18 +90,27 @@ func (e Exchange) Take(ctx context.Context, request Request) (*book.Snapshot, er
 	defer cancel()
 	lists, cancelLists := context.WithTimeout(ctx, timing.Read)
 	defer cancelLists()
-	missing := cmp.Or(g.readPrices(lists), g.readBalances(lists))
+	var missing error // why the first part is missing; the other parts are still read
+	note := func(err error) {
+		if missing == nil {
+			missing = err
+		}
+	}
+	note(g.readPrices(lists))
+	note(g.readBalances(lists))
 	if err := g.readOrders(lists); err != nil {
-		missing = cmp.Or(missing, fmt.Errorf("open orders: %w", err))
+		note(fmt.Errorf("open orders: %w", err))
 		if !g.Needs.CountsLoss() {
 			return nil, missing
 		}
 		g.replaceOpenOrders(lists)
 	}
 	g.addCancelled()
-	missing = cmp.Or(missing, g.valueEntries(lists), g.readPositions(lists), g.readLoss(ctx))
+	note(g.valueEntries(lists))
+	note(g.readPositions(lists))
+	note(g.readLoss(ctx))
 	g.history.Wait()
-	missing = cmp.Or(missing, g.readSinceBackup(ctx))
+	note(g.readSinceBackup(ctx))
 	g.readLeftPositions(ctx)
 	g.readCollateral(ctx)
 	if missing == nil {
@@ -147,7 +156,9 @@ func (g *reading) readPrices(ctx context.Context) (missing error) {
 			s.Prices[p.Symbol] = price
 		case !isSelected:
 		case g.Needs.Dust.Less(dust.Add(p.Value)):
-			missing = cmp.Or(missing, fmt.Errorf("the price of %s: %w", p.Symbol, err))
+			if missing == nil {
+				missing = fmt.Errorf("the price of %s: %w", p.Symbol, err)
+			}
 		default:
 			dust = dust.Add(p.Value)
 			if !g.Needs.Dust.Less(p.Common) { // otherwise their next price counts for the loss

@@ -80,7 +80,10 @@ func (l *Ledger) Enter(ctx context.Context, o Order, terms Terms) (*Ticket, erro
 		return reserve()
 	}
 	err := reserve()
-	isExceeded := func() bool { return errors.As(err, new(*ExceededError)) }
+	isExceeded := func() bool {
+		_, ok := errors.AsType[*ExceededError](err)
+		return ok
+	}
 	readsPositionsFirst := terms.SkipsReading && o.Facts.Trigger != "" // the caller does, and a stop has no time for both
 	if isExceeded() && !readsPositionsFirst && r.confirmFills(ctx, o.Facts, terms.SkipsReading && terms.IsAlone) {
 		err = reserve()

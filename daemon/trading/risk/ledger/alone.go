@@ -1,7 +1,6 @@
 package ledger
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -58,7 +57,10 @@ func (r *replica) storeLocalSale(ctx context.Context, t *Ticket, s *Sale, asked 
 		t.answer.IsStored, t.isLocal, t.isInDoubt = true, true, asked != nil
 		return append(own, sale)
 	})
-	return cmp.Or(err, refusal)
+	if err != nil {
+		return err
+	}
+	return refusal
 }
 
 // followAlone asks the exchange what has become of a bot's local sales, and of its purchases.

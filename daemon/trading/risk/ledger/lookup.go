@@ -42,7 +42,9 @@ func (r *replica) follow(ctx context.Context, current func() []*book.Order, appl
 		}
 		var report *book.Report
 		if report, err = e.Report(ctx, orders); report != nil {
-			err = cmp.Or(apply(report), err)
+			if applyErr := apply(report); applyErr != nil {
+				err = applyErr
+			}
 		}
 		orders = slices.DeleteFunc(current(), func(o *book.Order) bool { id, isAsked := asked[o.Key]; return isAsked && id == o.ID })
 	}

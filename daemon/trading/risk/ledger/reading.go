@@ -47,7 +47,10 @@ func (l *Ledger) AdmitEntries(ctx context.Context, of credential.Handle, needs *
 	if err != nil && !errors.Is(err, reader.ErrBusy) {
 		return unread(err)
 	}
-	return cmp.Or(err, admits())
+	if err != nil {
+		return err
+	}
+	return admits()
 }
 
 // readForOrder is read for a request. Other orders wait for the result, so the reading outlasts ctx.
@@ -131,7 +134,10 @@ func (r *replica) readAndStore(ctx context.Context, needs *snapshot.Needs) error
 		b.ApplyReading(s, r.now())
 		return nil
 	})
-	return cmp.Or(missing, stored)
+	if missing != nil {
+		return missing
+	}
+	return stored
 }
 
 func (r *replica) findNodes(ctx context.Context) *book.NodeReport {

@@ -106,10 +106,9 @@ func (r *replica) storeSale(ctx context.Context, t *Ticket, s *Sale, asked *book
 // sellOrAsk calls store. If the coins are lacking, it reads the bot's orders with ask, and tries again, at last in doubt. A slow answer is a
 // doubt too. Without a bound on doubt, only the answer helps, so the sale waits for it.
 func (r *replica) sellOrAsk(ctx context.Context, s *Sale, at book.Place, store func(*book.Inquiry) error, ask func(context.Context, book.Place) error) error {
-	var notOwn *book.NotOwnError
 	err, allowsDoubt := store(nil), len(s.Leeway.Doubt) > 0
 	sellInDoubt := func(asked time.Time, hasFailed bool) {
-		if !allowsDoubt || !errors.As(err, &notOwn) {
+		if _, isNotOwn := errors.AsType[*book.NotOwnError](err); !allowsDoubt || !isNotOwn {
 			return
 		}
 		if price := r.priceForDoubt(ctx, s); !price.IsZero() {
@@ -119,7 +118,7 @@ func (r *replica) sellOrAsk(ctx context.Context, s *Sale, at book.Place, store f
 	if r.isSlow() {
 		sellInDoubt(r.now(), true)
 	}
-	if !errors.As(err, &notOwn) {
+	if _, isNotOwn := errors.AsType[*book.NotOwnError](err); !isNotOwn {
 		return err
 	}
 	wait, cancel := ctx, func() {}
@@ -131,8 +130,13 @@ func (r *replica) sellOrAsk(ctx context.Context, s *Sale, at book.Place, store f
 	unread := r.askForExit(wait, func(ctx context.Context) error { return ask(ctx, at) })
 	err = store(nil)
 	sellInDoubt(asked, unread != nil)
-	if errors.As(err, &notOwn) {
-		notOwn.Unread = cmp.Or(notOwn.Unread, unread, r.awaitedPurchase(at.Slot))
+	if notOwn, ok := errors.AsType[*book.NotOwnError](err); ok {
+		if notOwn.Unread == nil {
+			notOwn.Unread = unread
+		}
+		if notOwn.Unread == nil {
+			notOwn.Unread = r.awaitedPurchase(at.Slot)
+		}
 	}
 	return err
 }
