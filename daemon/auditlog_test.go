@@ -225,8 +225,9 @@ func TestAuditRecordIsEnoughToExplainRefusal(t *testing.T) {
 			t.Fatal(err)
 		}
 		clerk := n.CreateOperator(t, admin, "trading", "clerk", "clerks")
-		var refused *client.Error
-		if err := clerk.Create(ctx, testnode.OperatorNamed("trading", "puppet")); !errors.As(err, &refused) {
+		err := clerk.Create(ctx, testnode.OperatorNamed("trading", "puppet"))
+		refused, ok := errors.AsType[*client.Error](err)
+		if !ok {
 			t.Fatalf("create an operator: %v", err)
 		}
 		found, err := admin.Audit.SearchAudit(ctx, &warderv1.SearchAuditRequest{RequestId: refused.Incident})

@@ -1,7 +1,6 @@
 package daemon
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -30,7 +29,10 @@ func CheckProfile(file []byte, requests []string, vectors []byte) (passed []stri
 	var all []broker.Vector
 	if len(vectors) > 0 {
 		if err := json.Unmarshal(vectors, &all); err != nil || len(all) == 0 {
-			return nil, nil, fmt.Errorf("the file of --vectors must have a JSON array of test vectors: %w", cmp.Or(err, errors.New("it is empty")))
+			if err == nil {
+				err = errors.New("it is empty")
+			}
+			return nil, nil, fmt.Errorf("the file of --vectors must have a JSON array of test vectors: %w", err)
 		}
 	}
 	passed = []string{"the profile " + p.Name + " is valid"}

@@ -1,7 +1,6 @@
 package daemon_test
 
 import (
-	"cmp"
 	"context"
 	"net/http"
 	"path/filepath"
@@ -32,7 +31,10 @@ func (f *faultyToken) Check(ctx context.Context) error {
 	if f.IsFailing() {
 		return hsm.ErrUnavailable
 	}
-	return cmp.Or(f.wait(ctx), f.Token.Check(ctx))
+	if err := f.wait(ctx); err != nil {
+		return err
+	}
+	return f.Token.Check(ctx)
 }
 
 func (f *faultyToken) NodeKey(ctx context.Context) (hsm.Signer, error) {

@@ -2,7 +2,6 @@ package daemon
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"crypto/x509"
 	"errors"
@@ -42,7 +41,10 @@ func (m *member) authorizePeer(id string, certificate *x509.Certificate) error {
 			return nil
 		}
 		if err == nil && m.raft.Staleness() <= m.cfg.Staleness {
-			return cmp.Or(removal, errNotMember)
+			if removal != nil {
+				return removal
+			}
+			return errNotMember
 		}
 	}
 	return removal

@@ -223,8 +223,8 @@ func checkHintsFitTheError(t *testing.T, n *testnode.Node) {
 		{enrolment, "the enrolment token is not valid", "new enrolment token"},
 		{owner, "in the same namespace", "owner's namespace"},
 	} {
-		var failure *client.Error
-		if !errors.As(test.err, &failure) || !strings.Contains(failure.Message, test.message) || !strings.Contains(failure.Hint, test.hint) {
+		failure, ok := errors.AsType[*client.Error](test.err)
+		if !ok || !strings.Contains(failure.Message, test.message) || !strings.Contains(failure.Hint, test.hint) {
 			t.Errorf("got %+v; want the message %q and a hint with %q", failure, test.message, test.hint)
 		}
 	}

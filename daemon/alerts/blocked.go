@@ -84,7 +84,9 @@ func (b *blockades) note(o *gateway.Observed, now time.Time) {
 	if series.last = now; series.first.IsZero() {
 		series.first = now
 	}
-	if isUsedUp := o.Cut != nil || errors.As(o.Refusal, new(risk.UsedUpError)); isUsedUp || now.Sub(series.first).Abs() >= wait {
+	_, isUsedUp := errors.AsType[risk.UsedUpError](o.Refusal)
+	isUsedUp = isUsedUp || o.Cut != nil
+	if isUsedUp || now.Sub(series.first).Abs() >= wait {
 		series.unreported, series.isUsedUp = new(*o), isUsedUp
 	}
 }

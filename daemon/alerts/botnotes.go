@@ -54,12 +54,13 @@ func noteForState(o *gateway.Observed) (r botstate.Request) {
 }
 
 func causeOf(refusal error) botstate.Cause {
+	_, isUsedUp := errors.AsType[risk.UsedUpError](refusal)
 	switch {
 	case errors.Is(refusal, risk.ErrHalted):
 		return botstate.ByHalt
 	case errors.Is(refusal, book.ErrUnread):
 		return botstate.ByReading
-	case errors.As(refusal, new(risk.UsedUpError)):
+	case isUsedUp:
 		return botstate.ByUsedUp
 	case errors.Is(refusal, risk.ErrLimit):
 		return botstate.ByLimit

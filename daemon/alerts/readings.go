@@ -1,7 +1,6 @@
 package alerts
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -129,7 +128,10 @@ func (w *watcher) checkReadings(ctx context.Context, of credential.Handle, clien
 	if err == nil && w.isOverdue(&status) {
 		status, err = w.trading.Risk.Accounts.Ledger().Status(ctx, of, true)
 	}
-	if err = cmp.Or(err, status.Unread); err != nil || !status.LacksBalances {
+	if err == nil {
+		err = status.Unread
+	}
+	if err != nil || !status.LacksBalances {
 		return err
 	}
 	if _, err := client.Balances(ctx, nil); err != nil {

@@ -1,7 +1,6 @@
 package alerts
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -35,7 +34,11 @@ func problemOf(o *gateway.Observed, advice string) string {
 // remedyOf says what helps against a refusal.
 func remedyOf(o *gateway.Observed, halts []risk.Halt) string {
 	of, owner := o.Credential.String(), nameOf(o.LimitOwner)
-	coins, areCoinsUnknown := errors.AsType[book.UnknownCoinsError](cmp.Or(o.Refusal, o.Cut))
+	cause := o.Refusal
+	if cause == nil {
+		cause = o.Cut
+	}
+	coins, areCoinsUnknown := errors.AsType[book.UnknownCoinsError](cause)
 	leverage, isLeverageTooHigh := errors.AsType[risk.LeverageError](o.Refusal)
 	switch {
 	case errors.Is(o.Refusal, risk.ErrClosedByWarder):

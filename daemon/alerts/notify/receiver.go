@@ -5,7 +5,6 @@
 package notify
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -258,13 +257,17 @@ func (n *Notifier) Test(ctx context.Context, namespace, name identity.Name, by i
 	if r.Failure == before.Failure && r.History == before.History {
 		return err
 	}
-	return cmp.Or(err, n.cfg.DB.Update(ctx, func(tx *kv.Tx) error { // so that the status begins or stops to warn
+	storeErr := n.cfg.DB.Update(ctx, func(tx *kv.Tx) error { // so that the status begins or stops to warn
 		if err := r.read(tx); err != nil {
 			return err
 		}
 		note()
 		return r.write(tx)
-	}))
+	})
+	if err != nil {
+		return err
+	}
+	return storeErr
 }
 
 // Problem says why a receiver misses messages, or is empty. It notices a deleted or changed credential before the next message does.

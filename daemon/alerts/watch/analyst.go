@@ -1,7 +1,6 @@
 package watch
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -102,11 +101,17 @@ func (a *Analyst) Undecided() []string {
 }
 
 func (a *Analyst) startDetector(tx *kv.Tx) error {
-	baselines, baselinesErr := kvjson.List[*detect.Baseline](tx, kv.K(baselinePrefix))
-	accounts, accountsErr := kvjson.List[*detect.Account](tx, kv.K(ordersPrefix))
+	baselines, err := kvjson.List[*detect.Baseline](tx, kv.K(baselinePrefix))
+	if err != nil {
+		return err
+	}
+	accounts, err := kvjson.List[*detect.Account](tx, kv.K(ordersPrefix))
+	if err != nil {
+		return err
+	}
 	var start detect.Start
 	hasStart, err := kvjson.Find(tx, kv.K(startPrefix), &start)
-	if err = cmp.Or(err, baselinesErr, accountsErr); err != nil {
+	if err != nil {
 		return err
 	}
 	a.detector, a.saved, a.hasStoredStart = detect.New(baselines, a.cfg.Clock(), a.cfg.HoldsPosition), a.cfg.Clock(), hasStart

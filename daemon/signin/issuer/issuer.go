@@ -139,7 +139,10 @@ func (i *Issuer) validate() error {
 	case OIDC:
 		return i.validateForPeople()
 	case SPIFFEJWT, SPIFFEX509:
-		return cmp.Or(i.validateSPIFFE(), i.validateForWorkloads())
+		if err := i.validateSPIFFE(); err != nil {
+			return err
+		}
+		return i.validateForWorkloads()
 	}
 	return i.validateForWorkloads()
 }

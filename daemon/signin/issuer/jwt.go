@@ -2,7 +2,6 @@ package issuer
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"crypto"
 	"crypto/sha256"
@@ -61,7 +60,13 @@ func (s *Store) verifyJWT(ctx context.Context, issuer *Issuer, token string) (fo
 	if err := decoder.Decode(&found); err != nil {
 		return nil, "", refusef("the token's claims are not a JSON object with unique names")
 	}
-	return found, hash, cmp.Or(found.checkOrigin(issuer), found.checkAudience(issuer), found.checkTimes(s.cfg.Clock(), s.cfg.Leeway))
+	if err := found.checkOrigin(issuer); err != nil {
+		return found, hash, err
+	}
+	if err := found.checkAudience(issuer); err != nil {
+		return found, hash, err
+	}
+	return found, hash, found.checkTimes(s.cfg.Clock(), s.cfg.Leeway)
 }
 
 // hashToken returns the hash under which a used token is recorded. The hash is the same for all registered issuers that accept the token.

@@ -1,7 +1,6 @@
 package issuer
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -132,7 +131,10 @@ func (s *Store) Unlink(ctx context.Context, id ID, who identity.Principal) error
 	if err != nil && !errors.Is(err, ErrNoLink) {
 		return err
 	}
-	return cmp.Or(kv.WrapPostCommitReadError(s.cfg.Sessions.EndByIssuer(ctx, who, id.String())), err)
+	if endErr := kv.WrapPostCommitReadError(s.cfg.Sessions.EndByIssuer(ctx, who, id.String())); endErr != nil {
+		return endErr
+	}
+	return err
 }
 
 func (s *Store) removeLink(tx *kv.Tx, issuer *Issuer, link *Link) error {

@@ -61,7 +61,9 @@ func (v *review) readOutflows(ctx context.Context, list func(context.Context, ti
 			continue
 		}
 		if !isSeen && len(seen) >= maxOutflows {
-			err = cmp.Or(err, fmt.Errorf("there are more than %d", maxOutflows))
+			if err == nil {
+				err = fmt.Errorf("there are more than %d", maxOutflows)
+			}
 			continue
 		}
 		seen[name] = cmp.Or(o.Time, v.now.Add(undatedTime))

@@ -6,7 +6,6 @@
 package review
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,6 +22,7 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
+	"warder/internal/slicesx"
 	"warder/internal/wait"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -121,7 +121,8 @@ func (r *Reviewer) ReviewAll(ctx context.Context, accounts []Account) error {
 		reviews.Go(func() { errs[i] = r.review(ctx, &review{Reviewer: r, account: a, round: round + 2*places[i]}) })
 	}
 	reviews.Wait()
-	return cmp.Or(cmp.Or(errs...), r.deleteOldTransfers(ctx), r.cfg.DB.DeleteIf(ctx, kv.K(recordPrefix), func(value []byte) bool {
+	reviewErr := slicesx.First(errs, func(err error) bool { return err != nil })
+	return errors.Join(reviewErr, r.deleteOldTransfers(ctx), r.cfg.DB.DeleteIf(ctx, kv.K(recordPrefix), func(value []byte) bool {
 		known, err := kvjson.Decode[record](value)
 		return err != nil || !isWanted[known.Credential]
 	}))
@@ -227,13 +228,14 @@ func (v *review) read(ctx context.Context) error {
 	if v.complete.Time = v.now; v.known.OrdersRead.Equal(v.now) {
 		v.cfg.Collector.EndReview(v.account.Credential.String(), v.complete)
 	}
-	return cmp.Or(
+	results := []error{
 		openErr, endedErr,
 		v.reviewOutflows(ctx),
 		try(ctx, "the list of keys", v.readKeys),
 		try(ctx, "the key's rights", v.readRights),
 		try(ctx, "the account for its limits", func(ctx context.Context) error { return v.cfg.CheckReadings(ctx, v.account.Credential, v.client) }),
-	)
+	}
+	return slicesx.First(results, func(err error) bool { return err != nil })
 }
 
 func try(ctx context.Context, what string, read func(context.Context) error) error {

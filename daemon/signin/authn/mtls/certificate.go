@@ -101,7 +101,7 @@ func (c *verifiedCertificate) checkChain(roots *x509.CertPool, now time.Time) er
 	_, err := c.leaf.Verify(x509.VerifyOptions{
 		Roots: roots, Intermediates: c.intermediates, CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
 	})
-	if invalid := (x509.CertificateInvalidError{}); errors.As(err, &invalid) && invalid.Reason == x509.IncompatibleUsage {
+	if invalid, ok := errors.AsType[x509.CertificateInvalidError](err); ok && invalid.Reason == x509.IncompatibleUsage {
 		return fmt.Errorf("%w: the certificate is not for client authentication", ErrMalformed)
 	}
 	if err != nil {
