@@ -1,7 +1,6 @@
 package pkcs11
 
 import (
-	"cmp"
 	"crypto"
 	"crypto/ecdsa"
 	"crypto/elliptic"
@@ -76,7 +75,9 @@ func (e *engine) cachedHandle(s *session, name string) (p11.ObjectHandle, error)
 	}
 	if err = e.checkAgainstExpected(name, fp, err); isNotFound(err) {
 		// Unless the token still has all expected keys, "not found" could mean that the token is gone.
-		err = cmp.Or(e.checkExpectedKeys(s), err)
+		if missing := e.checkExpectedKeys(s); missing != nil {
+			err = missing
+		}
 	}
 	if err != nil {
 		return 0, err

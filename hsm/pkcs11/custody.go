@@ -1,7 +1,6 @@
 package pkcs11
 
 import (
-	"cmp"
 	"crypto/rsa"
 	"crypto/sha256"
 	"crypto/x509"
@@ -54,8 +53,11 @@ func (e *engine) requireKeyWrapping() error {
 	e.probing.Lock()
 	defer e.probing.Unlock()
 	if e.needsProbe() {
-		if err := e.probeKeyWrapping(); err != nil || e.probeFoundFull != nil {
-			return cmp.Or(err, e.probeFoundFull)
+		if err := e.probeKeyWrapping(); err != nil {
+			return err
+		}
+		if e.probeFoundFull != nil {
+			return e.probeFoundFull
 		}
 	}
 	if !e.info.CustodyCapable {
@@ -187,7 +189,10 @@ func (e *engine) checkAES256(s *session, kek p11.ObjectHandle) error {
 // newWrapped returns a new device key. If pkcs8 is nil, it generates the key.
 func (e *engine) newWrapped(id []byte, name hsm.SigningAlgorithm, pkcs8 []byte) ([][]byte, error) {
 	algorithm, err := e.wrappable(name)
-	if err := cmp.Or(e.requireKeyWrapping(), err); err != nil {
+	if unsupported := e.requireKeyWrapping(); unsupported != nil {
+		return nil, unsupported
+	}
+	if err != nil {
 		return nil, err
 	}
 	what, create := "generating a device key", e.createWrappedKey
@@ -222,7 +227,10 @@ func (e *engine) signWrapped(id []byte, key hsm.WrappedKey, digest []byte) ([][]
 	if err == nil {
 		e.probeWithStoredKey(id, key, algorithm)
 	}
-	if err := cmp.Or(e.requireKeyWrapping(), err); err != nil {
+	if unsupported := e.requireKeyWrapping(); unsupported != nil {
+		return nil, unsupported
+	}
+	if err != nil {
 		return nil, err
 	}
 	if err := e.checkDigest(digest, algorithm); err != nil {

@@ -309,6 +309,6 @@ func (e *engine) runOnSession(work func(*session) ([][]byte, error)) ([][]byte, 
 }
 
 func isTokenError(err error) bool {
-	var v *tokenError
-	return errors.As(err, &v)
+	_, ok := errors.AsType[*tokenError](err)
+	return ok
 }

@@ -2,7 +2,6 @@ package pkcs11
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -51,7 +50,11 @@ type startAttempt struct {
 // recent.
 func (h *childSupervisor) runningChild(ctx context.Context) (*process, error) {
 	h.mu.Lock()
-	if err := cmp.Or(h.finalErr, h.login.refusal()); err != nil {
+	err := h.finalErr
+	if err == nil {
+		err = h.login.refusal()
+	}
+	if err != nil {
 		defer h.mu.Unlock()
 		return nil, err
 	}
@@ -101,7 +104,10 @@ func (h *childSupervisor) start(ctx context.Context, s *startAttempt, pin []byte
 	case h.finalErr != nil: // stopWith was called meanwhile
 		err = h.finalErr
 	case ctx.Err() != nil: // discardRefused was called meanwhile
-		err = cmp.Or(h.login.refusal(), hsm.ErrUnavailable)
+		err = h.login.refusal()
+		if err == nil {
+			err = hsm.ErrUnavailable
+		}
 	case isLoginRefusal(err):
 		h.recordRefusal(hash, err)
 	case err != nil:
@@ -201,7 +207,9 @@ func (h *childSupervisor) recordSuccess(child *process) {
 func (h *childSupervisor) stopWith(err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.finalErr = cmp.Or(h.finalErr, err)
+	if h.finalErr == nil {
+		h.finalErr = err
+	}
 	if h.starting != nil {
 		h.starting.cancel()
 	}

@@ -1,7 +1,6 @@
 package pkcs11
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -35,7 +34,10 @@ type loginState struct {
 
 // refusal returns why no login may be tried, or nil.
 func (l *loginState) refusal() error {
-	err := cmp.Or(l.refused[l.hash], l.stopped)
+	err := l.refused[l.hash]
+	if err == nil {
+		err = l.stopped
+	}
 	if err != nil && l.readErr != nil {
 		return fmt.Errorf("%w; reading the PIN again failed: %w", err, l.readErr)
 	}

@@ -1,7 +1,6 @@
 package pkcs11
 
 import (
-	"cmp"
 	"crypto/rand"
 	"crypto/x509"
 	"errors"
@@ -96,8 +95,12 @@ func (e *engine) probeWithNewKeys(s *session) error {
 	if err != nil {
 		return err
 	}
-	if stored, err := e.destroyIfOnToken(s, kek); stored || err != nil {
-		return cmp.Or(err, errors.New("it stores temporary keys on the token"))
+	stored, err := e.destroyIfOnToken(s, kek)
+	if err != nil {
+		return err
+	}
+	if stored {
+		return errors.New("it stores temporary keys on the token")
 	}
 	return e.findWrapMechanism(s, kek, func() (wrappedKey, error) { return e.createWrappedKey(s, kek, p256) })
 }

@@ -2,7 +2,6 @@ package softtoken
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"crypto"
 	"crypto/aes"
@@ -105,8 +104,11 @@ func (t *token) ImportKEK(ctx context.Context, id hsm.KEKID, wrapped []byte) err
 }
 
 func (t *token) GenerateWrapped(ctx context.Context, id hsm.KEKID, alg hsm.SigningAlgorithm) (hsm.WrappedKey, error) {
+	if err := t.checkOpen(ctx); err != nil {
+		return hsm.WrappedKey{}, err
+	}
 	algorithm, err := wrappable(alg)
-	if err := cmp.Or(t.checkOpen(ctx), err); err != nil {
+	if err != nil {
 		return hsm.WrappedKey{}, err
 	}
 	generate := algorithm.Generate
@@ -127,8 +129,11 @@ func (t *token) GenerateWrapped(ctx context.Context, id hsm.KEKID, alg hsm.Signi
 
 // ImportWrapped implements [hsm.KeyImporter].
 func (t *token) ImportWrapped(ctx context.Context, id hsm.KEKID, alg hsm.SigningAlgorithm, pkcs8 []byte) (hsm.WrappedKey, error) {
+	if err := t.checkOpen(ctx); err != nil {
+		return hsm.WrappedKey{}, err
+	}
 	algorithm, err := wrappable(alg)
-	if err := cmp.Or(t.checkOpen(ctx), err); err != nil {
+	if err != nil {
 		return hsm.WrappedKey{}, err
 	}
 	aead, err := t.kekCipher(id)
@@ -157,8 +162,11 @@ func wrappable(name hsm.SigningAlgorithm) (signing.Algorithm, error) {
 }
 
 func (t *token) SignWrapped(ctx context.Context, id hsm.KEKID, key hsm.WrappedKey, digest []byte) ([]byte, error) {
+	if err := t.checkOpen(ctx); err != nil {
+		return nil, err
+	}
 	algorithm, err := wrappable(key.Algorithm)
-	if err := cmp.Or(t.checkOpen(ctx), err); err != nil {
+	if err != nil {
 		return nil, err
 	}
 	if algorithm, err = algorithm.WithSalt(key.SaltLength); err != nil {
