@@ -31,7 +31,7 @@ func (d diagnoser) await(t *testing.T, code int, patterns ...string) {
 	t.Helper()
 	testcluster.Eventually(t, "the diagnosis is right", 2*time.Minute, func() error {
 		out, err := d.cluster.TryRun(append([]string{"diagnose"}, d.flags...)...)
-		if exit := (*exec.ExitError)(nil); (err == nil) != (code == 0) || errors.As(err, &exit) && exit.ExitCode() != code {
+		if exit, ok := errors.AsType[*exec.ExitError](err); (err == nil) != (code == 0) || (ok && exit.ExitCode() != code) {
 			return fmt.Errorf("want the exit code %d:\n%s", code, out)
 		}
 		joined := strings.ReplaceAll(out, "\n  next:", " next:")

@@ -2,7 +2,6 @@ package http1
 
 import (
 	"bufio"
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -147,7 +146,9 @@ func (b *responseBody) Read(p []byte) (n int, _ error) {
 		b.release(true)
 	} else if b.err != nil {
 		b.release(false)
-		b.err = cmp.Or(b.contextErr(), b.err)
+		if err := b.contextErr(); err != nil {
+			b.err = err
+		}
 	}
 	return n, b.err
 }

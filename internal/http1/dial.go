@@ -45,7 +45,10 @@ func openTunnel(ctx context.Context, proxy *connection, address string) error {
 	request := &http.Request{Method: http.MethodConnect, URL: &url.URL{Opaque: address}, Host: address, Header: http.Header{"User-Agent": {"warder"}}}
 	response, err := proxy.roundTrip(request) //nolint:bodyclose // the tunnel takes the body's place
 	if err != nil {
-		return fmt.Errorf("connect to %s through the proxy %s: %w", address, proxy.socket.RemoteAddr(), cmp.Or(ctx.Err(), err))
+		if ctx.Err() != nil {
+			err = ctx.Err()
+		}
+		return fmt.Errorf("connect to %s through the proxy %s: %w", address, proxy.socket.RemoteAddr(), err)
 	}
 	if response.StatusCode != http.StatusOK {
 		return fmt.Errorf("the proxy %s refused to connect to %s with status %d; check the proxy's rules", proxy.socket.RemoteAddr(), address, response.StatusCode)

@@ -64,7 +64,10 @@ func (t *Transport) RoundTrip(request *http.Request) (*http.Response, error) {
 	if err != nil {
 		stopWatching()
 		conn.close()
-		return nil, cmp.Or(ctx.Err(), err)
+		if ctx.Err() != nil {
+			return nil, ctx.Err()
+		}
+		return nil, err
 	}
 	staysOpen := !request.Close && !response.Close && !conn.unfinished
 	body := &responseBody{Reader: response.Body, contextErr: ctx.Err, release: func(complete bool) {

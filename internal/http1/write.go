@@ -72,8 +72,12 @@ func appendLine(b []byte, parts ...string) []byte {
 func writeRequest(w *bufio.Writer, head []byte, r *http.Request) error {
 	_, err := w.Write(head)
 	if r.ContentLength > 0 {
-		_, copyErr := io.CopyN(w, r.Body, r.ContentLength)
-		err = cmp.Or(err, copyErr, r.Body.Close())
+		if err == nil {
+			_, err = io.CopyN(w, r.Body, r.ContentLength)
+		}
+		if closeErr := r.Body.Close(); err == nil {
+			err = closeErr
+		}
 	}
 	if err != nil {
 		return err

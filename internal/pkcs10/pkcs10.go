@@ -41,7 +41,10 @@ func Parse(der []byte) (*x509.CertificateRequest, error) {
 			return request, nil
 		}
 	}
-	return nil, cmp.Or(checkCurve(key), errMalformed)
+	if err := checkCurve(key); err != nil {
+		return nil, err
+	}
+	return nil, errMalformed
 }
 
 // withEmptyAttributes encodes a request again. signature is its algorithm and its value.

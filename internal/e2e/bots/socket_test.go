@@ -1,7 +1,6 @@
 package bots_test
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -71,7 +70,10 @@ func (s *session) openSocketWith(spec *orderSocket, dial func(url string) (frame
 	s.t.Cleanup(b.close)
 	for _, message := range spec.Login {
 		data, err := b.sign(s.newRequest(s.random, "WS "+spec.URL, message, order{}), fmt.Sprint(messageIDs+sequence.Add(1)))
-		if err = cmp.Or(err, b.socket.Write(data, false)); err != nil {
+		if err != nil {
+			return nil, err
+		}
+		if err := b.socket.Write(data, false); err != nil {
 			return nil, err
 		}
 	}

@@ -66,10 +66,10 @@ func report(a account, call string, err error) {
 		Retried  bool   `json:"retried,omitempty"`
 	}{Exchange: a.Exchange, Call: call}
 	if err != nil {
-		var fromBinance *common.APIError
-		var fromAlpaca *alpaca.APIError
+		_, isFromBinance := errors.AsType[*common.APIError](err)
+		_, isFromAlpaca := errors.AsType[*alpaca.APIError](err)
 		result.Error, result.Type = err.Error(), fmt.Sprintf("%T", err)
-		result.Retried = !errors.As(err, &fromBinance) && !errors.As(err, &fromAlpaca)
+		result.Retried = !isFromBinance && !isFromAlpaca
 	}
 	_ = json.NewEncoder(os.Stdout).Encode(result) // after an error, the test reports the missing line
 }

@@ -3,7 +3,6 @@
 package rotation_test
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -41,7 +40,10 @@ func runSQLReplica(name string) {
 	lasting, err := server.connect(login.name, login.password)
 	for ; err == nil && ctx.Err() == nil; time.Sleep(200 * time.Millisecond) {
 		_, err = lasting.Query("INSERT INTO orders VALUES (1)")
-		if err = cmp.Or(err, server.serves(login)); err == nil {
+		if err == nil {
+			err = server.serves(login)
+		}
+		if err == nil {
 			fmt.Fprintln(results, "ok", name, login.name)
 		}
 	}

@@ -3,7 +3,6 @@
 package rotation_test
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"net/netip"
@@ -77,13 +76,19 @@ func (f *storeFixture) put(change func(*engine.Server)) error {
 	settings := f.settings
 	change(&settings)
 	_, warnings, err := f.Put(f.Context(), f.id, settings, adminPassword)
-	return cmp.Or(err, asError(warnings))
+	if err != nil {
+		return err
+	}
+	return asError(warnings)
 }
 
 func (f *storeFixture) putRole(role database.Role) error {
 	role.ID, role.Database = f.id, f.id.Name
 	_, warnings, err := f.PutRole(f.Context(), role, f.holder)
-	return cmp.Or(err, asError(warnings))
+	if err != nil {
+		return err
+	}
+	return asError(warnings)
 }
 
 func asError(warnings []string) error {

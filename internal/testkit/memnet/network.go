@@ -112,7 +112,10 @@ func (n *network) dialFrom(source netip.Addr) sockets.DialFunc {
 		}
 		defer n.mu.Unlock()
 		addr, err := n.resolve(kind, address)
-		if err := cmp.Or(ctx.Err(), err); err != nil {
+		if ctx.Err() != nil {
+			err = ctx.Err()
+		}
+		if err != nil {
 			return nil, &net.OpError{Op: "dial", Net: kind, Err: err}
 		}
 		client, err := n.connect(source, addr)

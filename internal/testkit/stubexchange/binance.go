@@ -110,13 +110,13 @@ func binanceNotRequired(name string) error {
 }
 
 // refusal translates an error of the engine.
-func (c binanceCall) refusal(err error) (refusal binanceError) {
+func (c binanceCall) refusal(err error) binanceError {
 	if broken, isRule := brokenRule(err); isRule {
 		return binanceRuleError(broken)
 	}
 	isFutures := c.isFutures()
-	switch {
-	case errors.As(err, &refusal):
+	switch refusal, isTranslated := errors.AsType[binanceError](err); {
+	case isTranslated:
 		return refusal
 	case errors.Is(err, engine.ErrUnknownSymbol):
 		return binanceError{-1121, "Invalid symbol."}
@@ -183,9 +183,8 @@ func (c binanceCall) servePrivate(s *Server, r *Request) Response {
 	default:
 		body, err = c.serveSpot()
 	}
-	var partial binancePartialFailure
-	switch {
-	case errors.As(err, &partial):
+	switch partial, isPartial := errors.AsType[binancePartialFailure](err); {
+	case isPartial:
 		return Response{http.StatusConflict, partial}
 	case err != nil:
 		return Response{http.StatusBadRequest, c.refusal(err)}

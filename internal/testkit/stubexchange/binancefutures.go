@@ -90,8 +90,11 @@ func (c binanceCall) serveFuturesAccount() (any, error) {
 	case "POST leverage":
 		i, err := c.instrument()
 		leverage := c.params.number("leverage")
-		if err != nil || leverage != float64(int(leverage)) || leverage < 1 || leverage > 125 {
-			return nil, cmp.Or[error](err, binanceError{-4028, "Leverage is not valid"})
+		if err != nil {
+			return nil, err
+		}
+		if leverage != float64(int(leverage)) || leverage < 1 || leverage > 125 {
+			return nil, binanceError{-4028, "Leverage is not valid"}
 		}
 		c.SetLeverage(i, leverage)
 		return object{"symbol": i.Symbol, "leverage": leverage, "maxNotionalValue": "1000000000"}, nil

@@ -108,7 +108,10 @@ func (c bitgetCall) readFuturesOrder() (engine.Order, error) {
 func (c bitgetCall) readFuturesTerms() (engine.Order, error) {
 	o, err := c.newOrder(c.market(), "size", "price")
 	if o.Kind == engine.Spot {
-		return o, cmp.Or(err, engine.ErrUnknownSymbol)
+		if err != nil {
+			return o, err
+		}
+		return o, engine.ErrUnknownSymbol
 	}
 	if o.Kind == engine.Inverse { // the size counts coins
 		o.Qty *= cmp.Or(o.Price, c.account.Price(o.Instrument))

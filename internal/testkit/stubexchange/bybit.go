@@ -241,8 +241,11 @@ func (a bybitAccount) positions(f fields) (object, error) {
 func (a bybitAccount) setLeverage(f fields) (object, error) {
 	i, err := a.Instrument(f.text("category"), f.text("symbol"))
 	buy, sell := f.number("buyLeverage"), f.number("sellLeverage")
-	if err != nil || i.Kind == engine.Spot || !(min(buy, sell) >= 1) {
-		return nil, cmp.Or(err, engine.ErrInvalid)
+	if err != nil {
+		return nil, err
+	}
+	if i.Kind == engine.Spot || !(min(buy, sell) >= 1) {
+		return nil, engine.ErrInvalid
 	}
 	a.SetLeverage(i, max(buy, sell))
 	return object{}, nil
@@ -287,11 +290,10 @@ func bybitStatus(err error) (code int, message string) {
 	if broken, isRule := brokenRule(err); isRule {
 		return bybitRuleCode(broken), broken.Error()
 	}
-	var own bybitError
-	switch {
+	switch own, isOwn := errors.AsType[bybitError](err); {
 	case err == nil:
 		return 0, "OK"
-	case errors.As(err, &own):
+	case isOwn:
 		return own.code, own.message
 	case errors.Is(err, engine.ErrBalance):
 		return 170131, "Balance insufficient"

@@ -280,7 +280,9 @@ func gateProblem(err error) object {
 	if broken, isRule := brokenRule(err); isRule {
 		own.label = gateRuleLabel(broken)
 	}
-	errors.As(err, &own)
+	if translated, ok := errors.AsType[gateError](err); ok {
+		own = translated
+	}
 	return object{"label": own.label, "message": own.message}
 }
 

@@ -120,8 +120,11 @@ func (c *gateCall) placeFutures(f fields) (object, error) {
 	if strings.HasSuffix(c.request.Path, "/bbo_orders") {
 		o.Price = c.Price(o.Instrument)
 	}
-	if err != nil || o.Price == 0 && o.TimeInForce != engine.IOC && o.TimeInForce != engine.FOK {
-		return nil, cmp.Or(err, engine.ErrInvalid)
+	if err != nil {
+		return nil, err
+	}
+	if o.Price == 0 && o.TimeInForce != engine.IOC && o.TimeInForce != engine.FOK {
+		return nil, engine.ErrInvalid
 	}
 	closing := engine.Opposite(o.Side)
 	for _, stop := range []engine.Order{
@@ -139,8 +142,11 @@ func (c *gateCall) placeFuturesTrigger(f fields) (object, error) {
 	o, err := c.newFuturesOrder(initial, cmp.Or(initial.number("amount"), initial.number("size")))
 	o.List, o.SuccessorList, o.Trigger, o.RefusePassed = gateTriggered, engine.Plain, trigger.number("price"), true
 	o.When = map[string]engine.Direction{"1": engine.Rises, "2": engine.Falls}[trigger.text("rule")]
-	if err != nil || o.Trigger == 0 || o.When == engine.Reached || trigger.number("strategy_type") != 0 {
-		return nil, cmp.Or(err, engine.ErrInvalid)
+	if err != nil {
+		return nil, err
+	}
+	if o.Trigger == 0 || o.When == engine.Reached || trigger.number("strategy_type") != 0 {
+		return nil, engine.ErrInvalid
 	}
 	return c.place(o, gateID)
 }
@@ -197,8 +203,11 @@ func (c *gateCall) following(list, action string, f fields) (object, error) {
 func (c *gateCall) setLeverage() (object, error) {
 	i, err := c.Instrument(c.market, c.name)
 	leverage := cmp.Or(c.query.number("leverage"), c.query.number("cross_leverage_limit"), 100)
-	if err != nil || c.query.text("leverage") == "" || !(leverage > 0) {
-		return nil, cmp.Or(err, engine.ErrInvalid)
+	if err != nil {
+		return nil, err
+	}
+	if c.query.text("leverage") == "" || !(leverage > 0) {
+		return nil, engine.ErrInvalid
 	}
 	c.SetLeverage(i, leverage)
 	return c.position(engine.Position{Instrument: i}), nil

@@ -107,8 +107,11 @@ func (c *gateCall) placeSpotTrigger(f fields) (object, error) {
 	trigger := f.object("trigger")
 	o.List, o.SuccessorList, o.Trigger = gateTriggered, engine.Plain, trigger.number("price")
 	o.When = map[string]engine.Direction{">=": engine.Rises, "<=": engine.Falls}[trigger.text("rule")]
-	if err != nil || o.Trigger == 0 || o.When == engine.Reached {
-		return nil, cmp.Or(err, engine.ErrInvalid)
+	if err != nil {
+		return nil, err
+	}
+	if o.Trigger == 0 || o.When == engine.Reached {
+		return nil, engine.ErrInvalid
 	}
 	return c.place(o, gateID)
 }

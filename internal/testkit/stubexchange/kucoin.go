@@ -153,8 +153,12 @@ func (a kucoinAccount) serveAccount(c kucoinCall) (any, error) {
 		return true, nil
 	case c.route == "POST v2/changeCrossUserLeverage", strings.HasSuffix(c.route, "/account/modify-leverage"):
 		i, err := a.Instrument("futures", c.text("symbol"))
-		if leverage := c.number("leverage"); err != nil || !(leverage > 0 && leverage <= 125) {
-			return nil, cmp.Or(err, engine.ErrInvalid)
+		leverage := c.number("leverage")
+		if err != nil {
+			return nil, err
+		}
+		if !(leverage > 0 && leverage <= 125) {
+			return nil, engine.ErrInvalid
 		}
 		a.SetLeverage(i, c.number("leverage"))
 		return true, nil
@@ -194,11 +198,11 @@ var (
 )
 
 // toKuCoinError translates an error of the engine.
-func toKuCoinError(err error) (translated kucoinError) {
+func toKuCoinError(err error) kucoinError {
 	if broken, isRule := brokenRule(err); isRule {
 		return kucoinRuleError(broken)
 	}
-	if errors.As(err, &translated) {
+	if translated, ok := errors.AsType[kucoinError](err); ok {
 		return translated
 	}
 	for cause, known := range map[error]kucoinError{

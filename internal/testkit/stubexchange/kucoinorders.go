@@ -181,8 +181,11 @@ func (a kucoinAccount) placeOCO(c kucoinCall) (object, error) {
 	limit.List = limit.Market + "-oco"
 	stop := limit
 	stop.Price, stop.Trigger, stop.When = c.number("limitPrice"), c.number("stopPrice"), engine.StopLoss(limit.Side)
-	if err != nil || stop.Price == 0 || stop.Trigger == 0 {
-		return nil, cmp.Or(err, engine.ErrInvalid)
+	if err != nil {
+		return nil, err
+	}
+	if stop.Price == 0 || stop.Trigger == 0 {
+		return nil, engine.ErrInvalid
 	}
 	placed, err := a.PlaceOCO(limit, stop)
 	if err != nil {

@@ -139,11 +139,11 @@ var (
 func okxBadParameter(name string) okxError { return okxError{"51000", "Parameter " + name + " error"} }
 
 // toOKXError translates an error of the engine.
-func toOKXError(err error) (translated okxError) {
+func toOKXError(err error) okxError {
 	if broken, isRule := brokenRule(err); isRule {
 		return okxError{okxRuleCode(broken), broken.Error()}
 	}
-	if errors.As(err, &translated) {
+	if translated, ok := errors.AsType[okxError](err); ok {
 		return translated
 	}
 	for cause, known := range map[error]okxError{

@@ -95,8 +95,11 @@ func tradeStationPositions(a *engine.Account) list {
 // placeTradeStationOrders places a group of the type NORMAL, OCO or BRK. An order that breaks a rule of the account fails with the status 200.
 func placeTradeStationOrders(a *engine.Account, groupType string, requests []fields) Response {
 	orders, err := readTradeStationOrders(a, requests)
-	if err != nil || len(orders) == 0 {
-		return tradeStationError(http.StatusBadRequest, cmp.Or(err, errors.New("Orders is required")).Error())
+	if err != nil {
+		return tradeStationError(http.StatusBadRequest, err.Error())
+	}
+	if len(orders) == 0 {
+		return tradeStationError(http.StatusBadRequest, "Orders is required")
 	}
 	size, answers := len(orders), list{}
 	if groupType == "NORMAL" {
@@ -126,7 +129,10 @@ func readTradeStationOrders(a *engine.Account, requests []fields) (orders []engi
 		o.Extra["OrderType"] = body.text("OrderType")
 		for _, sent := range body.list("OSOs") {
 			children, childErr := readTradeStationOrders(a, sent.list("Orders"))
-			o.Then, err = append(o.Then, children...), cmp.Or(err, childErr)
+			o.Then = append(o.Then, children...)
+			if err == nil {
+				err = childErr
+			}
 		}
 		if err != nil {
 			return nil, err

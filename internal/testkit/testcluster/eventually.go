@@ -25,7 +25,7 @@ func Eventually(t testing.TB, condition string, timeout time.Duration, check fun
 		if err == nil {
 			return
 		}
-		if permanent := (*permanentError)(nil); errors.As(err, &permanent) {
+		if _, ok := errors.AsType[*permanentError](err); ok {
 			t.Fatalf("waiting until %s: %v", condition, err)
 		}
 		select {

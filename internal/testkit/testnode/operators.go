@@ -76,8 +76,8 @@ func (p Operator) Administers(ctx context.Context) error {
 }
 
 func ReasonOf(err error) warderv1.Reason {
-	var failure *client.Error
-	if !errors.As(err, &failure) {
+	failure, ok := errors.AsType[*client.Error](err)
+	if !ok {
 		return warderv1.Reason_REASON_UNSPECIFIED
 	}
 	return failure.Reason

@@ -37,15 +37,23 @@ func checkBinanceLogon(key stubexchange.Key, m Message) error {
 	private := decodedSecret(key)
 	signature, err := base64.StdEncoding.DecodeString(m.Get(96))
 	isSigned := err == nil && len(private) == ed25519.PrivateKeySize && ed25519.Verify(private[ed25519.SeedSize:], []byte(m.values("\x01", 35, 49, 56, 34, 52)), signature)
-	return cmp.Or(
-		require(regexp.MustCompile(`^[a-zA-Z0-9_-]{1,8}$`).MatchString(m.Get(49)), "invalid SenderCompID"),
-		require(m.Get(141) == "Y" && m.Get(34) == "1", "ResetSeqNumFlag must be Y, and MsgSeqNum 1"),
-		require(m.Get(98) == "0" && m.number(108) >= 5 && m.number(108) <= 60, "invalid EncryptMethod or HeartBtInt"),
-		require(m.Get(25035) == "1" || m.Get(25035) == "2", "MessageHandling is required"),
-		require(m.only(95, 96).join() == Messagef("95=%d|96=%s", len(m.Get(96)), m.Get(96)).join(), "RawDataLength must come before RawData"),
-		require(m.wasSentWithin(time.Duration(cmp.Or(m.number(25000), 5000))*time.Millisecond, anyPrecision), "SendingTime is outside of RecvWindow"),
-		require(m.Get(553) == key.ID && isSigned, "invalid API key or signature"),
-	)
+	switch {
+	case !regexp.MustCompile(`^[a-zA-Z0-9_-]{1,8}$`).MatchString(m.Get(49)):
+		return errors.New("invalid SenderCompID")
+	case m.Get(141) != "Y", m.Get(34) != "1":
+		return errors.New("ResetSeqNumFlag must be Y, and MsgSeqNum 1")
+	case m.Get(98) != "0", m.number(108) < 5, m.number(108) > 60:
+		return errors.New("invalid EncryptMethod or HeartBtInt")
+	case m.Get(25035) != "1" && m.Get(25035) != "2":
+		return errors.New("MessageHandling is required")
+	case m.only(95, 96).join() != Messagef("95=%d|96=%s", len(m.Get(96)), m.Get(96)).join():
+		return errors.New("RawDataLength must come before RawData")
+	case !m.wasSentWithin(time.Duration(cmp.Or(m.number(25000), 5000))*time.Millisecond, anyPrecision):
+		return errors.New("SendingTime is outside of RecvWindow")
+	case m.Get(553) != key.ID, !isSigned:
+		return errors.New("invalid API key or signature")
+	}
+	return nil
 }
 
 func completeBinanceOrder(a *engine.Account, m Message, o *engine.Order) (err error) {

@@ -19,13 +19,19 @@ func coinbaseExchange() *dialect {
 		account: "coinbase-exchange", domains: []string{"exchange.coinbase.com"}, versions: []string{fixt}, compID: "Coinbase", hasOneConnection: true,
 		checkLogon: func(key stubexchange.Key, m Message) error {
 			signature := base64MAC(sha256.New, decodedSecret(key), m.values("\x01", 52, 35, 34, 49, 56, 554))
-			return cmp.Or(
-				require(m.Get(34) == "1", "MsgSeqNum must be 1"),
-				require(m.number(108) <= 30, "invalid HeartBtInt"),
-				require(m.Get(95) == strconv.Itoa(len(m.Get(96))), "invalid RawDataLength"),
-				require(m.wasSentWithin(5*time.Minute, TimeFormat), "SendingTime must be the present, with milliseconds"),
-				require(m.Get(49) == key.ID && m.Get(553) == key.ID && m.Get(554) == key.Passphrase && m.Get(96) == signature, "invalid API key or signature"),
-			)
+			switch {
+			case m.Get(34) != "1":
+				return errors.New("MsgSeqNum must be 1")
+			case m.number(108) > 30:
+				return errors.New("invalid HeartBtInt")
+			case m.Get(95) != strconv.Itoa(len(m.Get(96))):
+				return errors.New("invalid RawDataLength")
+			case !m.wasSentWithin(5*time.Minute, TimeFormat):
+				return errors.New("SendingTime must be the present, with milliseconds")
+			case m.Get(49) != key.ID, m.Get(553) != key.ID, m.Get(554) != key.Passphrase, m.Get(96) != signature:
+				return errors.New("invalid API key or signature")
+			}
+			return nil
 		},
 		resets:             func(logon Message) (client, server bool) { return true, logon.Get(141) != "N" },
 		cancelOnDisconnect: func(logon Message) (session, account bool) { return logon.Get(8013) == "S", logon.Get(8013) == "Y" },
@@ -48,7 +54,10 @@ func completeCoinbaseOrder(a *engine.Account, m Message, o *engine.Order) error 
 	if o.Trigger > 0 {
 		o.When = cmp.Or(map[string]engine.Direction{"U": engine.Rises, "D": engine.Falls}[m.Get(1109)], o.When)
 	}
-	return cmp.Or(completeSpot(a, m, o), require(slices.Contains([]string{"1", "2", "4"}, m.Get(40)), "unsupported OrdType"))
+	if err := completeSpot(a, m, o); err != nil {
+		return err
+	}
+	return require(slices.Contains([]string{"1", "2", "4"}, m.Get(40)), "unsupported OrdType")
 }
 
 func coinbaseBatch(s *session, m Message) {
@@ -66,10 +75,13 @@ func coinbasePrime() *dialect {
 		account: "coinbase-prime", domains: []string{"prime.coinbase.com"}, versions: []string{fix42}, compID: "COIN", hasOneConnection: true,
 		checkLogon: func(key stubexchange.Key, m Message) error {
 			signature := base64MAC(sha256.New, []byte(key.Secret), m.values("", 52, 35, 34, 9407, 56, 554))
-			return cmp.Or(
-				require(m.wasSentWithin(5*time.Second, anyPrecision), "SendingTime must be within 5 seconds"),
-				require(m.Get(9407) == key.ID && m.Get(554) == key.Passphrase && m.Get(96) == signature, "invalid API key or signature"),
-			)
+			switch {
+			case !m.wasSentWithin(5*time.Second, anyPrecision):
+				return errors.New("SendingTime must be within 5 seconds")
+			case m.Get(9407) != key.ID, m.Get(554) != key.Passphrase, m.Get(96) != signature:
+				return errors.New("invalid API key or signature")
+			}
+			return nil
 		},
 		clientID: regexp.MustCompile(`.`), reportsAccount: true,
 		complete: func(a *engine.Account, m Message, o *engine.Order) error {

@@ -21,10 +21,13 @@ func deribit() *dialect {
 			_, nonce, _ := strings.Cut(m.Get(96), ".")
 			random, err := base64.StdEncoding.DecodeString(nonce)
 			password := sha256.Sum256([]byte(m.Get(96) + key.Secret))
-			return cmp.Or(
-				require(err == nil && len(random) > 0 && len(random) <= 512, "invalid_nonce_format"),
-				require(m.Get(553) == key.ID && m.Get(554) == base64.StdEncoding.EncodeToString(password[:]), "invalid_credentials"),
-			)
+			switch {
+			case err != nil, len(random) == 0, len(random) > 512:
+				return errors.New("invalid_nonce_format")
+			case m.Get(553) != key.ID, m.Get(554) != base64.StdEncoding.EncodeToString(password[:]):
+				return errors.New("invalid_credentials")
+			}
+			return nil
 		},
 		nonce: func(logon Message) int64 {
 			timestamp, _, _ := strings.Cut(logon.Get(96), ".")

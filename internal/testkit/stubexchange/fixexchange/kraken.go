@@ -20,10 +20,13 @@ func kraken() *dialect {
 		account: "kraken", domains: []string{"kraken.com"}, versions: []string{fix44}, compID: "KRAKEN-TRD", nonce: nonce,
 		checkLogon: func(key stubexchange.Key, m Message) error {
 			digest := sha256.Sum256([]byte(Messagef("35=A|34=%s|49=%s|56=%s|553=%s", m.Get(34), m.Get(49), m.Get(56), m.Get(553)).join() + m.Get(5025)))
-			return cmp.Or(
-				require(time.Since(time.UnixMilli(nonce(m))).Abs() <= 5*time.Second, "the nonce must be within 5 seconds of the present"),
-				require(m.Get(553) == key.ID && m.Get(554) == base64MAC(sha512.New, decodedSecret(key), string(digest[:])), "invalid API key or password"),
-			)
+			switch {
+			case time.Since(time.UnixMilli(nonce(m))).Abs() > 5*time.Second:
+				return errors.New("the nonce must be within 5 seconds of the present")
+			case m.Get(553) != key.ID, m.Get(554) != base64MAC(sha512.New, decodedSecret(key), string(digest[:])):
+				return errors.New("invalid API key or password")
+			}
+			return nil
 		},
 		cancelOnDisconnect: func(logon Message) (session, account bool) { return logon.Get(8674) != "1", false },
 		clientID:           regexp.MustCompile(`^([0-9]{1,18}|` + uuid + `)$`), complete: completeKrakenOrder,

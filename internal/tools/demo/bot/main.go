@@ -70,12 +70,11 @@ func (b bot) run(once bool, randomPause time.Duration) error {
 	for number := 1; stop.Err() == nil; number++ {
 		id := fmt.Sprintf("bot-%d-%d", os.Getpid(), number)
 		order, err := b.newOrder().NewClientOrderID(id).Do(context.Background())
-		var refused *common.APIError
-		switch {
-		case errors.As(err, &refused) && refused.Code == tryAgain:
+		switch refused, isRefused := errors.AsType[*common.APIError](err); {
+		case isRefused && refused.Code == tryAgain:
 			fmt.Println("order", id, "was not sent, so the bot tries again in a second:", refused.Message)
 			time.Sleep(time.Second)
-		case refused != nil && refused.IsValid() && refused.Code != statusUnknown:
+		case isRefused && refused.IsValid() && refused.Code != statusUnknown:
 			return err
 		case err != nil: // the connection broke: the exchange may have filled the order
 			fmt.Println("order", id, "has no answer, so the bot looks it up by its ID:", err)
@@ -98,12 +97,13 @@ func (b bot) run(once bool, randomPause time.Duration) error {
 func (b bot) find(stop context.Context, id string) {
 	for end := time.Now().Add(patience); stop.Err() == nil && time.Now().Before(end); {
 		order, err := b.client.NewGetOrderService().Symbol(b.symbol).OrigClientOrderID(id).Do(context.Background())
-		var unknown *common.APIError
 		if err == nil {
 			fmt.Println("order", id, "is", order.Status)
 			return
 		}
-		if errors.As(err, &unknown) && unknown.IsValid() && unknown.Code != statusUnknown && unknown.Code != tryAgain {
+		unknown, ok := errors.AsType[*common.APIError](err)
+		isFromExchange := ok && unknown.IsValid()
+		if isFromExchange && unknown.Code != statusUnknown && unknown.Code != tryAgain {
 			fmt.Println("order", id, "did not reach the exchange, so the bot goes on with a new order:", unknown.Message)
 			return
 		}
