@@ -2,7 +2,6 @@ package kv
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/binary"
 	"fmt"
 
@@ -170,7 +169,11 @@ func (tx *Tx) SetMinDataKeyID(floor uint32) {
 }
 
 // fail records the transaction's first error, which View or Update returns.
-func (tx *Tx) fail(err error) { tx.err = cmp.Or(tx.err, err) }
+func (tx *Tx) fail(err error) {
+	if tx.err == nil {
+		tx.err = err
+	}
+}
 
 // read returns a row and makes its revision a precondition.
 func (tx *Tx) read(t Target) (row, error) {
