@@ -17,7 +17,7 @@ bench benchmarks simulate simulate-rollouts race race-long: GOFLAGS += -gcflags=
 # The versions of all tools. actionlint, ruff and mypy are from conda-forge, and the others are built from source.
 BUF            := github.com/bufbuild/buf/cmd/buf@v1.76.0
 PROTOC_GEN_GO  := google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.12
-PROTOC_CONNECT := connectrpc.com/connect/cmd/protoc-gen-connect-go@v1.21.1
+PROTOC_CONNECT := connectrpc.com/connect/v2/cmd/protoc-gen-connect-go@v2.2.0
 GOLANGCI       := github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.16.0
 GOVULNCHECK    := golang.org/x/vuln/cmd/govulncheck@v1.11.0
 VERSITYGW      := github.com/versity/versitygw/cmd/versitygw@v1.12.0

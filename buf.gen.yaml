@@ -5,11 +5,7 @@ plugins:
     opt: paths=source_relative
   - local: .build/bin/protoc-gen-connect-go
     out: api
-    opt:
-      - paths=source_relative
-      # Handlers and clients take and give plain messages; what else a call has
-      # (headers, peer) is in its context.
-      - simple=true
+    opt: paths=source_relative
   - local: .build/bin/protoc-gen-connect-openapi
     out: api
     strategy: all

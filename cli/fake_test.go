@@ -20,7 +20,8 @@ import (
 	"testing"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connecthttp"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"warder/api/codec"
@@ -188,34 +189,35 @@ func (f *fake) handler(t testing.TB, local bool, log *fakeAudit) http.Handler {
 	t.Helper()
 	checker, err := sharedChecker()
 	must(t, err)
-	options := append(codec.HandlerOptions(1<<20), connect.WithInterceptors(checker.Interceptor()))
 	mux := http.NewServeMux()
-	mux.Handle(warderv1connect.NewSystemServiceHandler(f, options...))
-	mux.Handle(warderv1connect.NewClusterServiceHandler(fakeCluster{fake: f}, options...))
-	mux.Handle(warderv1connect.NewIdentityServiceHandler(f, options...))
-	mux.Handle(warderv1connect.NewDiagnosisServiceHandler(fakeDiagnosis{fake: f, isSecond: log != f.audit}, options...))
-	mux.Handle(warderv1connect.NewPolicyServiceHandler(f, options...))
-	mux.Handle(warderv1connect.NewCredentialServiceHandler(f, options...))
-	mux.Handle(warderv1connect.NewUpgradeServiceHandler(&f.upgrades, options...))
-	mux.Handle(warderv1connect.NewKeyServiceHandler(f, options...))
-	mux.Handle(warderv1connect.NewDeviceServiceHandler(f, options...))
-	mux.Handle(warderv1connect.NewTokenServiceHandler(f, options...))
-	mux.Handle(warderv1connect.NewRecoveryServiceHandler(&f.recovery, options...))
-	mux.Handle(warderv1connect.NewBackupServiceHandler(fakeBackups{}, options...))
-	mux.Handle(warderv1connect.NewLeaseServiceHandler(f, options...))
-	mux.Handle(warderv1connect.NewAuditServiceHandler(log, options...))
-	mux.Handle(warderv1connect.NewRiskServiceHandler(f.risk, options...))
+	rpcs := connect.NewServer(checker.Interceptor())
+	warderv1connect.RegisterSystemServiceHandler(rpcs, f)
+	warderv1connect.RegisterClusterServiceHandler(rpcs, fakeCluster{fake: f})
+	warderv1connect.RegisterIdentityServiceHandler(rpcs, f)
+	warderv1connect.RegisterDiagnosisServiceHandler(rpcs, fakeDiagnosis{fake: f, isSecond: log != f.audit})
+	warderv1connect.RegisterPolicyServiceHandler(rpcs, f)
+	warderv1connect.RegisterCredentialServiceHandler(rpcs, f)
+	warderv1connect.RegisterUpgradeServiceHandler(rpcs, &f.upgrades)
+	warderv1connect.RegisterKeyServiceHandler(rpcs, f)
+	warderv1connect.RegisterDeviceServiceHandler(rpcs, f)
+	warderv1connect.RegisterTokenServiceHandler(rpcs, f)
+	warderv1connect.RegisterRecoveryServiceHandler(rpcs, &f.recovery)
+	warderv1connect.RegisterBackupServiceHandler(rpcs, fakeBackups{})
+	warderv1connect.RegisterLeaseServiceHandler(rpcs, f)
+	warderv1connect.RegisterAuditServiceHandler(rpcs, log)
+	warderv1connect.RegisterRiskServiceHandler(rpcs, f.risk)
+	connecthttp.Mount(mux, rpcs, codec.HandlerOptions(1<<20)...)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		time.Sleep(time.Duration(f.latency.Load()))
 		enrol := strings.HasSuffix(r.URL.Path, "/EnrolDevice")
 		if !local && !enrol && len(r.TLS.PeerCertificates) == 0 {
 			refuse := reason.New(warderv1.Reason_REASON_UNAUTHENTICATED, "no client certificate")
-			_ = connect.NewErrorWriter().Write(w, r, refuse)
+			_ = connecthttp.NewErrorWriter().Write(w, r, refuse)
 			return
 		}
 		if strings.HasSuffix(r.URL.Path, "/ListAuditAnchors") && r.Header.Get("Warder-Consistency") != "linearizable" {
 			refuse := reason.New(warderv1.Reason_REASON_STALE, "the latest anchor may be missing: ask for a linearizable answer")
-			_ = connect.NewErrorWriter().Write(w, r, refuse)
+			_ = connecthttp.NewErrorWriter().Write(w, r, refuse)
 			return
 		}
 		ctx := r.Context()

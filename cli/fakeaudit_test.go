@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"connectrpc.com/connect"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"warder/api/reason"
@@ -184,7 +183,9 @@ func (a *fakeAudit) orders() *warderv1.SearchAuditResponse {
 	return answer
 }
 
-func (a *fakeAudit) TailAudit(_ context.Context, r *warderv1.TailAuditRequest, stream *connect.ServerStream[warderv1.TailAuditResponse]) error {
+func (a *fakeAudit) TailAudit(
+	_ context.Context, r *warderv1.TailAuditRequest, stream warderv1connect.AuditServiceTailAuditServerStream,
+) error {
 	record := &warderv1.AuditRecord{
 		Time: timestamppb.New(time.Unix(0, 0)), NodeId: "n1", RequestId: "r-1", Action: "credential.sign", Decision: warderv1.Decision_DECISION_DENY,
 		Reason:    warderv1.Reason_REASON_PERMISSION_DENIED,

@@ -258,10 +258,8 @@ func TestOneFactorCoversAPlan(t *testing.T) {
 			progress, err := client.Service(n.Client, warderv1connect.NewPlanServiceClient).ApplyPlan(t.Context(), plan)
 			f.Check(err)
 			defer progress.Close()
-			for progress.Receive() {
-				done++
-			}
-			return done, progress.Err()
+			steps, err := testnode.ReceiveAll(progress)
+			return len(steps), err
 		}
 		done, err := apply()
 		refusal, _ := errors.AsType[*client.Error](err)

@@ -148,7 +148,7 @@ func TestAnInvalidFeatureStopsTheStart(t *testing.T) {
 			`"nil" has no part in a restore`:    {Name: "nil", New: noteParts, Keys: inventory.None, Restore: []backup.RevocationFinder{nil}},
 			`"silent" is not in the inventory`:  {Name: "silent", New: noteParts, Restore: notesFeature().Restore},
 			`"trading" is registered twice`:     {Name: "trading", New: noteParts, Keys: inventory.None, Restore: notesFeature().Restore},
-			"NoteService/WriteNote has no row":  featureWith(feature.Parts{Services: []*rpc.Service{rpc.NewService(newNoteServiceHandler, nil, nil)}}),
+			"NoteService/WriteNote has no row":  featureWith(feature.Parts{Services: []*rpc.Service{rpc.NewService(registerNoteService, nil, nil)}}),
 			"is registered twice":               featureWith(feature.Parts{Services: []*rpc.Service{secrets.NewKeyService(nil, nil)}}),
 			"route /oauth/ is registered twice": featureWith(feature.Parts{Routes: []feature.Route{{Path: "/oauth/"}}}),
 			"route / would hide RPCs":           featureWith(feature.Parts{Routes: []feature.Route{{Path: "/"}}}),

@@ -4,10 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 	"github.com/prometheus/client_golang/prometheus"
 	"google.golang.org/protobuf/encoding/prototext"
 	"google.golang.org/protobuf/reflect/protodesc"
@@ -60,7 +59,7 @@ func noteParts(n *feature.Node) feature.Parts {
 	}
 	return feature.Parts{
 		Name:     "notes",
-		Services: []*rpc.Service{rpc.NewService(newNoteServiceHandler, s, rpc.Rows{"WriteNote": row, "DeleteNote": row})},
+		Services: []*rpc.Service{rpc.NewService(registerNoteService, s, rpc.Rows{"WriteNote": row, "DeleteNote": row})},
 		Jobs:     []feature.Job{{Every: time.Hour, When: n.Leads, Run: s.deleteExpired}},
 		Metrics:  []prometheus.Collector{feature.Gauge("warder_notes", "Stored notes.", func() float64 { return float64(s.count()) })},
 		Attention: attention.Sources{{For: attention.Status, Find: func(context.Context) ([]attention.Condition, error) {
@@ -155,18 +154,28 @@ var noteServicePath = func() string {
 	return "/notes.v1.NoteService/"
 }()
 
-func newNoteServiceHandler(s *notes, options ...connect.HandlerOption) (string, http.Handler) {
-	mux := http.NewServeMux()
-	mux.Handle(noteServicePath+"WriteNote", connect.NewUnaryHandlerSimple(noteServicePath+"WriteNote", s.WriteNote, options...))
-	mux.Handle(noteServicePath+"DeleteNote", connect.NewUnaryHandlerSimple(noteServicePath+"DeleteNote", s.DeleteNote, options...))
-	return noteServicePath, mux
+func registerNoteService(rpcs *connect.Server, s *notes) {
+	methods := map[string]func(context.Context, *noteRequest) (*noteResponse, error){"WriteNote": s.WriteNote, "DeleteNote": s.DeleteNote}
+	for name, method := range methods {
+		handle := func(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+			request := &noteRequest{}
+			if err := stream.Receive(request); err != nil {
+				return err
+			}
+			response, err := method(ctx, request)
+			if err != nil {
+				return err
+			}
+			return stream.Send(response)
+		}
+		rpcs.Register(connect.Method{Spec: connect.Spec{Procedure: noteServicePath + name}, Handler: handle})
+	}
 }
 
 type noteServiceClient func(ctx context.Context, method string, request *noteRequest) error
 
-func newNoteServiceClient(transport connect.HTTPClient, base string, options ...connect.ClientOption) noteServiceClient {
+func newNoteServiceClient(rpcs *connect.Client) noteServiceClient {
 	return func(ctx context.Context, method string, request *noteRequest) error {
-		_, err := connect.NewClient[noteRequest, noteResponse](transport, base+noteServicePath+method, options...).CallUnary(ctx, connect.NewRequest(request))
-		return err
+		return rpcs.CallUnary(ctx, connect.Spec{Procedure: noteServicePath + method}, request, &noteResponse{})
 	}
 }

@@ -4,8 +4,9 @@ import (
 	"slices"
 	"testing"
 
-	"connectrpc.com/connect"
-	"connectrpc.com/grpcreflect"
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connecthttp"
+	"connectrpc.com/grpcreflect/v2"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	warderv1 "warder/api/warder/v1"
@@ -15,9 +16,9 @@ import (
 // askReflection opens a reflection stream for a caller.
 func askReflection(t *testing.T, n *testnode.Node, who testnode.Caller) *grpcreflect.ClientStream {
 	t.Helper()
-	c := grpcreflect.NewClient(overHTTP2(t, who).HTTP, "https://"+n.Config.API.Advertise, connect.WithGRPC())
-	stream := c.NewStream(t.Context())
-	t.Cleanup(func() { _, _ = stream.Close() }) // a refused stream is already closed, and returns an error
+	transport := connecthttp.NewTransport(overHTTP2(t, who).HTTP, "https://"+n.Config.API.Advertise, connecthttp.WithGRPC())
+	stream := grpcreflect.NewClient(connect.NewClient(transport)).NewStream(t.Context())
+	t.Cleanup(func() { _ = stream.Close() }) // a refused stream is already closed, and returns an error
 	return stream
 }
 

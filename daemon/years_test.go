@@ -14,6 +14,9 @@ import (
 	"testing"
 	"time"
 
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connecthttp"
+
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
@@ -100,7 +103,7 @@ func (c *agingCluster) awaitHealthy(t *testing.T, operator *renewingOperator) {
 			continue
 		}
 		testnode.Eventually(t, fmt.Sprintf("node %s works on day %d", n.Config.Node, c.age.Load()/int64(testnode.Day)), func() error {
-			if _, err := warderv1connect.NewClusterServiceClient(operator.at(n)).ListMembers(t.Context(), &warderv1.ListMembersRequest{}); err != nil {
+			if _, err := warderv1connect.NewClusterServiceClient(operator.rpcsAt(n)).ListMembers(t.Context(), &warderv1.ListMembersRequest{}); err != nil {
 				return err
 			}
 			page := n.Metrics(t)
@@ -157,13 +160,17 @@ func (o *renewingOperator) at(n *testnode.Node) (*http.Client, string) {
 	return &http.Client{Transport: transport, Timeout: testnode.Timeout}, "https://" + n.Config.API.Advertise
 }
 
+func (o *renewingOperator) rpcsAt(n *testnode.Node) *connect.Client {
+	return connect.NewClient(connecthttp.NewTransport(o.at(n)))
+}
+
 func (o *renewingOperator) clusterService() warderv1connect.ClusterServiceClient {
-	return warderv1connect.NewClusterServiceClient(o.at(o.cluster.nodes[0]))
+	return warderv1connect.NewClusterServiceClient(o.rpcsAt(o.cluster.nodes[0]))
 }
 
 func (o *renewingOperator) renew(t *testing.T) {
 	t.Helper()
-	identities := warderv1connect.NewIdentityServiceClient(o.at(o.cluster.nodes[0]))
+	identities := warderv1connect.NewIdentityServiceClient(o.rpcsAt(o.cluster.nodes[0]))
 	testnode.Eventually(t, "the operator renews its certificate", func() error {
 		renewed, err := identities.RenewCertificate(t.Context(), &warderv1.RenewCertificateRequest{Csr: o.csr})
 		if err == nil {
@@ -191,7 +198,7 @@ func (o *renewingOperator) findsRotationRecord(t *testing.T, method string) bool
 	return slices.ContainsFunc(o.cluster.nodes, func(n *testnode.Node) bool {
 		var found *warderv1.SearchAuditResponse
 		testnode.Eventually(t, "the node searches its audit log", func() (err error) {
-			found, err = warderv1connect.NewAuditServiceClient(o.at(n)).SearchAudit(t.Context(), &warderv1.SearchAuditRequest{Action: "cluster.rotate-authority"})
+			found, err = warderv1connect.NewAuditServiceClient(o.rpcsAt(n)).SearchAudit(t.Context(), &warderv1.SearchAuditRequest{Action: "cluster.rotate-authority"})
 			return err
 		})
 		return slices.ContainsFunc(found.GetEntries(), func(entry *warderv1.TailAuditResponse) bool {

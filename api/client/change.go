@@ -3,10 +3,9 @@ package client
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"net/url"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
@@ -26,9 +25,9 @@ func (c *Client) CheckChange(ctx context.Context, request proto.Message) (*warde
 }
 
 // reportLoosening passes the effects in a response's header to [Config].OnLoosening and [Config].OnSideEffect.
-func (c *Client) reportLoosening(header http.Header) {
-	reportEffects(header["Warder-Loosens"], c.config.OnLoosening)
-	reportEffects(header["Warder-Side-Effect"], c.config.OnSideEffect)
+func (c *Client) reportLoosening(header *connect.Header) {
+	reportEffects(header.Values("Warder-Loosens"), c.config.OnLoosening)
+	reportEffects(header.Values("Warder-Side-Effect"), c.config.OnSideEffect)
 }
 
 func reportEffects(all []string, report func(effect string)) {
@@ -54,17 +53,4 @@ func procedureOf(request protoreflect.MessageDescriptor) string {
 		}
 	}
 	return ""
-}
-
-// beforeCall is the interceptor for [Config].BeforeCall.
-func (c *Client) beforeCall(next connect.UnaryFunc) connect.UnaryFunc {
-	if c.config.BeforeCall == nil {
-		return next
-	}
-	return func(ctx context.Context, request connect.AnyRequest) (connect.AnyResponse, error) {
-		if err := c.config.BeforeCall(ctx, c, request.Any().(proto.Message)); err != nil {
-			return nil, err
-		}
-		return next(ctx, request)
-	}
 }

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"sync/atomic"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 
 	"warder/api/warder/v1/warderv1connect"
 )
@@ -43,8 +43,9 @@ type Client struct {
 	config    Config
 	endpoints []*endpoint
 	transport *transport
-	options   connect.ClientOption
-	preferred atomic.Uint32 // index of the endpoint that last answered
+	once      *connect.Client // sends one attempt of a unary call
+	rpcs      *connect.Client // for the generated clients
+	preferred atomic.Uint32   // index of the endpoint that last answered
 	// leader has taken the last request to a broker. It is nil if one of the configured endpoints has.
 	leader atomic.Pointer[endpoint]
 }
@@ -57,13 +58,7 @@ func Dial(config Config) (*Client, error) {
 		return nil, err
 	}
 	c := &Client{config: config, endpoints: endpoints, transport: newTransport(config)}
-	c.options = connect.WithClientOptions(
-		connect.WithInterceptors(connect.UnaryInterceptorFunc(c.beforeCall), approvalWaiter{client: c},
-			secondFactorProver{config.ProveSecondFactor},
-			connect.UnaryInterceptorFunc(c.signingInAgain), &retrier{client: c}),
-		connect.WithAcceptCompression("gzip", nil, nil),
-		connect.WithReadMaxBytes(config.MaxResponse),
-	)
+	c.once, c.rpcs = newRPCs(c)
 	c.System = Service(c, warderv1connect.NewSystemServiceClient)
 	c.Cluster = Service(c, warderv1connect.NewClusterServiceClient)
 	c.Diagnosis = Service(c, warderv1connect.NewDiagnosisServiceClient)
@@ -96,9 +91,7 @@ func Dial(config Config) (*Client, error) {
 
 // Service returns the client of a service for which [Client] has no field. newClient is its generated constructor. The service's calls use
 // the endpoints, credentials and retries of c.
-func Service[S any](c *Client, newClient func(connect.HTTPClient, string, ...connect.ClientOption) S) S {
-	return newClient(c.transport, "https://endpoint.invalid", c.options) // the transport replaces this URL with the endpoint of each attempt
-}
+func Service[S any](c *Client, newClient func(*connect.Client) S) S { return newClient(c.rpcs) }
 
 // Close closes idle connections. It does not interrupt calls.
 func (c *Client) Close() { c.transport.close() }

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 
 	"warder/api/reason"
 	warderv1 "warder/api/warder/v1"
@@ -71,9 +71,10 @@ type Error struct {
 	// Attempts is the number of attempts.
 	Attempts int
 
-	sent   bool // the request was sent, so the server may have processed it
-	cause  error
-	leader string // the endpoint of the leader, if only the leader can serve the request
+	sent         bool // the request was sent, so the server may have processed it
+	isFromServer bool // a server has sent the error; Connect's IsRemote is also true for errors of the connection
+	cause        error
+	leader       string // the endpoint of the leader, if only the leader can serve the request
 }
 
 // Error returns the method, the endpoint, the message, the incident id and the hint.
@@ -123,21 +124,23 @@ func Cause(err error) warderv1.ErrorCause {
 // newError returns the error of an attempt that failed with err.
 func newError(err error, method string, a *attempt) *Error {
 	e := &Error{Message: err.Error(), Method: method, Endpoint: a.endpoint.text, sent: a.sent.Load(), cause: err}
+	e.isFromServer = a.hasErrorBody.Load()
 	if remote, ok := errors.AsType[*connect.Error](err); ok {
 		e.Message = remote.Message()
 	}
-	if inner := (*Error)(nil); errors.As(err, &inner) { // Config.Token has called the cluster
-		e.Message = "cannot get a token: " + inner.Message
+	if inner, ok := errors.AsType[*Error](err); ok { // Config.Token has called the cluster
+		e.Message, e.isFromServer = "cannot get a token: "+inner.Message, inner.isFromServer
 	}
 	if info, ok := reason.Info(err); ok {
 		e.Reason, e.Incident, e.Hint = info.GetReason(), info.GetIncidentId(), info.GetHint()
 		e.RetryAfter, e.Policies, e.Field = info.GetRetryAfter().AsDuration(), info.GetPolicies(), info.GetField()
 		e.Approval, e.Effects, e.Change = info.GetApproval(), info.GetEffects(), info.GetChange()
 		e.Cause, e.leader = info.GetCause(), info.GetLeader()
+		e.isFromServer = true
 		return e
 	}
-	e.Reason = inferReason(err)
-	if reasonOfTLSAlert(err) != 0 {
+	e.Reason = e.inferReason()
+	if e.reasonOfTLSAlert() != 0 {
 		e.sent = false // the server has not read the request
 	}
 	switch other := a.otherNode.Load(); {
@@ -159,11 +162,11 @@ func newError(err error, method string, a *attempt) *Error {
 
 // inferReason returns the reason for an error that has no ErrorInfo detail. Such errors come from the client itself, and from
 // servers whose Connect library refuses a request before Warder's code runs.
-func inferReason(err error) warderv1.Reason {
-	if alert := reasonOfTLSAlert(err); alert != 0 {
+func (e *Error) inferReason() warderv1.Reason {
+	if alert := e.reasonOfTLSAlert(); alert != 0 {
 		return alert
 	}
-	fromServer := connect.IsWireError(err)
+	err, fromServer := e.cause, e.isFromServer
 	switch code := connect.CodeOf(err); {
 	case code == connect.CodeDeadlineExceeded, !fromServer && errors.Is(err, context.DeadlineExceeded):
 		return warderv1.Reason_REASON_DEADLINE_EXCEEDED
@@ -180,9 +183,9 @@ func inferReason(err error) warderv1.Reason {
 // retryRule returns whether and where another attempt can succeed.
 func (e *Error) retryRule() reason.Retry {
 	switch {
-	case isUntrustedServer(e.cause), reasonOfTLSAlert(e.cause) != 0: // the handshake has failed, and would fail again
+	case isUntrustedServer(e.cause), e.reasonOfTLSAlert() != 0: // the handshake has failed, and would fail again
 		return reason.Elsewhere
-	case errors.Is(e.cause, errOtherNode), e.Reason == warderv1.Reason_REASON_METHOD_UNKNOWN && !connect.IsWireError(e.cause):
+	case errors.Is(e.cause, errOtherNode), e.Reason == warderv1.Reason_REASON_METHOD_UNKNOWN && !e.isFromServer:
 		return reason.Elsewhere
 	case e.Reason != 0 && e.Reason != warderv1.Reason_REASON_DEADLINE_EXCEEDED:
 		return reason.Lookup(e.Reason).Retry

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connecthttp"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"warder/api/client"
@@ -41,8 +43,10 @@ func (exampleNode) RevealCredential(ctx context.Context, r *warderv1.RevealCrede
 // exampleCluster starts an exampleNode, and returns the configuration of its clients.
 func exampleCluster() (config client.Config, stop func()) {
 	mux := http.NewServeMux()
-	mux.Handle(warderv1connect.NewCredentialServiceHandler(exampleNode{}))
-	mux.Handle(warderv1connect.NewTokenServiceHandler(exampleNode{}))
+	rpcs := connect.NewServer()
+	warderv1connect.RegisterCredentialServiceHandler(rpcs, exampleNode{})
+	warderv1connect.RegisterTokenServiceHandler(rpcs, exampleNode{})
+	connecthttp.Mount(mux, rpcs)
 	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		hasToken := strings.HasSuffix(r.Header.Get("Authorization"), " example-token")
 		mux.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), hasTokenKey{}, hasToken)))

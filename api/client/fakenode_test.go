@@ -16,6 +16,8 @@ import (
 	"testing"
 	"time"
 
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connecthttp"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"warder/api/client"
@@ -136,11 +138,12 @@ func (n *node) IssueToken(context.Context, *warderv1.IssueTokenRequest) (*warder
 
 func (n *node) handler() http.Handler {
 	mux := http.NewServeMux()
-	options := codec.HandlerOptions(1 << 20)
-	mux.Handle(warderv1connect.NewSystemServiceHandler(n, options...))
-	mux.Handle(warderv1connect.NewPolicyServiceHandler(n, options...))
-	mux.Handle(warderv1connect.NewTokenServiceHandler(n, options...))
-	mux.Handle(warderv1connect.NewRiskServiceHandler(n, options...))
+	rpcs := connect.NewServer()
+	warderv1connect.RegisterSystemServiceHandler(rpcs, n)
+	warderv1connect.RegisterPolicyServiceHandler(rpcs, n)
+	warderv1connect.RegisterTokenServiceHandler(rpcs, n)
+	warderv1connect.RegisterRiskServiceHandler(rpcs, n)
+	connecthttp.Mount(mux, rpcs, codec.HandlerOptions(1<<20)...)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		select {
 		case n.headers <- r.Header.Clone():

@@ -6,6 +6,9 @@ import (
 	"slices"
 	"testing"
 
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connecthttp"
+
 	"warder/api/client"
 	"warder/api/codec"
 	warderv1 "warder/api/warder/v1"
@@ -25,7 +28,9 @@ func (r *requestRecorder) RevealCredential(context.Context, *warderv1.RevealCred
 func (r *requestRecorder) start(t *testing.T, ca *authority) *node {
 	n, mux := &node{}, http.NewServeMux()
 	mux.Handle("/", n.handler())
-	mux.Handle(warderv1connect.NewCredentialServiceHandler(r, codec.HandlerOptions(1<<20)...))
+	rpcs := connect.NewServer()
+	warderv1connect.RegisterCredentialServiceHandler(rpcs, r)
+	connecthttp.Mount(mux, rpcs, codec.HandlerOptions(1<<20)...)
 	n.serve(t, ca, http.HandlerFunc(func(w http.ResponseWriter, request *http.Request) {
 		kind := "token"
 		if request.Header.Get("Warder-Inline-Token") != "" {

@@ -6,8 +6,6 @@ import (
 	"net/http"
 	"slices"
 
-	"connectrpc.com/connect"
-
 	"warder/api/gateway"
 )
 
@@ -32,17 +30,17 @@ func (c *Client) leaderNamedBy(follower *endpoint, named string) *endpoint {
 }
 
 // attemptAtLeader sends an RPC to the leader that a follower's refusal names. If it does not get there, it returns that refusal.
-func (c *call) attemptAtLeader(ctx context.Context, follower *endpoint, refusal *Error) (connect.AnyResponse, *Error) {
+func (c *call) attemptAtLeader(ctx context.Context, follower *endpoint, refusal *Error) *Error {
 	leader := c.client.leaderNamedBy(follower, refusal.leader)
 	if leader == nil {
-		return nil, refusal
+		return refusal
 	}
-	response, failure := c.attempt(ctx, leader)
+	failure := c.attempt(ctx, leader)
 	if failure == nil || failure.sent {
-		return response, failure
+		return failure
 	}
 	refusal.Message += ": " + failure.Message
-	return nil, refusal
+	return refusal
 }
 
 // brokerRoute is the way of one request to a broker, from node to node until one takes it.

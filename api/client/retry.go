@@ -4,13 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"iter"
 	"math/rand/v2"
 	"slices"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 	"google.golang.org/protobuf/proto"
 
 	"warder/api/reason"
@@ -19,35 +18,29 @@ import (
 	"warder/internal/wait"
 )
 
-// retrier is the interceptor that chooses an endpoint for each call and repeats calls that failed.
-type retrier struct{ client *Client }
-
-// WrapUnary implements connect.Interceptor.
-func (r *retrier) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
-	return func(ctx context.Context, request connect.AnyRequest) (connect.AnyResponse, error) {
-		requested, err := r.client.requestedEndpoint(ctx)
-		if err != nil {
-			return nil, err
-		}
-		if _, err := proto.Marshal(request.Any().(proto.Message)); err != nil { // Connect would send an empty request
-			return nil, fmt.Errorf("the request was not sent: %w", err)
-		}
-		if _, limited := ctx.Deadline(); !limited {
-			var cancel context.CancelFunc
-			ctx, cancel = context.WithTimeout(ctx, r.client.config.Timeout)
-			defer cancel()
-		}
-		c := &call{client: r.client, requested: requested, request: request, next: next}
-		return c.run(ctx)
+// callWithRetries chooses an endpoint for a call, and repeats the call if it fails.
+func (c *Client) callWithRetries(ctx context.Context, u *unaryCall) error {
+	requested, err := c.requestedEndpoint(ctx)
+	if err != nil {
+		return err
 	}
+	if _, err := proto.Marshal(u.request.(proto.Message)); err != nil { // no other endpoint and no delay would help
+		return fmt.Errorf("the request was not sent: %w", err)
+	}
+	if _, limited := ctx.Deadline(); !limited {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, c.config.Timeout)
+		defer cancel()
+	}
+	attempts := &call{client: c, requested: requested, unary: u}
+	return attempts.run(ctx)
 }
 
-// call is the state of one unary RPC across all its attempts.
+// call is the state of one RPC across all its attempts.
 type call struct {
 	client    *Client
-	requested int // index of the requested endpoint, or anyEndpoint
-	request   connect.AnyRequest
-	next      connect.UnaryFunc
+	requested int        // index of the requested endpoint, or anyEndpoint
+	unary     *unaryCall // nil for a stream
 	attempts  int
 	refused   int // number of nodes in a row for which waiting would not help
 
@@ -56,17 +49,17 @@ type call struct {
 
 // run repeats the call until it succeeds, or until no node can answer it. Whatever is wrong with one node, the next attempt goes to the
 // next node, and so do later calls.
-func (c *call) run(ctx context.Context) (connect.AnyResponse, error) {
+func (c *call) run(ctx context.Context) error {
 	at := c.client.firstEndpoint(c.requested)
 	var failed failures
 	for {
-		response, failure := c.attempt(ctx, c.client.endpoints[at])
+		failure := c.attempt(ctx, c.client.endpoints[at])
 		if failure != nil && c.mayLeaveEndpoints() {
-			response, failure = c.attemptAtLeader(ctx, c.client.endpoints[at], failure)
+			failure = c.attemptAtLeader(ctx, c.client.endpoints[at], failure)
 		}
 		if failure == nil {
 			c.preferEndpoint(at)
-			return response, nil
+			return nil
 		}
 		isOnlyLate := ctx.Err() != nil && !failure.sent // the error only says that the deadline has passed
 		if len(failed) == 0 || !isOnlyLate {
@@ -81,7 +74,7 @@ func (c *call) run(ctx context.Context) (connect.AnyResponse, error) {
 			delay = c.patientBackoff(failure, longest)
 		}
 		if !again || ctx.Err() != nil || wait.Sleep(ctx, delay) != nil {
-			return nil, c.giveUp(failed)
+			return c.giveUp(failed)
 		}
 	}
 }
@@ -120,27 +113,28 @@ var waitsForExchange = []string{
 
 // attempt sends the request to one endpoint. AttemptTimeout applies only to idempotent requests: if any other request were
 // interrupted, its outcome would be unknown.
-func (c *call) attempt(ctx context.Context, at *endpoint) (connect.AnyResponse, *Error) {
+func (c *call) attempt(ctx context.Context, at *endpoint) *Error {
 	c.attempts++
 	if c.idempotent() {
 		var cancel context.CancelFunc
 		timeout := c.client.config.AttemptTimeout
 		if prepare, isLongPoll := ctx.Value(longPollKey{}).(func() time.Duration); isLongPoll {
 			timeout += prepare()
-		} else if slices.Contains(waitsForExchange, c.request.Spec().Procedure) {
+		} else if slices.Contains(waitsForExchange, c.unary.spec.Procedure) {
 			timeout = max(timeout, min(timeout+exchangeWait, c.shareOfTime(ctx)))
 		}
 		ctx, cancel = context.WithTimeout(ctx, timeout)
 		defer cancel()
 	}
 	routed, a := withAttempt(ctx, at)
-	response, err := c.next(routed, c.request)
+	err := c.client.once.CallUnary(routed, c.unary.spec, c.unary.request, c.unary.response)
 	if err == nil {
-		c.client.reportLoosening(response.Header())
-		noteReportDelay(ctx, response.Header())
-		return response, nil
+		info, _ := connect.CallInfoForClientContext(ctx) // Connect has added it for the generated client
+		c.client.reportLoosening(info.ResponseHeader())
+		noteReportDelay(ctx, info.ResponseHeader())
+		return nil
 	}
-	failure := newError(err, c.request.Spec().Procedure, a)
+	failure := newError(err, c.unary.spec.Procedure, a)
 	if failure.Reason == warderv1.Reason_REASON_TOKEN_NOT_BOUND {
 		c.client.transport.reconnect() // new connections all present the renewed certificate
 	}
@@ -153,7 +147,7 @@ func (c *call) attempt(ctx context.Context, at *endpoint) (connect.AnyResponse, 
 		c.client.transport.reconnect()
 		return c.attempt(ctx, at)
 	}
-	return nil, failure
+	return failure
 }
 
 // shareOfTime returns how much of the call's remaining time an attempt may take. It leaves half while an endpoint has not been tried.
@@ -166,7 +160,7 @@ func (c *call) shareOfTime(ctx context.Context) time.Duration {
 }
 
 func (c *call) idempotent() bool {
-	return c.request.Spec().IdempotencyLevel != connect.IdempotencyUnknown
+	return c.unary.spec.IdempotencyLevel != connect.IdempotencyUnknown
 }
 
 // firstEndpoint returns the requested endpoint, or else the one that last answered.
@@ -265,69 +259,4 @@ func (c *call) patientBackoff(failure *Error, longest time.Duration) time.Durati
 		return jitter(longest)
 	}
 	return jitter(wait.Backoff{First: 500 * time.Millisecond, Max: longest}.Delay(min(c.attempts, 8)))
-}
-
-// WrapStreamingClient implements connect.Interceptor. A stream passes over the endpoints that cannot begin it, once each.
-// The client does not resume it, because only the reader knows how far it had read.
-func (r *retrier) WrapStreamingClient(next connect.StreamingClientFunc) connect.StreamingClientFunc {
-	return func(ctx context.Context, spec connect.Spec) connect.StreamingClientConn {
-		requested, err := r.client.requestedEndpoint(ctx)
-		c, at := &call{client: r.client, requested: requested}, r.client.firstEndpoint(requested)
-		var last *attempt
-		var failed failures
-		open := func() connect.StreamingClientConn {
-			c.attempts++
-			ctx, a := withAttempt(ctx, r.client.endpoints[at])
-			last = a
-			return &streamConn{StreamingClientConn: next(ctx, spec), attempt: a, invalid: err}
-		}
-		if spec.StreamType != connect.StreamTypeServer {
-			return open()
-		}
-		return &waitingStream{StreamingClientConn: open(), open: open, wait: func(err error) error {
-			if renewed, ok := last.replaceOutdatedToken(ctx, err); ok {
-				ctx, c.attempts = renewed, c.attempts-1
-				return nil
-			}
-			failure, isOurs := errors.AsType[*Error](err)
-			if !isOurs || failure.isFinal() {
-				return err
-			}
-			failed.add(failure)
-			at = c.nextEndpoint(at)
-			c.preferEndpoint(at)
-			hasTriedAll := c.attempts == c.countUsableEndpoints() || c.attempts == r.client.config.Retry.Attempts
-			if hasTriedAll || ctx.Err() != nil || failure.retryRule() == reason.IfIdempotent {
-				return failed.summary()
-			}
-			return nil
-		}}
-	}
-}
-
-// WrapStreamingHandler implements connect.Interceptor. Clients have no handlers.
-func (r *retrier) WrapStreamingHandler(next connect.StreamingHandlerFunc) connect.StreamingHandlerFunc {
-	return next
-}
-
-// streamConn converts the errors of a stream to [Error].
-type streamConn struct {
-	connect.StreamingClientConn
-	attempt *attempt
-	invalid error // the context requests an endpoint that the client does not have
-}
-
-func (s *streamConn) Send(message any) error {
-	if s.invalid != nil {
-		return s.invalid
-	}
-	return s.StreamingClientConn.Send(message)
-}
-
-func (s *streamConn) Receive(message any) error {
-	err := s.StreamingClientConn.Receive(message)
-	if err == nil || errors.Is(err, io.EOF) {
-		return err
-	}
-	return newError(err, s.Spec().Procedure, s.attempt)
 }

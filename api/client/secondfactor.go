@@ -4,14 +4,10 @@ import (
 	"context"
 	"errors"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 
 	warderv1 "warder/api/warder/v1"
 )
-
-// secondFactorProver is the interceptor that presents a second factor if a node demands one, and then repeats the call.
-// The repeated call is linearizable, because another node may have accepted the factor.
-type secondFactorProver struct{ prove func(context.Context) error }
 
 // provedFactors remembers what one call has proved: a recent factor, a factor for its change, or first the one and then the other.
 type provedFactors struct{ recent, change bool }
@@ -34,51 +30,47 @@ func RefusalOf(ctx context.Context) *Error {
 	return refusal
 }
 
-func (p secondFactorProver) ask(ctx context.Context, err error) error {
+func (c *Client) proveSecondFactor(ctx context.Context, err error) error {
 	refusal, _ := errors.AsType[*Error](err)
-	return p.prove(context.WithValue(withoutEndpoint(ctx), refusalKey{}, refusal))
+	return c.config.ProveSecondFactor(context.WithValue(withoutEndpoint(withoutCallInfo{ctx}), refusalKey{}, refusal))
 }
 
-// WrapUnary implements connect.Interceptor.
-func (p secondFactorProver) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
-	if p.prove == nil {
-		return next
+// callWithSecondFactor presents a second factor if a node demands one, and then repeats the call. The repeated call is linearizable,
+// because another node may have accepted the factor.
+func (c *Client) callWithSecondFactor(ctx context.Context, u *unaryCall) error {
+	err := c.callWithSignIn(ctx, u)
+	if c.config.ProveSecondFactor == nil {
+		return err
 	}
-	return func(ctx context.Context, request connect.AnyRequest) (connect.AnyResponse, error) {
-		response, err := next(ctx, request)
-		for proved := (provedFactors{}); proved.add(err); {
-			if err := p.ask(ctx, err); err != nil {
-				return nil, err
-			}
-			response, err = next(Linearizable(ctx), request)
+	for proved := (provedFactors{}); proved.add(err); {
+		if err := c.proveSecondFactor(ctx, err); err != nil {
+			return err
 		}
-		return response, err
+		err = c.callWithSignIn(Linearizable(ctx), u)
 	}
+	return err
 }
 
-// WrapStreamingClient implements connect.Interceptor.
-func (p secondFactorProver) WrapStreamingClient(next connect.StreamingClientFunc) connect.StreamingClientFunc {
-	if p.prove == nil {
+// streamWithSecondFactor is callWithSecondFactor for streams.
+func (c *Client) streamWithSecondFactor(next connect.ClientFunc) connect.ClientFunc {
+	if c.config.ProveSecondFactor == nil {
 		return next
 	}
-	return func(ctx context.Context, spec connect.Spec) connect.StreamingClientConn {
+	return func(ctx context.Context, spec connect.Spec) (connect.ClientStream, error) {
 		var proved provedFactors
-		return &waitingStream{
-			StreamingClientConn: next(ctx, spec),
-			open:                func() connect.StreamingClientConn { return next(Linearizable(ctx), spec) },
-			wait: func(err error) error {
-				if !proved.add(err) {
-					return err
-				}
-				return p.ask(ctx, err)
-			},
+		open := func() (connect.ClientStream, error) {
+			if proved.recent {
+				return next(Linearizable(ctx), spec)
+			}
+			return next(ctx, spec)
 		}
+		return newRepeatingStream(open, func(err error) error {
+			if !proved.add(err) {
+				return err
+			}
+			return c.proveSecondFactor(ctx, err)
+		})
 	}
-}
-
-// WrapStreamingHandler implements connect.Interceptor. Clients have no handlers.
-func (secondFactorProver) WrapStreamingHandler(next connect.StreamingHandlerFunc) connect.StreamingHandlerFunc {
-	return next
 }
 
 // withoutEndpoint undoes [At]. Any node accepts a factor.

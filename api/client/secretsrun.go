@@ -7,12 +7,12 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"net/http"
 	"slices"
 	"strconv"
 	"sync"
 	"time"
 
+	"connectrpc.com/connect/v2"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"warder/api/reason"
@@ -261,7 +261,7 @@ func (r *refresher) waitAtNode(
 // reportDelayKey is the key of a *time.Duration in the context of a waiting request. It gets the header Warder-Report-After.
 type reportDelayKey struct{}
 
-func noteReportDelay(ctx context.Context, header http.Header) {
+func noteReportDelay(ctx context.Context, header *connect.Header) {
 	if delay, isWanted := ctx.Value(reportDelayKey{}).(*time.Duration); isWanted {
 		milliseconds, _ := strconv.ParseUint(header.Get("Warder-Report-After"), 10, 16) // 0 without the header, and at most 65,535
 		*delay = time.Duration(milliseconds) * time.Millisecond

@@ -4,24 +4,23 @@ import (
 	"cmp"
 	"context"
 
-	"connectrpc.com/connect"
-
 	warderv1 "warder/api/warder/v1"
 )
 
-// signingInAgain is the interceptor for [Config].SignInAgain. It tries twice, because the new session can end too.
-func (c *Client) signingInAgain(next connect.UnaryFunc) connect.UnaryFunc {
-	return func(ctx context.Context, request connect.AnyRequest) (connect.AnyResponse, error) {
-		for attempt := 0; ; attempt++ {
-			response, err := next(ctx, request)
-			if err == nil || c.config.SignInAgain == nil || attempt == 2 || Reason(err) != warderv1.Reason_REASON_SESSION_ENDED {
-				return response, err
-			}
-			if err := c.config.SignInAgain(withoutValues{ctx}); err != nil {
-				return nil, err
-			}
-			c.transport.reconnect()
+// callWithSignIn repeats a call after [Config].SignInAgain. It tries twice, because the new session can end too.
+func (c *Client) callWithSignIn(ctx context.Context, u *unaryCall) error {
+	for attempt := 0; ; attempt++ {
+		err := c.callWithRetries(ctx, u)
+		if err == nil || c.config.SignInAgain == nil {
+			return err
 		}
+		if attempt == 2 || Reason(err) != warderv1.Reason_REASON_SESSION_ENDED {
+			return err
+		}
+		if err := c.config.SignInAgain(withoutValues{ctx}); err != nil {
+			return err
+		}
+		c.transport.reconnect()
 	}
 }
 

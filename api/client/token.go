@@ -108,7 +108,7 @@ func (a *attempt) replaceOutdatedToken(ctx context.Context, failure error) (_ co
 	if sent == nil || sent.reissue == nil || !isOutdated {
 		return ctx, false
 	}
-	text, err := sent.reissue(Linearizable(context.WithValue(ctx, refusedTokenKey{}, sent.text)))
+	text, err := sent.reissue(Linearizable(context.WithValue(withoutCallInfo{ctx}, refusedTokenKey{}, sent.text)))
 	if err != nil || text == "" || text == sent.text {
 		return ctx, false
 	}

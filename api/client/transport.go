@@ -7,6 +7,7 @@ import (
 	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -167,6 +168,8 @@ type attempt struct {
 	otherNode atomic.Pointer[string]
 	token     atomic.Pointer[requestToken]
 	isReused  atomic.Bool // its connection had served earlier requests
+	// hasErrorBody means that the response is an error in JSON, as Connect's unary protocol has it, and not just a status.
+	hasErrorBody atomic.Bool
 }
 
 // recordFailure records whether a failed request of an [http1.Transport] may have reached the server.
@@ -192,7 +195,7 @@ func withAttempt(ctx context.Context, e *endpoint) (context.Context, *attempt) {
 	return context.WithValue(ctx, attemptKey{}, a), a
 }
 
-// Do implements connect.HTTPClient.
+// Do implements connecthttp.HTTPClient.
 func (t *transport) Do(request *http.Request) (*http.Response, error) {
 	if isRPC(request) {
 		request.Header.Set("Warder-Client-Secret", t.secret)
@@ -219,6 +222,7 @@ func (t *transport) Do(request *http.Request) (*http.Response, error) {
 	if err != nil {
 		return nil, err
 	}
+	a.hasErrorBody.Store(strings.HasPrefix(response.Header.Get("Content-Type"), "application/json") && json.Valid(body))
 	response.Body = io.NopCloser(bytes.NewReader(body))
 	return response, nil
 }
@@ -269,7 +273,7 @@ func (t *transport) addToken(request *http.Request, a *attempt) (err error) {
 	token, isOwn := request.Context().Value(tokenKey{}).(requestToken)
 	if !isOwn && t.config.Token != nil {
 		token.reissue = t.config.Token
-		token.text, err = t.config.Token(request.Context())
+		token.text, err = t.config.Token(withoutCallInfo{request.Context()})
 	}
 	if err != nil {
 		return fmt.Errorf("get a token: %w", err)
@@ -285,7 +289,7 @@ func tlsConfig(config Config) *tls.Config {
 	c := &tls.Config{MinVersion: tls.VersionTLS13, RootCAs: config.CA}
 	if config.Certificate != nil {
 		c.GetClientCertificate = func(request *tls.CertificateRequestInfo) (*tls.Certificate, error) {
-			return config.Certificate(request.Context())
+			return config.Certificate(withoutCallInfo{request.Context()})
 		}
 	}
 	if config.TrustDomain != "" {

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"buf.build/go/protovalidate"
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
@@ -52,8 +52,8 @@ func (c *Checker) Check(request proto.Message) error {
 	if err == nil {
 		return nil
 	}
-	var invalid *protovalidate.ValidationError
-	if !errors.As(err, &invalid) || len(invalid.Violations) == 0 {
+	invalid, ok := errors.AsType[*protovalidate.ValidationError](err)
+	if !ok || len(invalid.Violations) == 0 {
 		return reason.New(warderv1.Reason_REASON_INTERNAL, "cannot evaluate the validation rules of this request")
 	}
 	violation := invalid.Violations[0]
@@ -128,46 +128,27 @@ func newRequestError(why warderv1.Reason, field, message string) error {
 }
 
 // Interceptor returns an interceptor that checks every request. Put it after the interceptor that authenticates.
-func (c *Checker) Interceptor() connect.Interceptor { return interceptor{c} }
-
-type interceptor struct{ checker *Checker }
-
-func (i interceptor) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
-	return func(ctx context.Context, request connect.AnyRequest) (connect.AnyResponse, error) {
-		if err := i.check(request.Any()); err != nil {
-			return nil, err
+func (c *Checker) Interceptor() connect.ServerInterceptor {
+	return func(next connect.ServerFunc) connect.ServerFunc {
+		return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
+			return next(ctx, spec, checkedStream{stream, c})
 		}
-		return next(ctx, request)
 	}
 }
 
-func (i interceptor) WrapStreamingClient(next connect.StreamingClientFunc) connect.StreamingClientFunc {
-	return next
+// checkedStream checks every message that it receives.
+type checkedStream struct {
+	connect.ServerStream
+	checker *Checker
 }
 
-func (i interceptor) WrapStreamingHandler(next connect.StreamingHandlerFunc) connect.StreamingHandlerFunc {
-	return func(ctx context.Context, conn connect.StreamingHandlerConn) error {
-		return next(ctx, checkedConn{conn, i})
+func (s checkedStream) Receive(message any) error {
+	if err := s.ServerStream.Receive(message); err != nil {
+		return err
 	}
-}
-
-func (i interceptor) check(message any) error {
 	request, err := protoMessage(message)
 	if err != nil {
 		return reason.New(warderv1.Reason_REASON_INTERNAL, err.Error())
 	}
-	return i.checker.Check(request)
-}
-
-// checkedConn checks every message that a stream receives.
-type checkedConn struct {
-	connect.StreamingHandlerConn
-	interceptor interceptor
-}
-
-func (c checkedConn) Receive(message any) error {
-	if err := c.StreamingHandlerConn.Receive(message); err != nil {
-		return err
-	}
-	return c.interceptor.check(message)
+	return s.checker.Check(request)
 }

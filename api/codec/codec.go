@@ -1,10 +1,15 @@
 package codec
 
 import (
+	"bytes"
+	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connecthttp"
+	"connectrpc.com/connect/v2/connectproto"
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 )
@@ -18,26 +23,37 @@ const maxDepth = 16
 //
 // Requests of up to twice maxBytes are still read, so that the refusal can carry the reason TOO_LARGE. Connect rejects
 // larger ones without a reason.
-func HandlerOptions(maxBytes int) []connect.HandlerOption {
-	return []connect.HandlerOption{
-		connect.WithCodec(binaryCodec{maxBytes: maxBytes}),
-		connect.WithCodec(jsonCodec{name: "json", maxBytes: maxBytes}),
-		connect.WithCodec(jsonCodec{name: "json; charset=utf-8", maxBytes: maxBytes}),
-		connect.WithCompression("gzip", nil, nil),
-		connect.WithReadMaxBytes(2 * maxBytes),
+func HandlerOptions(maxBytes int) []connecthttp.Option {
+	return []connecthttp.Option{
+		connecthttp.WithCodecs(Binary(maxBytes), JSON(maxBytes)),
+		connecthttp.WithCompressors(),
+		connecthttp.WithReadMaxBytes(2 * maxBytes),
 	}
 }
 
+// Codec is a codec for Connect that also works on a message's bytes.
+type Codec interface {
+	connect.Codec
+	Marshal(message any) ([]byte, error)
+	Unmarshal(data []byte, message any) error
+}
+
 // JSON returns the codec that HandlerOptions uses for application/json.
-func JSON(maxBytes int) connect.Codec { return jsonCodec{name: "json", maxBytes: maxBytes} }
+func JSON(maxBytes int) Codec { return jsonCodec{maxBytes: maxBytes} }
 
 // Binary returns the codec that HandlerOptions uses for application/proto.
-func Binary(maxBytes int) connect.Codec { return binaryCodec{maxBytes: maxBytes} }
+func Binary(maxBytes int) Codec { return binaryCodec{maxBytes: maxBytes} }
+
+// These encode the responses. Their decoders are not strict, and must not get requests.
+var (
+	binaryEncoder = connectproto.BinaryCodec{}
+	jsonEncoder   = connectproto.JSONCodec{MarshalOptions: protojson.MarshalOptions{EmitDefaultValues: true}}
+)
 
 // binaryCodec encodes messages in protobuf's binary format.
 type binaryCodec struct{ maxBytes int }
 
-func (binaryCodec) Name() string { return "proto" }
+func (binaryCodec) Name() string { return connect.CodecNameProto }
 
 func (binaryCodec) Marshal(message any) ([]byte, error) {
 	m, err := protoMessage(message)
@@ -47,12 +63,16 @@ func (binaryCodec) Marshal(message any) ([]byte, error) {
 	return proto.Marshal(m)
 }
 
-func (binaryCodec) MarshalAppend(dst []byte, message any) ([]byte, error) {
-	m, err := protoMessage(message)
+func (binaryCodec) MarshalWrite(ctx context.Context, dst io.Writer, message any) error {
+	return binaryEncoder.MarshalWrite(ctx, dst, message)
+}
+
+func (c binaryCodec) UnmarshalRead(_ context.Context, src io.Reader, message any) error {
+	data, err := readAll(src)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	return proto.MarshalOptions{}.MarshalAppend(dst, m)
+	return c.Unmarshal(data, message)
 }
 
 func (c binaryCodec) Unmarshal(data []byte, message any) error {
@@ -72,19 +92,28 @@ func (c binaryCodec) Unmarshal(data []byte, message any) error {
 }
 
 // jsonCodec encodes messages in protobuf's JSON format. Responses include the fields that have their default value.
-type jsonCodec struct {
-	name     string
-	maxBytes int
-}
+type jsonCodec struct{ maxBytes int }
 
-func (c jsonCodec) Name() string { return c.name }
+func (jsonCodec) Name() string { return connect.CodecNameJSON }
 
 func (jsonCodec) Marshal(message any) ([]byte, error) {
 	m, err := protoMessage(message)
 	if err != nil {
 		return nil, err
 	}
-	return protojson.MarshalOptions{EmitDefaultValues: true}.Marshal(m)
+	return jsonEncoder.MarshalOptions.Marshal(m)
+}
+
+func (jsonCodec) MarshalWrite(ctx context.Context, dst io.Writer, message any) error {
+	return jsonEncoder.MarshalWrite(ctx, dst, message)
+}
+
+func (c jsonCodec) UnmarshalRead(_ context.Context, src io.Reader, message any) error {
+	data, err := readAll(src)
+	if err != nil {
+		return err
+	}
+	return c.Unmarshal(data, message)
 }
 
 func (c jsonCodec) Unmarshal(data []byte, message any) error {
@@ -106,6 +135,14 @@ func (c jsonCodec) Unmarshal(data []byte, message any) error {
 		storeDecodeError(m, malformed, "")
 	}
 	return nil
+}
+
+// readAll returns the bytes of a message. Connect passes them in a buffer, which saves a copy.
+func readAll(src io.Reader) ([]byte, error) {
+	if buffer, ok := src.(*bytes.Buffer); ok {
+		return buffer.Next(buffer.Len()), nil
+	}
+	return io.ReadAll(src)
 }
 
 func protoMessage(message any) (proto.Message, error) {

@@ -10,7 +10,9 @@ import (
 	"strings"
 	"testing"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connecthttp"
+	"connectrpc.com/connect/v2/connectproto"
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -50,8 +52,9 @@ func startServer(t *testing.T) (*httptest.Server, *policyService) {
 	t.Helper()
 	handler := &policyService{}
 	mux := http.NewServeMux()
-	options := append(codec.HandlerOptions(maxBytes), connect.WithInterceptors(newChecker(t).Interceptor()))
-	mux.Handle(warderv1connect.NewPolicyServiceHandler(handler, options...))
+	rpcs := connect.NewServer(newChecker(t).Interceptor())
+	warderv1connect.RegisterPolicyServiceHandler(rpcs, handler)
+	connecthttp.Mount(mux, rpcs, codec.HandlerOptions(maxBytes)...)
 	server := httptest.NewServer(mux)
 	t.Cleanup(server.Close)
 	return server, handler
@@ -124,9 +127,8 @@ func TestInvalidBinaryRequestsAreRefused(t *testing.T) {
 	server, _ := startServer(t)
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			client := connect.NewClient[warderv1.PutPolicyRequest, warderv1.PutPolicyResponse](
-				server.Client(), server.URL+warderv1connect.PolicyServicePutPolicyProcedure, connect.WithCodec(rawCodec(test.body)))
-			_, err := client.CallUnary(t.Context(), connect.NewRequest(&warderv1.PutPolicyRequest{}))
+			transport := connecthttp.NewTransport(server.Client(), server.URL, connecthttp.WithCodecs(&rawCodec{request: test.body}))
+			_, err := warderv1connect.NewPolicyServiceClient(connect.NewClient(transport)).PutPolicy(t.Context(), &warderv1.PutPolicyRequest{})
 			if got := reason.Of(err); got != test.want || (err == nil) != (test.want == 0) {
 				t.Errorf("got %v (%v), want %v", got, err, test.want)
 			}
@@ -135,11 +137,15 @@ func TestInvalidBinaryRequestsAreRefused(t *testing.T) {
 }
 
 // rawCodec sends fixed bytes instead of the message.
-type rawCodec []byte
+type rawCodec struct {
+	connectproto.BinaryCodec
+	request []byte
+}
 
-func (rawCodec) Name() string                       { return "proto" }
-func (r rawCodec) Marshal(any) ([]byte, error)      { return r, nil }
-func (rawCodec) Unmarshal(data []byte, m any) error { return proto.Unmarshal(data, m.(proto.Message)) }
+func (r *rawCodec) MarshalWrite(_ context.Context, dst io.Writer, _ any) error {
+	_, err := dst.Write(r.request)
+	return err
+}
 
 func TestValidationRulesOfEveryMessageCompile(t *testing.T) {
 	var messages []proto.Message

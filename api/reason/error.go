@@ -4,7 +4,8 @@ import (
 	"cmp"
 	"errors"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connectproto"
 	"google.golang.org/protobuf/proto"
 
 	warderv1 "warder/api/warder/v1"
@@ -23,9 +24,9 @@ func With(info *warderv1.ErrorInfo, message string) *connect.Error {
 	full := proto.CloneOf(info)
 	full.Reason = row.Reason
 	full.Hint = cmp.Or(full.Hint, row.Advice)
-	err := connect.NewError(row.Code, errors.New(message))
-	if detail, detailErr := connect.NewErrorDetail(full); detailErr == nil {
-		err.AddDetail(detail)
+	err := connect.NewError(row.Code, message)
+	if detail, detailErr := connectproto.NewErrorDetail(full); detailErr == nil {
+		err = err.WithDetail(detail)
 	}
 	return err
 }
@@ -33,12 +34,12 @@ func With(info *warderv1.ErrorInfo, message string) *connect.Error {
 // Info returns the details of an error that New or With created, on this machine or on a server. It returns false if err is
 // another error.
 func Info(err error) (*warderv1.ErrorInfo, bool) {
-	var remote *connect.Error
-	if !errors.As(err, &remote) {
+	remote, ok := errors.AsType[*connect.Error](err)
+	if !ok {
 		return nil, false
 	}
 	for _, detail := range remote.Details() {
-		value, valueErr := detail.Value()
+		value, valueErr := connectproto.UnmarshalErrorDetail(detail)
 		if info, ok := value.(*warderv1.ErrorInfo); ok && valueErr == nil {
 			return info, true
 		}

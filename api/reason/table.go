@@ -3,7 +3,7 @@ package reason
 import (
 	"iter"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 
 	warderv1 "warder/api/warder/v1"
 )

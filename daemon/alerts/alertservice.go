@@ -53,7 +53,7 @@ func newAlertService(
 			Action: action, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.NamespaceTarget, Judge: judge, JudgedFields: fields,
 		}
 	}
-	return rpc.NewService[warderv1connect.AlertServiceHandler](warderv1connect.NewAlertServiceHandler, alertService{observer.alerts, credentials, identities, halts, observer}, rpc.Rows{
+	return rpc.NewService[warderv1connect.AlertServiceHandler](warderv1connect.RegisterAlertServiceHandler, alertService{observer.alerts, credentials, identities, halts, observer}, rpc.Rows{
 		"ListAlerts": {
 			Action: alertRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget,
 			Asks: access.Asks{access.Shows: {alertRead}},

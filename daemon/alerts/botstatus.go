@@ -54,7 +54,7 @@ func botStateParts(n *feature.Node, observer *Observer, credentials *exchangekey
 	s, writer := botStates{observer, n, credentials, trade}, botstate.NewWriter(n.DB)
 	return feature.Parts{
 		Name: "bot states",
-		Services: []*rpc.Service{rpc.NewService[warderv1connect.BotStatusServiceHandler](warderv1connect.NewBotStatusServiceHandler, s, rpc.Rows{
+		Services: []*rpc.Service{rpc.NewService[warderv1connect.BotStatusServiceHandler](warderv1connect.RegisterBotStatusServiceHandler, s, rpc.Rows{
 			"ListBotStatuses": {
 				Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget,
 				Asks: access.Asks{access.Shows: {policy.CredentialRead, policy.LimitRead}},

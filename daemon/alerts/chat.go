@@ -10,7 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connecthttp"
 
 	"warder/api/reason"
 	warderv1 "warder/api/warder/v1"
@@ -47,14 +48,15 @@ var (
 type chat struct {
 	chatEvidence
 	node *feature.Node
-	rpcs ownRPCs
+	rpcs *connect.Client
 }
 
 // executeCommand returns the reply. A user who is not listed gets none.
 func executeCommand(ctx context.Context, n *feature.Node, member Member, e chatEvidence) string {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
-	reply, err := chat{e, n, ownRPCs{member.RPCs(e)}}.execute(ctx)
+	transport := connecthttp.NewTransport(ownRPCs{member.RPCs(e)}, ownURL, connecthttp.WithReadMaxBytes(0)) // the node trusts itself
+	reply, err := chat{e, n, connect.NewClient(transport)}.execute(ctx)
 	switch {
 	case !e.command.IsListed:
 		return ""
@@ -133,16 +135,16 @@ func (c chat) status(ctx context.Context) string {
 		}
 	}
 	var alerts []string
-	halted, err := warderv1connect.NewRiskServiceClient(c.rpcs, ownURL).ListHalts(ctx, &warderv1.ListHaltsRequest{})
+	halted, err := warderv1connect.NewRiskServiceClient(c.rpcs).ListHalts(ctx, &warderv1.ListHaltsRequest{})
 	add("Halts", rpc.ConvertAll(halted.GetHalts(), describeHalt), err)
-	open, err := warderv1connect.NewAlertServiceClient(c.rpcs, ownURL).ListAlerts(ctx, &warderv1.ListAlertsRequest{
+	open, err := warderv1connect.NewAlertServiceClient(c.rpcs).ListAlerts(ctx, &warderv1.ListAlertsRequest{
 		Namespace: c.receiver.Namespace.String(), AllNamespaces: true, State: warderv1.AlertState_ALERT_STATE_OPEN, PageSize: 1000,
 	})
 	for _, a := range open.GetAlerts() {
 		alerts = append(alerts, fmt.Sprintf("%s/%s %s: %s", a.GetNamespace(), a.GetId(), a.GetKind(), a.GetSummary()))
 	}
 	add("Open alerts", alerts, err)
-	status, err := warderv1connect.NewSystemServiceClient(c.rpcs, ownURL).GetStatus(ctx, &warderv1.GetStatusRequest{})
+	status, err := warderv1connect.NewSystemServiceClient(c.rpcs).GetStatus(ctx, &warderv1.GetStatusRequest{})
 	add("Warnings", slices.Concat(status.GetProblems(), c.absentNodes(ctx), status.GetWarnings()), err)
 	text := strings.Join(lines, "\n")
 	return strings.TrimSpace(c.describeBots(ctx, maxChatReply-len(text)) + "\n" + text)
@@ -150,7 +152,7 @@ func (c chat) status(ctx context.Context) string {
 
 // describeBots returns a line for each bot, as far as room bytes allow. Those that need attention come first.
 func (c chat) describeBots(ctx context.Context, room int) string {
-	listed, err := warderv1connect.NewBotStatusServiceClient(c.rpcs, ownURL).ListBotStatuses(ctx, &warderv1.ListBotStatusesRequest{
+	listed, err := warderv1connect.NewBotStatusServiceClient(c.rpcs).ListBotStatuses(ctx, &warderv1.ListBotStatusesRequest{
 		Namespace: c.receiver.Namespace.String(), AllNamespaces: true,
 	})
 	if reason.Of(err) == problem.ProductOff {
@@ -198,7 +200,7 @@ func describeHalt(h *warderv1.Halt) string {
 // acknowledge accepts only an alert that restricts nothing. An alert's response never changes, so it cannot begin to do so meanwhile.
 func (c chat) acknowledge(ctx context.Context, alert string) (string, error) {
 	namespace, id := c.split(alert)
-	alerts := warderv1connect.NewAlertServiceClient(c.rpcs, ownURL)
+	alerts := warderv1connect.NewAlertServiceClient(c.rpcs)
 	found, err := alerts.GetAlert(ctx, &warderv1.GetAlertRequest{Namespace: namespace, Id: id})
 	if err != nil {
 		return "", err
@@ -216,7 +218,7 @@ func (c chat) halt(ctx context.Context, credential string) (string, error) {
 	if credential != "" || c.receiver.Namespace != policy.SystemNamespace() {
 		scope.Namespace, scope.Credential = c.split(credential)
 	}
-	halted, err := warderv1connect.NewRiskServiceClient(c.rpcs, ownURL).HaltTrading(ctx, &warderv1.HaltTradingRequest{Scope: scope, ReduceOnly: true, Reason: "by " + c.author()})
+	halted, err := warderv1connect.NewRiskServiceClient(c.rpcs).HaltTrading(ctx, &warderv1.HaltTradingRequest{Scope: scope, ReduceOnly: true, Reason: "by " + c.author()})
 	resume := remedy.Resume(remedy.Scope{Namespace: scope.GetNamespace(), Credential: scope.GetCredential()})
 	lines := []string{"Halted: " + describeHalt(halted.GetHalt()) + fmt.Sprintf(`. Only "%s" ends that.`, resume)}
 	return strings.Join(append(lines, halted.GetWarnings()...), "\n"), err

@@ -31,7 +31,7 @@ type notificationService struct {
 
 func newNotificationService(notifier *notify.Notifier, sender channel.Sender, credentials *exchangekey.Store) *rpc.Service {
 	s := notificationService{notifier, sender, credentials}
-	return rpc.NewService[warderv1connect.NotificationServiceHandler](warderv1connect.NewNotificationServiceHandler, s, rpc.Rows{
+	return rpc.NewService[warderv1connect.NotificationServiceHandler](warderv1connect.RegisterNotificationServiceHandler, s, rpc.Rows{
 		"PutReceiver": {
 			Action: notifyWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.putReceiverTarget,
 			Judge: judgePutReceiver, JudgedFields: 5, Asks: access.Asks{access.MayNeedElsewhere: {policy.CredentialReveal}},

@@ -45,7 +45,7 @@ func newCAService(db *kv.DB, cas *ca.Store, devices *fleet.Store, tokens *delega
 	}
 	s := caService{db, cas, devices, tokens}
 	byName := rpc.TargetByName(policy.DeviceCA)
-	return rpc.NewService[warderv1connect.DeviceCAServiceHandler](warderv1connect.NewDeviceCAServiceHandler, s, rpc.Rows{
+	return rpc.NewService[warderv1connect.DeviceCAServiceHandler](warderv1connect.RegisterDeviceCAServiceHandler, s, rpc.Rows{
 		"CreateDeviceCA":  configure(byName, access.Loosens("adds a CA, whose certificates the cluster accepts"), 8),
 		"InstallDeviceCA": configure(byName, access.Loosens("sets the chain with which the CA issues certificates"), 3),
 		"DeleteDeviceCA":  configure(byName, access.Destroys("destroys the CA's key, so it signs no further revocation list"), 3),

@@ -27,7 +27,7 @@ type deviceService struct {
 // NewDeviceService returns warder.v1.DeviceService.
 func NewDeviceService(devices *fleet.Store, authority *pki.Authority) *rpc.Service {
 	s, token := deviceService{devices, authority}, admission.InMessage(identity.Device)
-	return rpc.NewService[warderv1connect.DeviceServiceHandler](warderv1connect.NewDeviceServiceHandler, s, rpc.Rows{
+	return rpc.NewService[warderv1connect.DeviceServiceHandler](warderv1connect.RegisterDeviceServiceHandler, s, rpc.Rows{
 		"CreateEnrolmentToken": {
 			Action: policy.DeviceEnrolmentToken, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.invitationTarget,
 			Judge: access.Replacing(fleet.StandingIn, access.Both(judgeToken, judgeTokenProfile)), JudgedFields: 9, ControlsIdentity: true,

@@ -38,7 +38,7 @@ func newFirmwareService(keys *signingkey.Keys, signer *firmware.Signer, clock fu
 		return access.Operation{Action: policy.KeySign, Callers: access.Registered, Limit: ratelimit.Write, NeedsToken: true, Resolve: resolve, Approvals: approvals}
 	}
 	byName := rpc.TargetByName(policy.Key)
-	return rpc.NewService[warderv1connect.FirmwareServiceHandler](warderv1connect.NewFirmwareServiceHandler, s, rpc.Rows{
+	return rpc.NewService[warderv1connect.FirmwareServiceHandler](warderv1connect.RegisterFirmwareServiceHandler, s, rpc.Rows{
 		"SignImage": sign(s.imageTarget, nil), "CreateSigningGrant": sign(s.grantTarget, nil), "SignWithGrant": sign(s.useTarget, signer),
 		"ListSignatures": {Action: policy.KeyRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: byName},
 		"ResetImageVersion": {

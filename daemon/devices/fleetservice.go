@@ -27,7 +27,7 @@ type fleetService struct {
 
 func newFleetService(db *kv.DB, devices *fleet.Store, clock func() time.Time) *rpc.Service {
 	s := fleetService{db, devices, clock, rpc.NewLister()}
-	return rpc.NewService[warderv1connect.FleetServiceHandler](warderv1connect.NewFleetServiceHandler, s, rpc.Rows{
+	return rpc.NewService[warderv1connect.FleetServiceHandler](warderv1connect.RegisterFleetServiceHandler, s, rpc.Rows{
 		"ImportDevices": {
 			Action: deviceImport, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.NamespaceTarget,
 			Judge: judgeImport, JudgedFields: 8,

@@ -30,7 +30,7 @@ type consumerService struct {
 func consumerParts(n *feature.Node, credentials *credential.Store, consumers *consumer.Tracker, sources sourceService) feature.Parts {
 	s := consumerService{newLongPolls(n, credentials, consumers), consumers, sources}
 	self, secret := rpc.TargetByCaller(policy.Identity), rpc.TargetByName(policy.Credential)
-	service := rpc.NewService[warderv1connect.ConsumerServiceHandler](warderv1connect.NewConsumerServiceHandler, s, rpc.Rows{
+	service := rpc.NewService[warderv1connect.ConsumerServiceHandler](warderv1connect.RegisterConsumerServiceHandler, s, rpc.Rows{
 		"WaitForSecrets": {Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: self, IsLongPoll: true},
 		"ReportUse":      {Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: self},
 		"ReportMember":   {Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: self},

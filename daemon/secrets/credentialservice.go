@@ -63,7 +63,7 @@ func NewCredentialService(
 	consumers *consumer.Tracker, sources *rotation.Store, clock func() time.Time,
 ) *rpc.Service {
 	s := credentialService{exchanges, credentials, policies, tokens, checks, consumers, sources, clock, rpc.NewLister()}
-	return rpc.NewService[warderv1connect.CredentialServiceHandler](warderv1connect.NewCredentialServiceHandler, s, rpc.Rows{
+	return rpc.NewService[warderv1connect.CredentialServiceHandler](warderv1connect.RegisterCredentialServiceHandler, s, rpc.Rows{
 		"PutCredential": {
 			Action: policy.CredentialWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: newSecretTarget, HasVaultPath: true,
 			Judge: access.Both(judgeProfile, judgeVaultPath), JudgedFields: 13, Asks: access.Asks{access.Shows: {policy.CredentialRead}},

@@ -57,7 +57,7 @@ func newDatabaseService(s databaseService) *rpc.Service {
 			Action: action, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: resolve, Judge: judge, JudgedFields: fields,
 		}
 	}
-	return rpc.NewService[warderv1connect.DatabaseServiceHandler](warderv1connect.NewDatabaseServiceHandler, s, rpc.Rows{
+	return rpc.NewService[warderv1connect.DatabaseServiceHandler](warderv1connect.RegisterDatabaseServiceHandler, s, rpc.Rows{
 		"PutDatabase":            change(databaseWrite, rpc.TargetByName(policy.Database), setsServer, 10),
 		"ListDatabases":          row(databaseRead, ratelimit.Read, databasesTarget),
 		"RotateDatabasePassword": change(databaseWrite, rpc.TargetByName(policy.Database), access.Neutral, 2),

@@ -41,7 +41,7 @@ func encryptionParts(n *feature.Node, keys *signingkey.Keys, encrypting *encrypt
 	}
 	rewrap := use(policy.KeyRewrap, ciphertextTarget)
 	rewrap.Limit = ratelimit.Write // it waits for the leader
-	service := rpc.NewService[warderv1connect.EncryptionServiceHandler](warderv1connect.NewEncryptionServiceHandler, s, rpc.Rows{
+	service := rpc.NewService[warderv1connect.EncryptionServiceHandler](warderv1connect.RegisterEncryptionServiceHandler, s, rpc.Rows{
 		"CreateEncryptionKey": {
 			Action: policy.KeyCreate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.createTarget,
 			Judge: judgeNewKey, JudgedFields: 5, Asks: access.Asks{access.MayNeed: {policy.KeyRotate}},

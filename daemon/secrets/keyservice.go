@@ -31,7 +31,7 @@ type keyService struct {
 // NewKeyService returns warder.v1.KeyService.
 func NewKeyService(keys *signingkey.Keys, encrypting *encryption.Service) *rpc.Service {
 	s := keyService{keys, encrypting, rpc.NewLister()}
-	return rpc.NewService[warderv1connect.KeyServiceHandler](warderv1connect.NewKeyServiceHandler, s, rpc.Rows{
+	return rpc.NewService[warderv1connect.KeyServiceHandler](warderv1connect.RegisterKeyServiceHandler, s, rpc.Rows{
 		"CreateKey": {
 			Action: policy.KeyCreate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: createKeyTarget,
 			Judge: judgeNewKey, JudgedFields: 11, Asks: access.Asks{access.Shows: {policy.IdentityRead}},

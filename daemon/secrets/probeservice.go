@@ -25,7 +25,7 @@ func probeParts(n *feature.Node) feature.Parts {
 	own := access.Operation{
 		Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: rpc.TargetByCaller(policy.Identity),
 	}
-	service := rpc.NewService[warderv1connect.ProbeServiceHandler](warderv1connect.NewProbeServiceHandler, probeService{n.DB},
+	service := rpc.NewService[warderv1connect.ProbeServiceHandler](warderv1connect.RegisterProbeServiceHandler, probeService{n.DB},
 		rpc.Rows{"OfferProbe": own, "ReportProbe": own})
 	sweep := func(ctx context.Context) error { return probe.Sweep(ctx, n.DB) }
 	return feature.Parts{

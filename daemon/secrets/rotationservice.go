@@ -37,7 +37,7 @@ func newRotationService(s rotationService) *rpc.Service {
 	keyTarget := func(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
 		return KeyTarget(ctx, s.schedules.Keys, caller, message)
 	}
-	return rpc.NewService[warderv1connect.RotationServiceHandler](warderv1connect.NewRotationServiceHandler, s, rpc.Rows{
+	return rpc.NewService[warderv1connect.RotationServiceHandler](warderv1connect.RegisterRotationServiceHandler, s, rpc.Rows{
 		"GetRotationStatus": {
 			Action: policy.SystemStatus, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget,
 			Asks: access.Asks{access.Shows: {policy.CredentialRead, policy.KeyRead, databaseRead}},

@@ -72,7 +72,7 @@ func secretParts(n *feature.Node, credentials *credential.Store, sources *rotati
 	}
 	return feature.Parts{
 		Name:     "secret-recovery",
-		Services: []*rpc.Service{rpc.NewService[warderv1connect.SecretServiceHandler](warderv1connect.NewSecretServiceHandler, s, rows)},
+		Services: []*rpc.Service{rpc.NewService[warderv1connect.SecretServiceHandler](warderv1connect.RegisterSecretServiceHandler, s, rows)},
 		Jobs:     []feature.Job{s.datingJob()},
 		Attention: attention.Sources{
 			{For: attention.Status | attention.Diagnosis, Check: warderv1.Check_CHECK_KEYS, Most: rpc.MaxNotices, Find: s.expiring},

@@ -27,7 +27,7 @@ func newSignerService(s signerService) *rpc.Service {
 			Action: action, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: byName, Judge: judge, JudgedFields: fields,
 		}
 	}
-	return rpc.NewService[warderv1connect.SignerServiceHandler](warderv1connect.NewSignerServiceHandler, s, rpc.Rows{
+	return rpc.NewService[warderv1connect.SignerServiceHandler](warderv1connect.RegisterSignerServiceHandler, s, rpc.Rows{
 		"PutSigner":         change(signerWrite, judgePutSigner, 5),
 		"PrepareSignerKey":  change(signerWrite, access.Neutral, 2),
 		"ActivateSignerKey": change(signerWrite, judgeSignerKeys, 3),

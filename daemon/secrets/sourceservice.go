@@ -44,7 +44,7 @@ func newSourceService(s sourceService) *rpc.Service {
 	put.Asks = access.Asks{
 		access.MayNeedElsewhere: {databaseWrite, roleWrite}, access.MayNeed: {policy.CredentialRotate, policy.CredentialWrite},
 	}
-	return rpc.NewService[warderv1connect.SourceServiceHandler](warderv1connect.NewSourceServiceHandler, s, rpc.Rows{
+	return rpc.NewService[warderv1connect.SourceServiceHandler](warderv1connect.RegisterSourceServiceHandler, s, rpc.Rows{
 		"PutSource":         put,
 		"DeleteSource":      change(rotationConfigure, access.Always(endsSource), 2),
 		"SetSecretSchedule": change(policy.CredentialRotate, changesSchedule, 4),

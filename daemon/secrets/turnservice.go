@@ -23,7 +23,7 @@ func turnParts(n *feature.Node) feature.Parts {
 	s := turnService{stagger.Store{DB: n.DB, Clock: n.Clock}}
 	return feature.Parts{
 		Name: "turns",
-		Services: []*rpc.Service{rpc.NewService[warderv1connect.TurnServiceHandler](warderv1connect.NewTurnServiceHandler, s, rpc.Rows{
+		Services: []*rpc.Service{rpc.NewService[warderv1connect.TurnServiceHandler](warderv1connect.RegisterTurnServiceHandler, s, rpc.Rows{
 			"TakeTurn": {Callers: access.Registered, Open: true, Limit: ratelimit.Write, Resolve: rpc.TargetByCaller(policy.Identity)},
 		})},
 		Jobs: []feature.Job{{Every: time.Minute, When: n.Leads, Run: s.turns.Sweep}},

@@ -33,7 +33,7 @@ type endpointService struct {
 
 func newEndpointService(sessions *session.Store, derive keyring.DeriveFunc, clock func() time.Time) *rpc.Service {
 	s := endpointService{sessions, derive, clock}
-	return rpc.NewService[warderv1connect.EndpointServiceHandler](warderv1connect.NewEndpointServiceHandler, s, rpc.Rows{
+	return rpc.NewService[warderv1connect.EndpointServiceHandler](warderv1connect.RegisterEndpointServiceHandler, s, rpc.Rows{
 		"GetEndpointKey": {Open: true, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.TargetByCaller(policy.Identity)},
 		"SignInThroughEndpoint": {
 			Callers: access.Admitted, ThroughEndpoint: true, EvidenceInMessage: loginEvidence, Limit: ratelimit.Write, Resolve: loginTarget,

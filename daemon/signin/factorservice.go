@@ -71,7 +71,7 @@ func NewFactorService(factors *factor.Store, sessions *session.Store, approvals 
 		row.BeforeMigration = true // ending a hold can need a factor, and a lost one must be replaced first
 		rows[name] = row
 	}
-	return rpc.NewService[warderv1connect.FactorServiceHandler](warderv1connect.NewFactorServiceHandler, s, rows)
+	return rpc.NewService[warderv1connect.FactorServiceHandler](warderv1connect.RegisterFactorServiceHandler, s, rows)
 }
 
 func invitationEvidence(message any) access.Evidence {

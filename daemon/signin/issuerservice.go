@@ -41,7 +41,7 @@ func NewIssuerService(
 	issuers *issuer.Store, sessions *session.Store, authority *pki.Authority, self feature.Self, others *otherWays,
 ) *rpc.Service {
 	s := issuerService{issuers, sessions, authority, self, others}
-	return rpc.NewService[warderv1connect.IssuerServiceHandler](warderv1connect.NewIssuerServiceHandler, s, rpc.Rows{
+	return rpc.NewService[warderv1connect.IssuerServiceHandler](warderv1connect.RegisterIssuerServiceHandler, s, rpc.Rows{
 		"AddIssuer": {
 			Action: policy.IssuerAdd, Callers: access.Registered, Limit: ratelimit.Write, Resolve: addIssuerTarget,
 			Judge: access.Both(judgeAddIssuer, s.judgeReplacement), JudgedFields: 29, ControlsIdentity: true,

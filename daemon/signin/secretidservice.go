@@ -60,7 +60,7 @@ func endpointParts(n *feature.Node, sessions *session.Store, issuers *issuer.Sto
 		Name: "endpoints",
 		Services: []*rpc.Service{
 			newEndpointService(sessions, n.Derive, n.Clock),
-			rpc.NewService[warderv1connect.SecretIDServiceHandler](warderv1connect.NewSecretIDServiceHandler, s, rows).
+			rpc.NewService[warderv1connect.SecretIDServiceHandler](warderv1connect.RegisterSecretIDServiceHandler, s, rows).
 				ForWorkloads("ListSecretIDs"),
 		},
 		Authenticators: []access.Authenticator{endpointlogin.New(issuers)},

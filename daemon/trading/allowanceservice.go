@@ -36,7 +36,7 @@ type allowanceService struct {
 // newAllowanceService returns warder.v1.AllowanceService.
 func (t *Trading) newAllowanceService(n *feature.Node) *rpc.Service {
 	s := allowanceService{t, n}
-	return rpc.NewService[warderv1connect.AllowanceServiceHandler](warderv1connect.NewAllowanceServiceHandler, s, rpc.Rows{
+	return rpc.NewService[warderv1connect.AllowanceServiceHandler](warderv1connect.RegisterAllowanceServiceHandler, s, rpc.Rows{
 		"GetAllowance": {
 			Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: usableCredentialTarget(n.Policies, t.credentials),
 			Asks: access.Asks{access.NeedsScope: {policy.CredentialUse}},

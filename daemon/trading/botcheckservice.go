@@ -35,7 +35,7 @@ type botCheckService struct {
 
 func (t *Trading) newBotCheckService(n *feature.Node, self identity.Principal) *rpc.Service {
 	s := botCheckService{t, n, self}
-	return rpc.NewService[warderv1connect.BotCheckServiceHandler](warderv1connect.NewBotCheckServiceHandler, s, rpc.Rows{
+	return rpc.NewService[warderv1connect.BotCheckServiceHandler](warderv1connect.RegisterBotCheckServiceHandler, s, rpc.Rows{
 		"CheckBot": {
 			Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: s.checkTarget,
 			Asks: access.Asks{access.MayNeed: {policy.LimitWrite}, access.Shows: {policy.PolicyRead, policy.CredentialRead, policy.LimitRead}},

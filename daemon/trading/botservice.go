@@ -52,7 +52,7 @@ func NewBotService(
 	identities *registry.Registry, leadership Leadership, watcher Watcher, accounts *sameaccount.Finder,
 ) *rpc.Service {
 	s := botService{orders, controls, credentials, policies, identities, leadership, watcher, accounts}
-	return rpc.NewService[warderv1connect.BotServiceHandler](warderv1connect.NewBotServiceHandler, s, rpc.Rows{
+	return rpc.NewService[warderv1connect.BotServiceHandler](warderv1connect.RegisterBotServiceHandler, s, rpc.Rows{
 		"PlanBot": {
 			Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Write, NeedsToken: true, Resolve: s.planBotTarget,
 			Asks: access.Asks{access.MayNeed: {policy.CredentialWrite}, access.Shows: {policy.CredentialRead, policy.LimitRead, "notify.read"}},

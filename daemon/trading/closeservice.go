@@ -62,7 +62,7 @@ func (t *Trading) closingParts(n *feature.Node, node identity.Principal, watcher
 	}}
 	return feature.Parts{
 		Name: "closing",
-		Services: []*rpc.Service{rpc.NewService[warderv1connect.CloseServiceHandler](warderv1connect.NewCloseServiceHandler, s, rpc.Rows{
+		Services: []*rpc.Service{rpc.NewService[warderv1connect.CloseServiceHandler](warderv1connect.RegisterCloseServiceHandler, s, rpc.Rows{
 			"ClosePositions": {
 				Action: tradingClose, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: closeTarget,
 				WithoutQuorum: isRoot, Judge: s.judgeClose, JudgedFields: 11, Asks: access.Asks{access.MayNeedElsewhere: {tradingClose}},

@@ -44,7 +44,7 @@ func NewLeaseService(
 	identities *registry.Registry, unreached authorization.UnreachedFunc,
 ) *rpc.Service {
 	s := leaseService{leases, credentials, profiles, policies, tokens, identities, unreached}
-	return rpc.NewService[warderv1connect.LeaseServiceHandler](warderv1connect.NewLeaseServiceHandler, s, rpc.Rows{
+	return rpc.NewService[warderv1connect.LeaseServiceHandler](warderv1connect.RegisterLeaseServiceHandler, s, rpc.Rows{
 		"CreateLease": {
 			Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: s.newLeaseTarget,
 			Asks: access.Asks{access.NeedsScope: {policy.CredentialUse}},

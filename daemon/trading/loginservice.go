@@ -24,7 +24,7 @@ func NewBrokerLoginService(keeper *brokerlogin.Keeper, policies *policy.Store) *
 			Judge: judge, JudgedFields: fields,
 		}
 	}
-	return rpc.NewService[warderv1connect.BrokerLoginServiceHandler](warderv1connect.NewBrokerLoginServiceHandler, loginService{keeper}, rpc.Rows{
+	return rpc.NewService[warderv1connect.BrokerLoginServiceHandler](warderv1connect.RegisterBrokerLoginServiceHandler, loginService{keeper}, rpc.Rows{
 		"BeginBrokerLogin": change(beginsLogin, 3), "EndBrokerLogin": change(endsLogin, 2),
 		"FinishBrokerLogin": {
 			Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Write, NeedsToken: true,

@@ -48,7 +48,7 @@ func profileParts(credentials *exchangekey.Store, limits *risk.Controls, clock f
 	read.Asks = access.Asks{access.Shows: {policy.CredentialRead}}
 	return feature.Parts{
 		Name: "exchange-profiles",
-		Services: []*rpc.Service{rpc.NewService[warderv1connect.ExchangeServiceHandler](warderv1connect.NewExchangeServiceHandler, s, rpc.Rows{
+		Services: []*rpc.Service{rpc.NewService[warderv1connect.ExchangeServiceHandler](warderv1connect.RegisterExchangeServiceHandler, s, rpc.Rows{
 			"PutExchangeProfile": {
 				Action: policy.ExchangeConfigure, Callers: access.Registered, Limit: ratelimit.Write, Resolve: changeProfileTarget,
 				Judge: storesProfile, JudgedFields: 1, Asks: access.Asks{access.Shows: {policy.CredentialRead}},

@@ -47,7 +47,7 @@ func NewRiskService(
 ) *rpc.Service {
 	selectors := selector.Resolver{Controls: controls, Credentials: credentials, Profiles: profiles, Identities: identities, CallerOf: rpc.CallerOf}
 	s := riskService{controls, credentials, selectors, cancelOpen, leadership, accounts, policies}
-	return rpc.NewService[warderv1connect.RiskServiceHandler](warderv1connect.NewRiskServiceHandler, s, rpc.Rows{
+	return rpc.NewService[warderv1connect.RiskServiceHandler](warderv1connect.RegisterRiskServiceHandler, s, rpc.Rows{
 		"HaltTrading": {
 			Action: policy.TradingHalt, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: haltTarget,
 			WithoutQuorum: isRoot, Judge: judgeHalt, JudgedFields: 11,

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"net/http/httptest"
 	"os"
 	"os/exec"
@@ -70,15 +71,19 @@ func TestBreakIn(t *testing.T) {
 	inventory, err := service.GetNodeExposure(t.Context(), &warderv1.GetNodeExposureRequest{})
 	b.check(err)
 	defer inventory.Close()
-	for inventory.Receive() {
-		kind := inventory.Msg().GetKind()
+	for {
+		message, err := inventory.Receive()
+		if errors.Is(err, io.EOF) {
+			return
+		}
+		b.check(err)
+		kind := message.GetKind()
 		if attempt := accepts[kind.GetName()]; attempt == nil {
 			t.Errorf("%s: this test lacks that kind", kind.GetName())
 		} else if err := attempt(); (err == nil) != (kind.GetReplacement() == "") {
 			t.Errorf("%s: at the end, the refusal is: %v", kind.GetName(), err)
 		}
 	}
-	b.check(inventory.Err())
 }
 
 type breakIn struct {

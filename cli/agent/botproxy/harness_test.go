@@ -22,6 +22,8 @@ import (
 	"testing"
 	"time"
 
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connecthttp"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"warder/api/client"
@@ -171,7 +173,9 @@ func newNode(t *testing.T, ca *authority, answer http.HandlerFunc) *node {
 	t.Helper()
 	n := &node{answer: answer}
 	mux := http.NewServeMux()
-	mux.Handle(warderv1connect.NewLeaseServiceHandler(n, codec.HandlerOptions(1<<20)...))
+	rpcs := connect.NewServer()
+	warderv1connect.RegisterLeaseServiceHandler(rpcs, n)
+	connecthttp.Mount(mux, rpcs, codec.HandlerOptions(1<<20)...)
 	mux.HandleFunc("/readyz", func(http.ResponseWriter, *http.Request) {})
 	mux.HandleFunc("/gateway/", func(w http.ResponseWriter, r *http.Request) {
 		n.add(r)

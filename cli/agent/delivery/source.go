@@ -14,7 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 
 	"warder/api/client"
 	"warder/cli/agent/delivery/rollout"

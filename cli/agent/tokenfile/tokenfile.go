@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 	"github.com/gofrs/flock"
 
 	"warder/api/client"

@@ -16,7 +16,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
@@ -182,7 +182,7 @@ func TestAMissingPathThatThePolicyNamesIsNotRefused(t *testing.T) {
 }
 
 func TestTheAgentSaysWhenTheNodesAreTooOld(t *testing.T) {
-	for _, refusal := range []error{&client.Error{Reason: warderv1.Reason_REASON_UNKNOWN_FIELD}, connect.NewError(connect.CodeUnimplemented, nil)} {
+	for _, refusal := range []error{&client.Error{Reason: warderv1.Reason_REASON_UNKNOWN_FIELD}, connect.NewError(connect.CodeUnimplemented, "")} {
 		withFolder(t, func(f *folder, expect func(string, string) time.Duration) {
 			f.tooOld = refusal
 			expect(listAll, "^501 .*upgrade the nodes first")

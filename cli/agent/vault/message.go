@@ -16,7 +16,7 @@ import (
 	"strconv"
 	"strings"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 
 	"warder/api/client"
 	"warder/api/reason"

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 	"golang.org/x/sync/semaphore"
 	"google.golang.org/protobuf/proto"
 

@@ -23,6 +23,9 @@ import (
 	"testing"
 	"time"
 
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connecthttp"
+
 	"warder/api/reason"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
@@ -56,8 +59,10 @@ func startNode(t *testing.T) *node {
 	listener, err := n.network.Listen("unix", filepath.Join(dir, "socket"))
 	check(t, err)
 	mux := http.NewServeMux()
-	mux.Handle(warderv1connect.NewCredentialServiceHandler(n))
-	mux.Handle(warderv1connect.NewTurnServiceHandler(n))
+	rpcs := connect.NewServer()
+	warderv1connect.RegisterCredentialServiceHandler(rpcs, n)
+	warderv1connect.RegisterTurnServiceHandler(rpcs, n)
+	connecthttp.Mount(mux, rpcs)
 	mux.HandleFunc("/.well-known/warder-login", func(w http.ResponseWriter, _ *http.Request) {
 		if n.lacksQuorum.Load() {
 			w.WriteHeader(http.StatusServiceUnavailable)

@@ -11,6 +11,7 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/output"
+	"warder/cli/internal/session"
 	"warder/internal/slicesx"
 )
 
@@ -39,8 +40,8 @@ func (c *cluster) planAsDeployer(ctx context.Context) {
 		return
 	}
 	defer results.Close()
-	if results.Receive() && results.Msg().GetDeployer() != nil {
-		c.user, c.signIn, c.isPlanner = identityRef(results.Msg().GetDeployer()), nil, true
+	if result, _ := results.Receive(); result.GetDeployer() != nil {
+		c.user, c.signIn, c.isPlanner = identityRef(result.GetDeployer()), nil, true
 	}
 }
 
@@ -49,16 +50,13 @@ func (c *cluster) checkPart(ctx context.Context, p *plan, steps []step, first in
 	ctx, cancel := context.WithTimeout(ctx, c.timeFor(steps))
 	defer cancel()
 	results, err := c.plans.CheckPlan(ctx, &warderv1.CheckPlanRequest{Steps: requestsOf(steps)})
-	if err != nil {
-		return nameStep(err, steps)
-	}
-	defer results.Close()
-	for results.Receive() {
-		if at := int(results.Msg().GetStep()); at >= first && at < len(steps) {
-			p.note(steps[at].change, results.Msg())
+	err = session.ReceiveAll(results, err, func(result *warderv1.CheckPlanResponse) error {
+		if at := int(result.GetStep()); at >= first && at < len(steps) {
+			p.note(steps[at].change, result)
 		}
-	}
-	return nameStep(results.Err(), steps)
+		return nil
+	})
+	return nameStep(err, steps)
 }
 
 // timeFor gives each step the time of one request.

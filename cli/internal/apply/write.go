@@ -2,7 +2,9 @@ package apply
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io"
 	"slices"
 
 	"warder/api/client"
@@ -47,13 +49,14 @@ func (c *cluster) writePart(ctx context.Context, steps []step) error {
 	}
 	defer progress.Close()
 	for _, s := range steps {
-		if !progress.Receive() {
-			if err := progress.Err(); err != nil {
-				return err
-			}
+		done, err := progress.Receive()
+		if errors.Is(err, io.EOF) {
 			return failure.Refusal(repeatHint, "the node has ended its answer early")
 		}
-		for _, warning := range progress.Msg().GetWarnings() {
+		if err != nil {
+			return err
+		}
+		for _, warning := range done.GetWarnings() {
 			addOnce(&s.Warnings, warning)
 		}
 		if s.Done = s.request == s.lastRequest; s.Done {
@@ -63,6 +66,6 @@ func (c *cluster) writePart(ctx context.Context, steps []step) error {
 			}
 		}
 	}
-	progress.Receive() // the node tells the receivers before it ends its answer
+	_, _ = progress.Receive() // the node tells the receivers before it ends its answer
 	return nil
 }

@@ -2,10 +2,11 @@ package audit
 
 import (
 	"context"
+	"errors"
+	"io"
 	"slices"
 	"time"
 
-	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
 	"warder/api/client"
@@ -49,24 +50,26 @@ type archivedSearch struct {
 	client  *session.Client
 	request *warderv1.SearchBackupAuditRequest
 	owner   string // the endpoint of the node that has deleted the entries, and so knows their copy; empty for a lost log
-	stream  *connect.ServerStreamForClient[warderv1.SearchBackupAuditResponse]
+	stream  session.Stream[warderv1.SearchBackupAuditResponse]
 }
 
 func (s *archivedSearch) name() string { return "the backups of " + s.request.GetOrigin() }
 
 // next opens the stream again if it breaks after some records. A node ends a stream that waits while other logs are printed.
-func (s *archivedSearch) next(ctx context.Context) (_ *warderv1.TailAuditResponse, err error) {
+func (s *archivedSearch) next(ctx context.Context) (*warderv1.TailAuditResponse, error) {
 	isNew := s.stream == nil
 	if s.owner != "" {
 		ctx = client.At(ctx, s.owner)
 	}
 	if isNew {
-		if s.stream, err = s.client.Backups.SearchBackupAudit(ctx, s.request); err != nil {
+		stream, err := s.client.Backups.SearchBackupAudit(ctx, s.request)
+		if err != nil {
 			return nil, err
 		}
+		s.stream = stream
 	}
-	for s.stream.Receive() {
-		message := s.stream.Msg()
+	message, err := s.stream.Receive()
+	for ; err == nil; message, err = s.stream.Receive() {
 		if entry := message.GetEntry(); entry != nil {
 			s.request.Query.FromIndex = entry.GetIndex() + 1
 			return entry, nil
@@ -75,9 +78,12 @@ func (s *archivedSearch) next(ctx context.Context) (_ *warderv1.TailAuditRespons
 		s.client.Logf("warning: entries %d to %d of %s were not searched: no node has them, and backup.destination has no copy that the current recovery key opens",
 			message.GetGapStart(), message.GetGapEnd()-1, output.Safe(s.request.GetOrigin()))
 	}
-	err = s.stream.Err()
 	_ = s.stream.Close()
-	if s.stream = nil; err != nil && !isNew {
+	s.stream = nil
+	if errors.Is(err, io.EOF) {
+		return nil, nil
+	}
+	if !isNew {
 		return s.next(ctx)
 	}
 	return nil, err

@@ -3,6 +3,7 @@ package audit
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -57,20 +58,25 @@ func newAuditTailCmd(sess *session.Session) *cobra.Command {
 			}
 			defer func() { _ = stream.Close() }()
 			printed, next := uint64(0), from
-			for stream.Receive() {
-				if err := RecordPrinter(c.Session)(stream.Msg()); err != nil {
+			record, err := stream.Receive()
+			for ; err == nil; record, err = stream.Receive() {
+				if err := RecordPrinter(c.Session)(record); err != nil {
 					return err
 				}
-				printed, next = printed+1, stream.Msg().GetIndex()+1
+				printed, next = printed+1, record.GetIndex()+1
 			}
 			if c.Context().Err() != nil {
 				return nil // Ctrl-C is the normal way to end a tail
 			}
-			if !follow || limit > 0 && printed == limit || IsFinalRefusal(stream.Err()) {
-				return stream.Err()
+			isComplete := !follow || limit > 0 && printed == limit
+			if isComplete && errors.Is(err, io.EOF) {
+				return nil
+			}
+			if isComplete || IsFinalRefusal(err) {
+				return err
 			}
 			return failure.New("check the node with warder diagnose", "the node has stopped sending its log; to continue without a gap, add --from %d: %w",
-				next, cmp.Or(stream.Err(), io.EOF))
+				next, err)
 		}),
 	}
 	cmd.Flags().Uint64Var(&from, "from", 0, "index of the first record to print")

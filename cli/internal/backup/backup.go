@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"connectrpc.com/connect"
 	"github.com/dustin/go-humanize"
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -53,8 +52,8 @@ type hasProgress[Message any] interface {
 }
 
 // receiveWithProgress sends a request, prints the progress that the node streams, and returns the last message. visit may be nil.
-func receiveWithProgress[Request, Message any, Pointer hasProgress[Message]](
-	ctx context.Context, c *session.Client, open func(context.Context, *Request) (*connect.ServerStreamForClient[Message], error), request *Request, visit func(*Message),
+func receiveWithProgress[Request, Message any, Pointer hasProgress[Message], Stream session.Stream[Message]](
+	ctx context.Context, c *session.Client, open func(context.Context, *Request) (Stream, error), request *Request, visit func(*Message),
 ) (last *Message, err error) {
 	err = c.WithProgress(func(report output.ReportFunc) error {
 		stream, err := open(ctx, request)

@@ -66,14 +66,11 @@ func inventoryService(c *session.Client) warderv1connect.InventoryServiceClient 
 
 func askExposure(c *session.Client) (keys []*warderv1.ExposedKey, _ error) {
 	stream, err := inventoryService(c).GetNodeExposure(client.Linearizable(c.Context()), &warderv1.GetNodeExposureRequest{NodeId: c.Args[0]})
-	if err != nil {
-		return nil, err
-	}
-	defer stream.Close()
-	for stream.Receive() {
-		keys = append(keys, stream.Msg().GetKeys()...)
-	}
-	return keys, stream.Err()
+	err = session.ReceiveAll(stream, err, func(message *warderv1.GetNodeExposureResponse) error {
+		keys = append(keys, message.GetKeys()...)
+		return nil
+	})
+	return keys, err
 }
 
 func isExposed(k *warderv1.ExposedKey) bool {

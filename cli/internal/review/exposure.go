@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"connectrpc.com/connect"
 	"github.com/spf13/cobra"
 
 	"warder/api/client"
@@ -64,8 +63,8 @@ type exposure struct {
 }
 
 func askExposure(c *session.Client, who *warderv1.Principal) (exposure, error) {
-	type stream = connect.ServerStreamForClient[warderv1.ReviewExposureResponse]
-	open := func(ctx context.Context, node warderv1connect.ReviewServiceClient) (*stream, error) {
+	type stream = session.Stream[warderv1.ReviewExposureResponse]
+	open := func(ctx context.Context, node warderv1connect.ReviewServiceClient) (stream, error) {
 		return node.ReviewExposure(client.Linearizable(ctx), &warderv1.ReviewExposureRequest{Principal: who})
 	}
 	messages, coverage, err := askCluster(c.Context(), c, who.GetNamespace(), open)

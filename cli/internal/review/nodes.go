@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"connectrpc.com/connect"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"warder/api/client"
@@ -79,7 +78,7 @@ type answer[Message any] interface {
 }
 
 // opener opens the stream of one node.
-type opener[Message any] func(context.Context, warderv1connect.ReviewServiceClient) (*connect.ServerStreamForClient[Message], error)
+type opener[Message any] func(context.Context, warderv1connect.ReviewServiceClient) (session.Stream[Message], error)
 
 // askCluster is askNodes for all members.
 func askCluster[Message any, A answer[Message]](ctx context.Context, c *session.Client, namespace string, open opener[Message]) ([]A, Coverage, error) {
@@ -97,7 +96,9 @@ func askCluster[Message any, A answer[Message]](ctx context.Context, c *session.
 		members = all.GetMembers()
 	case err == nil && len(members) == 0: // the request itself gets the refusal, with its audit record
 		stream, refusal := open(ctx, service(c))
-		refusal = cmp.Or(session.ReceiveAll(stream, refusal, func(*Message) error { return nil }), errors.New("your rights have just changed"))
+		if refusal = session.ReceiveAll(stream, refusal, func(*Message) error { return nil }); refusal == nil {
+			refusal = errors.New("your rights have just changed")
+		}
 		err = fmt.Errorf("this needs audit.read, or policy.review in a namespace other than system: %w", refusal)
 	}
 	if err != nil {

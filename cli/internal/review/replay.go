@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"connectrpc.com/connect"
 	"github.com/spf13/cobra"
 
 	"warder/api/client"
@@ -107,7 +106,7 @@ func namespaceOf(changes []*warderv1.PolicyChange) string {
 }
 
 func replayer(request *warderv1.ReplayPoliciesRequest) opener[warderv1.ReplayPoliciesResponse] {
-	return func(ctx context.Context, node warderv1connect.ReviewServiceClient) (*connect.ServerStreamForClient[warderv1.ReplayPoliciesResponse], error) {
+	return func(ctx context.Context, node warderv1connect.ReviewServiceClient) (session.Stream[warderv1.ReplayPoliciesResponse], error) {
 		return node.ReplayPolicies(ctx, request)
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"connectrpc.com/connect"
 	"github.com/spf13/cobra"
 
 	warderv1 "warder/api/warder/v1"
@@ -95,7 +94,7 @@ func Ask(ctx context.Context, c *session.Client, q Query) (r Review, err error) 
 			return r, err
 		}
 	}
-	open := func(ctx context.Context, node warderv1connect.ReviewServiceClient) (*connect.ServerStreamForClient[warderv1.ReviewAccessResponse], error) {
+	open := func(ctx context.Context, node warderv1connect.ReviewServiceClient) (session.Stream[warderv1.ReviewAccessResponse], error) {
 		return node.ReviewAccess(ctx, request)
 	}
 	messages, coverage, err := askCluster(ctx, c, request.GetResource().GetNamespace(), open)

@@ -19,7 +19,7 @@ type approvalService struct{ approvals *approval.Store }
 // NewApprovalService returns warder.v1.ApprovalService.
 func NewApprovalService(approvals *approval.Store) *rpc.Service {
 	s := approvalService{approvals}
-	return rpc.NewService[warderv1connect.ApprovalServiceHandler](warderv1connect.NewApprovalServiceHandler, s, rpc.Rows{
+	return rpc.NewService[warderv1connect.ApprovalServiceHandler](warderv1connect.RegisterApprovalServiceHandler, s, rpc.Rows{
 		// Methods with Open need no policy. They show a request only to its requester and its approvers.
 		"ListApprovals": {
 			Callers: access.Registered, Open: true, Limit: ratelimit.Admin, Resolve: rpc.OperatorTarget,

@@ -18,7 +18,7 @@ type changeService struct{}
 
 // NewChangeService returns warder.v1.ChangeService.
 func NewChangeService() *rpc.Service {
-	return rpc.NewService[warderv1connect.ChangeServiceHandler](warderv1connect.NewChangeServiceHandler, changeService{}, rpc.Rows{
+	return rpc.NewService[warderv1connect.ChangeServiceHandler](warderv1connect.RegisterChangeServiceHandler, changeService{}, rpc.Rows{
 		// It needs no policy of its own, because the policies decide about the request that it checks.
 		"CheckChange": {
 			Callers: access.Registered | access.Local, Open: true, Limit: ratelimit.Write, Resolve: dryRunTarget,

@@ -36,7 +36,7 @@ func NewIdentityService(
 	identities *registry.Registry, authority *pki.Authority, endSession EndSessionFunc, trustDomain string, unreached UnreachedFunc,
 ) *rpc.Service {
 	s := identityService{identities, authority, endSession, trustDomain, rpc.NewLister(), unreached}
-	return rpc.NewService[warderv1connect.IdentityServiceHandler](warderv1connect.NewIdentityServiceHandler, s, rpc.Rows{
+	return rpc.NewService[warderv1connect.IdentityServiceHandler](warderv1connect.RegisterIdentityServiceHandler, s, rpc.Rows{
 		"CreateIdentity": {
 			Action: policy.IdentityCreate, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: identityTargetWithGroups,
 			Judge: judgeCreateIdentity, JudgedFields: 7, ControlsIdentity: true,

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 
-	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
 	warderv1 "warder/api/warder/v1"
@@ -40,7 +39,7 @@ func NewPlanService(policies *policy.Store, identities *registry.Registry, revie
 		policy.LimitWrite, "device.configure", "signer.write", "rotation.configure", "database.write", policy.CredentialRotate,
 		"database-role.write", policy.CredentialWrite, policy.PlanCheck,
 	}, reads...)}
-	return rpc.NewService[warderv1connect.PlanServiceHandler](warderv1connect.NewPlanServiceHandler, s, rpc.Rows{
+	return rpc.NewService[warderv1connect.PlanServiceHandler](warderv1connect.RegisterPlanServiceHandler, s, rpc.Rows{
 		"CheckPlan": check, "ApplyPlan": row,
 	}).WithLargeRequests(maxPlan, "CheckPlan", "ApplyPlan")
 }
@@ -125,7 +124,9 @@ func (s planService) judgePlan(ctx context.Context, tx *kv.Tx, change *access.Ch
 	return nil
 }
 
-func (s planService) CheckPlan(ctx context.Context, _ *warderv1.CheckPlanRequest, stream *connect.ServerStream[warderv1.CheckPlanResponse]) error {
+func (s planService) CheckPlan(
+	ctx context.Context, _ *warderv1.CheckPlanRequest, stream warderv1connect.PlanServiceCheckPlanServerStream,
+) error {
 	p := rpc.AuthorizedObject[*plan](ctx)
 	if len(p.results) == 0 {
 		return stream.Send(&warderv1.CheckPlanResponse{Deployer: p.deployer})
@@ -148,7 +149,9 @@ func (s planService) CheckPlan(ctx context.Context, _ *warderv1.CheckPlanRequest
 	return nil
 }
 
-func (s planService) ApplyPlan(ctx context.Context, _ *warderv1.ApplyPlanRequest, stream *connect.ServerStream[warderv1.ApplyPlanResponse]) error {
+func (s planService) ApplyPlan(
+	ctx context.Context, _ *warderv1.ApplyPlanRequest, stream warderv1connect.PlanServiceApplyPlanServerStream,
+) error {
 	requests, done := rpc.AuthorizedObject[*plan](ctx).requests, 0
 	return rpc.Announcing(ctx, func() (err error) {
 		for err == nil && done < len(requests) {

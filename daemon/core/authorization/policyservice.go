@@ -37,7 +37,7 @@ type policyService struct {
 // NewPolicyService returns warder.v1.PolicyService.
 func NewPolicyService(policies *policy.Store, identities *registry.Registry, reviewer ReviewerFunc, held HeldSecretsFunc) *rpc.Service {
 	s := policyService{policies, identities, reviewer, held}
-	return rpc.NewService[warderv1connect.PolicyServiceHandler](warderv1connect.NewPolicyServiceHandler, s, rpc.Rows{
+	return rpc.NewService[warderv1connect.PolicyServiceHandler](warderv1connect.RegisterPolicyServiceHandler, s, rpc.Rows{
 		"PutPolicy": {
 			Action: policy.PolicyWrite, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: s.putTarget,
 			Judge: judgePutPolicy, JudgedFields: 4,

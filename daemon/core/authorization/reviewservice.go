@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"connectrpc.com/connect"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"warder/api/verify"
@@ -42,7 +41,7 @@ type MembersFunc func(context.Context) ([]*warderv1.Member, error)
 // NewReviewService returns warder.v1.ReviewService.
 func NewReviewService(n *feature.Node, features func() []feature.Parts, members MembersFunc) *rpc.Service {
 	s := reviewService{n, features, members, make(chan struct{}, 1)}
-	return rpc.NewService[warderv1connect.ReviewServiceHandler](warderv1connect.NewReviewServiceHandler, s, rpc.Rows{
+	return rpc.NewService[warderv1connect.ReviewServiceHandler](warderv1connect.RegisterReviewServiceHandler, s, rpc.Rows{
 		"ListReviewNodes": {
 			Callers: access.Registered, Open: true, Limit: ratelimit.Read, Resolve: rpc.OwnNamespaceTarget,
 			Asks: access.Asks{access.Prepares: {policy.AuditRead, policy.PolicyReview}},
@@ -103,7 +102,9 @@ func (s reviewService) ListReviewNodes(ctx context.Context, request *warderv1.Li
 	return answer, err
 }
 
-func (s reviewService) ReplayPolicies(ctx context.Context, request *warderv1.ReplayPoliciesRequest, stream *connect.ServerStream[warderv1.ReplayPoliciesResponse]) error {
+func (s reviewService) ReplayPolicies(
+	ctx context.Context, request *warderv1.ReplayPoliciesRequest, stream warderv1connect.ReviewServiceReplayPoliciesServerStream,
+) error {
 	var differences []*warderv1.ReplayDifference
 	report := func(p *warderv1.Progress) error { return stream.Send(&warderv1.ReplayPoliciesResponse{Progress: p}) }
 	coverage, err := s.run(ctx, request.GetSince(), defaultReplayTime, report, func(node *review.Node) (err error) {
@@ -130,7 +131,9 @@ func (s reviewService) ReplayPolicies(ctx context.Context, request *warderv1.Rep
 	return stream.Send(&warderv1.ReplayPoliciesResponse{Coverage: coverage})
 }
 
-func (s reviewService) ReviewAccess(ctx context.Context, request *warderv1.ReviewAccessRequest, stream *connect.ServerStream[warderv1.ReviewAccessResponse]) error {
+func (s reviewService) ReviewAccess(
+	ctx context.Context, request *warderv1.ReviewAccessRequest, stream warderv1connect.ReviewServiceReviewAccessServerStream,
+) error {
 	resource, err := rpc.ToResource(request.GetResource())
 	if err != nil {
 		return err
@@ -159,7 +162,7 @@ func (s reviewService) ReviewAccess(ctx context.Context, request *warderv1.Revie
 }
 
 func (s reviewService) ReviewExposure(
-	ctx context.Context, request *warderv1.ReviewExposureRequest, stream *connect.ServerStream[warderv1.ReviewExposureResponse],
+	ctx context.Context, request *warderv1.ReviewExposureRequest, stream warderv1connect.ReviewServiceReviewExposureServerStream,
 ) error {
 	who, err := rpc.ToPrincipal(request.GetPrincipal())
 	if err != nil {

@@ -34,7 +34,7 @@ type tokenService struct {
 // NewTokenService returns warder.v1.TokenService.
 func NewTokenService(tokens *token.Service, identities *registry.Registry) *rpc.Service {
 	s := tokenService{tokens, identities}
-	return rpc.NewService[warderv1connect.TokenServiceHandler](warderv1connect.NewTokenServiceHandler, s, rpc.Rows{
+	return rpc.NewService[warderv1connect.TokenServiceHandler](warderv1connect.RegisterTokenServiceHandler, s, rpc.Rows{
 		"IssueToken": {
 			Action: policy.TokenIssue, Callers: access.Registered, Limit: ratelimit.Read, Resolve: issueTokenTarget, IssuesTokens: true,
 		},

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 
-	"connectrpc.com/connect"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"warder/api/archive"
@@ -29,7 +28,7 @@ type backupService struct{ backups *backup.Service }
 // NewBackupService returns warder.v1.BackupService.
 func NewBackupService(backups *backup.Service) *rpc.Service {
 	s := backupService{backups}
-	return rpc.NewService[warderv1connect.BackupServiceHandler](warderv1connect.NewBackupServiceHandler, s, rpc.Rows{
+	return rpc.NewService[warderv1connect.BackupServiceHandler](warderv1connect.RegisterBackupServiceHandler, s, rpc.Rows{
 		"CreateBackup": {
 			Action: policy.BackupCreate, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget,
 		},
@@ -58,7 +57,9 @@ func NewBackupService(backups *backup.Service) *rpc.Service {
 	})
 }
 
-func (s backupService) CreateBackup(ctx context.Context, request *warderv1.CreateBackupRequest, stream *connect.ServerStream[warderv1.CreateBackupResponse]) error {
+func (s backupService) CreateBackup(
+	ctx context.Context, request *warderv1.CreateBackupRequest, stream warderv1connect.BackupServiceCreateBackupServerStream,
+) error {
 	result, err := s.backups.Create(ctx, request.GetFull(), func(progress *warderv1.Progress) {
 		_ = stream.Send(&warderv1.CreateBackupResponse{Progress: progress})
 	})
@@ -68,11 +69,15 @@ func (s backupService) CreateBackup(ctx context.Context, request *warderv1.Creat
 	return stream.Send(&warderv1.CreateBackupResponse{Result: result})
 }
 
-func (s backupService) ExportBackup(ctx context.Context, request *warderv1.ExportBackupRequest, stream *connect.ServerStream[warderv1.ExportBackupResponse]) error {
+func (s backupService) ExportBackup(
+	ctx context.Context, request *warderv1.ExportBackupRequest, stream warderv1connect.BackupServiceExportBackupServerStream,
+) error {
 	return s.backups.Export(ctx, request, stream.Send)
 }
 
-func (s backupService) VerifyBackup(ctx context.Context, request *warderv1.VerifyBackupRequest, stream *connect.ServerStream[warderv1.VerifyBackupResponse]) error {
+func (s backupService) VerifyBackup(
+	ctx context.Context, request *warderv1.VerifyBackupRequest, stream warderv1connect.BackupServiceVerifyBackupServerStream,
+) error {
 	result, err := s.backups.Verify(ctx, request.GetId(), func(progress *warderv1.Progress) {
 		_ = stream.Send(&warderv1.VerifyBackupResponse{Progress: progress})
 	})
@@ -90,13 +95,17 @@ func (s backupService) ListBackups(ctx context.Context, request *warderv1.ListBa
 	return archive.List(ctx, destination, int(request.GetLimit()))
 }
 
-func (s backupService) ReadBackupAudit(ctx context.Context, request *warderv1.ReadBackupAuditRequest, stream *connect.ServerStream[warderv1.ReadBackupAuditResponse]) error {
+func (s backupService) ReadBackupAudit(
+	ctx context.Context, request *warderv1.ReadBackupAuditRequest, stream warderv1connect.BackupServiceReadBackupAuditServerStream,
+) error {
 	return s.backups.ReadAuditLogs(ctx, request.GetNodeId(), requests.VisitAsMessages(func(entry *warderv1.TailAuditResponse) error {
 		return stream.Send(&warderv1.ReadBackupAuditResponse{Entry: entry})
 	}))
 }
 
-func (s backupService) SearchBackupAudit(ctx context.Context, request *warderv1.SearchBackupAuditRequest, stream *connect.ServerStream[warderv1.SearchBackupAuditResponse]) error {
+func (s backupService) SearchBackupAudit(
+	ctx context.Context, request *warderv1.SearchBackupAuditRequest, stream warderv1connect.BackupServiceSearchBackupAuditServerStream,
+) error {
 	query, err := requests.ToAuditQuery(request.GetQuery())
 	if err != nil {
 		return err

@@ -8,8 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"connectrpc.com/connect"
-
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/core/authorization/identity"
@@ -47,7 +45,7 @@ type inventoryService struct {
 // NewInventoryService returns warder.v1.InventoryService.
 func NewInventoryService(n *feature.Node, kinds func() []inventory.Kind) *rpc.Service {
 	s := inventoryService{n, kinds}
-	return rpc.NewService[warderv1connect.InventoryServiceHandler](warderv1connect.NewInventoryServiceHandler, s, rpc.Rows{
+	return rpc.NewService[warderv1connect.InventoryServiceHandler](warderv1connect.RegisterInventoryServiceHandler, s, rpc.Rows{
 		"GetNodeExposure": {
 			Action: clusterExposure, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.ClusterTarget,
 			Asks: access.Asks{access.Prepares: {policy.CredentialReveal}},
@@ -60,7 +58,7 @@ func NewInventoryService(n *feature.Node, kinds func() []inventory.Kind) *rpc.Se
 }
 
 func (s inventoryService) GetNodeExposure(
-	ctx context.Context, request *warderv1.GetNodeExposureRequest, stream *connect.ServerStream[warderv1.GetNodeExposureResponse],
+	ctx context.Context, request *warderv1.GetNodeExposureRequest, stream warderv1connect.InventoryServiceGetNodeExposureServerStream,
 ) error {
 	removal, err := kvread.View(ctx, s.node.DB, func(tx *kv.Tx) (none inventory.Removal, _ error) {
 		if request.GetNodeId() == "" {

@@ -19,7 +19,7 @@ type recoveryService struct{ keeper *seal.Keeper }
 // NewRecoveryService returns warder.v1.RecoveryService.
 func NewRecoveryService(keeper *seal.Keeper) *rpc.Service {
 	s := recoveryService{keeper}
-	return rpc.NewService[warderv1connect.RecoveryServiceHandler](warderv1connect.NewRecoveryServiceHandler, s, rpc.Rows{
+	return rpc.NewService[warderv1connect.RecoveryServiceHandler](warderv1connect.RegisterRecoveryServiceHandler, s, rpc.Rows{
 		// The person who chooses the holders of the recovery key can read every secret. So no policy can permit the set-up.
 		"SetUpRecovery": {Callers: access.Local, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget},
 		"GetRecovery":   {Action: policy.ClusterRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: rpc.ClusterTarget},

@@ -7,7 +7,8 @@ import (
 	"log/slog"
 	"net/http"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connecthttp"
 
 	"warder/api/codec"
 	"warder/api/reason"
@@ -45,15 +46,19 @@ func NewBootstrapHandler(cfg BootstrapConfig) http.Handler {
 			http.Error(w, err.Error(), http.StatusInternalServerError)
 		})
 	}
-	options := append(codec.HandlerOptions(rpc.MaxMessage), connect.WithInterceptors(checker.Interceptor()))
-	mux.Handle(warderv1connect.NewSystemServiceHandler(service, options...))
-	mux.Handle(warderv1connect.NewDiagnosisServiceHandler(service, options...))
-	mux.Handle(warderv1connect.NewRestoreServiceHandler(service, options...))
+	rpcs := connect.NewServer(checker.Interceptor())
+	warderv1connect.RegisterSystemServiceHandler(rpcs, service)
+	warderv1connect.RegisterDiagnosisServiceHandler(rpcs, service)
+	warderv1connect.RegisterRestoreServiceHandler(rpcs, service)
+	rpc.HandlersOf(rpcs, rpc.MaxMessage).AddTo(mux)
+	backupRPCs := connect.NewServer(checker.Interceptor())
+	warderv1connect.RegisterBackupServiceHandler(backupRPCs, bootstrapBackupService{bootstrapService: service})
+	backups := rpc.HandlersOf(backupRPCs, rpc.MaxMessage)
 	const getStatus, list = warderv1connect.BackupServiceGetBackupStatusProcedure, warderv1connect.BackupServiceListBackupsProcedure
-	mux.Handle(getStatus, connect.NewUnaryHandlerSimple(getStatus, service.GetBackupStatus, options...))
-	mux.Handle(list, connect.NewUnaryHandlerSimple(list, service.ListBackups, options...))
+	mux.Handle(getStatus, backups[getStatus])
+	mux.Handle(list, backups[list])
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
-		_ = connect.NewErrorWriter().Write(w, r, reason.New(warderv1.Reason_REASON_UNINITIALISED, "the node belongs to no cluster yet"))
+		_ = connecthttp.NewErrorWriter().Write(w, r, reason.New(warderv1.Reason_REASON_UNINITIALISED, "the node belongs to no cluster yet"))
 	})
 	return mux
 }

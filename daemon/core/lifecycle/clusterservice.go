@@ -59,7 +59,7 @@ func NewClusterService(
 ) *rpc.Service {
 	s := clusterService{cluster, db, keeper, authority, identities, self, unreached, upgrades}
 	namesIdentities := access.Asks{access.Shows: {policy.IdentityRead}}
-	return rpc.NewService[warderv1connect.ClusterServiceHandler](warderv1connect.NewClusterServiceHandler, s, rpc.Rows{
+	return rpc.NewService[warderv1connect.ClusterServiceHandler](warderv1connect.RegisterClusterServiceHandler, s, rpc.Rows{
 		"ListMembers": {
 			Action: policy.ClusterRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.ClusterTarget,
 			BeforeMigration: true,

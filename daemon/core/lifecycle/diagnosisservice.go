@@ -24,7 +24,7 @@ type diagnosisService struct{ examiner Examiner }
 // NewDiagnosisService returns warder.v1.DiagnosisService.
 func NewDiagnosisService(examiner Examiner) *rpc.Service {
 	s := diagnosisService{examiner}
-	return rpc.NewService[warderv1connect.DiagnosisServiceHandler](warderv1connect.NewDiagnosisServiceHandler, s, rpc.Rows{
+	return rpc.NewService[warderv1connect.DiagnosisServiceHandler](warderv1connect.RegisterDiagnosisServiceHandler, s, rpc.Rows{
 		"Diagnose": {
 			Action: policy.ClusterRead, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, WhileSealed: true,
 			Resolve: rpc.ClusterTarget,

@@ -43,7 +43,7 @@ func ProductParts(n *feature.Node, uses ProductUses) feature.Parts {
 	}}
 	return feature.Parts{
 		Name:     "products",
-		Services: []*rpc.Service{rpc.NewService[warderv1connect.ProductServiceHandler](warderv1connect.NewProductServiceHandler, s, rows)},
+		Services: []*rpc.Service{rpc.NewService[warderv1connect.ProductServiceHandler](warderv1connect.RegisterProductServiceHandler, s, rows)},
 		Status: func(_ context.Context, status *warderv1.GetStatusResponse) {
 			status.ProductsOff = n.Access.Products.Off()
 			status.TradingUnused = status.GetTradingUnused() || slices.Contains(status.GetProductsOff(), product.Trading)

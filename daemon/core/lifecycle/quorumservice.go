@@ -26,7 +26,7 @@ func NewQuorumService(
 	cluster Cluster, keeper *seal.Keeper, self seal.NodeIdentity, begin func() error, unreached authorization.UnreachedFunc,
 ) *rpc.Service {
 	s := quorumService{cluster, keeper, self, begin, unreached}
-	return rpc.NewService[warderv1connect.QuorumServiceHandler](warderv1connect.NewQuorumServiceHandler, s, rpc.Rows{
+	return rpc.NewService[warderv1connect.QuorumServiceHandler](warderv1connect.RegisterQuorumServiceHandler, s, rpc.Rows{
 		"PlanQuorumRecovery": {Callers: access.Local, Limit: ratelimit.Admin, WhileSealed: true, Resolve: s.lostQuorumTarget},
 		"RecoverQuorum":      {Callers: access.Local, Limit: ratelimit.Admin, WhileSealed: true, Resolve: s.lostQuorumTarget},
 	})

@@ -3,8 +3,6 @@ package lifecycle
 import (
 	"context"
 
-	"connectrpc.com/connect"
-
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/core/requests/access"
@@ -22,12 +20,16 @@ func (s bootstrapService) UploadFile(ctx context.Context, request *warderv1.Uplo
 	return &warderv1.UploadFileResponse{}, s.toClientError("receive a backup", err)
 }
 
-func (s bootstrapService) PlanRestore(ctx context.Context, request *warderv1.PlanRestoreRequest, stream *connect.ServerStream[warderv1.PlanRestoreResponse]) error {
+func (s bootstrapService) PlanRestore(
+	ctx context.Context, request *warderv1.PlanRestoreRequest, stream warderv1connect.RestoreServicePlanRestoreServerStream,
+) error {
 	defer clear(request.GetRecoveryKey())
 	return s.toClientError("read the backup", s.cfg.PlanRestore(ctx, request, stream.Send))
 }
 
-func (s bootstrapService) ApplyRestore(ctx context.Context, request *warderv1.ApplyRestoreRequest, stream *connect.ServerStream[warderv1.ApplyRestoreResponse]) error {
+func (s bootstrapService) ApplyRestore(
+	ctx context.Context, request *warderv1.ApplyRestoreRequest, stream warderv1connect.RestoreServiceApplyRestoreServerStream,
+) error {
 	defer clear(request.GetRecoveryKey())
 	endpoint, err := s.cfg.ApplyRestore(ctx, request, func(progress *warderv1.Progress) {
 		_ = stream.Send(&warderv1.ApplyRestoreResponse{Progress: progress}) // if it fails, sending the result fails too
@@ -44,7 +46,7 @@ type memberRestoreService struct{ node membership }
 // NewRestoreService returns warder.v1.RestoreService.
 func NewRestoreService(node membership) *rpc.Service {
 	s := memberRestoreService{node}
-	return rpc.NewService[warderv1connect.RestoreServiceHandler](warderv1connect.NewRestoreServiceHandler, s, rpc.Rows{
+	return rpc.NewService[warderv1connect.RestoreServiceHandler](warderv1connect.RegisterRestoreServiceHandler, s, rpc.Rows{
 		"UploadManifest": {Callers: access.Local, Limit: ratelimit.Admin, WhileSealed: true, Resolve: rpc.ClusterTarget},
 		"UploadFile":     {Callers: access.Local, Limit: ratelimit.Admin, WhileSealed: true, Resolve: rpc.ClusterTarget},
 		"PlanRestore":    {Callers: access.Local, Limit: ratelimit.Admin, WhileSealed: true, Resolve: rpc.ClusterTarget},
@@ -61,13 +63,13 @@ func (s memberRestoreService) UploadFile(context.Context, *warderv1.UploadFileRe
 }
 
 func (s memberRestoreService) PlanRestore(
-	context.Context, *warderv1.PlanRestoreRequest, *connect.ServerStream[warderv1.PlanRestoreResponse],
+	context.Context, *warderv1.PlanRestoreRequest, warderv1connect.RestoreServicePlanRestoreServerStream,
 ) error {
 	return refuseOtherCluster(s.node)
 }
 
 func (s memberRestoreService) ApplyRestore(
-	context.Context, *warderv1.ApplyRestoreRequest, *connect.ServerStream[warderv1.ApplyRestoreResponse],
+	context.Context, *warderv1.ApplyRestoreRequest, warderv1connect.RestoreServiceApplyRestoreServerStream,
 ) error {
 	return refuseOtherCluster(s.node)
 }

@@ -50,7 +50,7 @@ var statusReads = []policy.Action{
 // NewSystemService returns warder.v1.SystemService.
 func NewSystemService(node Member, keeper *seal.Keeper, authority *pki.Authority, identities *registry.Registry, self seal.NodeIdentity) *rpc.Service {
 	s := systemService{node, keeper, authority, identities, self}
-	return rpc.NewService[warderv1connect.SystemServiceHandler](warderv1connect.NewSystemServiceHandler, s, rpc.Rows{
+	return rpc.NewService[warderv1connect.SystemServiceHandler](warderv1connect.RegisterSystemServiceHandler, s, rpc.Rows{
 		"InitCluster": {Callers: access.Local, Limit: ratelimit.Admin, WhileSealed: true, Resolve: rpc.ClusterTarget},
 		"JoinCluster": {Callers: access.Local, Limit: ratelimit.Admin, WhileSealed: true, Resolve: rpc.ClusterTarget},
 		"Unseal":      {Callers: access.Local, Limit: ratelimit.Admin, WhileSealed: true, Resolve: rpc.ClusterTarget},

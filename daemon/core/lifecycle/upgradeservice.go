@@ -20,7 +20,7 @@ type upgradeService struct{ upgrades *upgrade.Manager }
 // NewUpgradeService returns warder.v1.UpgradeService.
 func NewUpgradeService(upgrades *upgrade.Manager) *rpc.Service {
 	s := upgradeService{upgrades}
-	return rpc.NewService[warderv1connect.UpgradeServiceHandler](warderv1connect.NewUpgradeServiceHandler, s, rpc.Rows{
+	return rpc.NewService[warderv1connect.UpgradeServiceHandler](warderv1connect.RegisterUpgradeServiceHandler, s, rpc.Rows{
 		"GetUpgradeStatus": {
 			Action: policy.ClusterRead, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget,
 			BeforeMigration: true,

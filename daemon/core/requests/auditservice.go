@@ -10,8 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"warder/api/verify"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
@@ -43,7 +41,7 @@ type auditService struct {
 // NewAuditService returns warder.v1.AuditService.
 func NewAuditService(log *audit.Log, anchors *audit.AnchorStore, witnesses witness.Set, self seal.NodeIdentity, clock func() time.Time) *rpc.Service {
 	s := auditService{log, anchors, auditWitnesses{witnesses}, self, clock}
-	return rpc.NewService[warderv1connect.AuditServiceHandler](warderv1connect.NewAuditServiceHandler, s, rpc.Rows{
+	return rpc.NewService[warderv1connect.AuditServiceHandler](warderv1connect.RegisterAuditServiceHandler, s, rpc.Rows{
 		"TailAudit":          {Action: policy.AuditRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: AuditLogTarget},
 		"SearchAudit":        {Action: policy.AuditRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: AuditLogTarget},
 		"GetAuditCheckpoint": {Action: policy.AuditRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: AuditLogTarget},
@@ -56,7 +54,9 @@ func NewAuditService(log *audit.Log, anchors *audit.AnchorStore, witnesses witne
 	})
 }
 
-func (s auditService) TailAudit(ctx context.Context, request *warderv1.TailAuditRequest, stream *connect.ServerStream[warderv1.TailAuditResponse]) error {
+func (s auditService) TailAudit(
+	ctx context.Context, request *warderv1.TailAuditRequest, stream warderv1connect.AuditServiceTailAuditServerStream,
+) error {
 	sent, send := uint64(0), VisitAsMessages(stream.Send)
 	from := cmp.Or(request.GetFromIndex(), s.log.Start().Index)
 	entries := s.log.Range(from, s.log.Size())

@@ -13,7 +13,7 @@ import (
 	"strconv"
 	"strings"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 	"github.com/smallstep/pkcs7"
 
 	"warder/api/reason"

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 
 	warderv1 "warder/api/warder/v1"
 	"warder/internal/testkit/memnet"

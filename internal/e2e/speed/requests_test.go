@@ -9,7 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connecthttp"
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
@@ -148,7 +149,8 @@ func grpcReaders(t *testing.T, s *server, b *bot, count int) func(client int) er
 			InsecureSkipVerify: true, MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{*b.certificate},
 		}}
 		t.Cleanup(transport.CloseIdleConnections)
-		clients[i] = warderv1connect.NewCredentialServiceClient(&http.Client{Transport: transport}, "https://"+s.address, connect.WithGRPC())
+		overGRPC := connecthttp.NewTransport(&http.Client{Transport: transport}, "https://"+s.address, connecthttp.WithGRPC())
+		clients[i] = warderv1connect.NewCredentialServiceClient(connect.NewClient(overGRPC))
 	}
 	return func(client int) error {
 		ctx, call := connect.NewClientContext(t.Context())

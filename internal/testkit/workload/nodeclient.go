@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 
 	"warder/api/client"
 	"warder/api/reason"
@@ -90,7 +90,7 @@ func call[Request, Response any](node *nodeClient, op history.Op, rpc func(conte
 		return response, op
 	}
 	op.Outcome, op.Reason = outcomeOf(err)
-	node.recordFailure(op, err, expected)
+	node.recordFailure(op, err, info.ResponseHeader().Get(requestIDHeader), expected)
 	return nil, op
 }
 
@@ -119,11 +119,10 @@ func reasonName(why warderv1.Reason) string {
 }
 
 // recordFailure counts a failed request, and reports a violation if its reason is unexpected.
-func (c *nodeClient) recordFailure(op history.Op, err error, expected []warderv1.Reason) {
+func (c *nodeClient) recordFailure(op history.Op, err error, requestID string, expected []warderv1.Reason) {
 	why := client.Reason(err)
-	var remote *connect.Error
-	if errors.As(err, &remote) && !c.anonymous && hasOwnAuditRecord(why) {
-		c.workload.recordAnswered(c.node, remote.Meta().Get(requestIDHeader))
+	if !c.anonymous && hasOwnAuditRecord(why) {
+		c.workload.recordAnswered(c.node, requestID)
 	}
 	c.workload.mu.Lock()
 	c.workload.failures[op.Reason]++

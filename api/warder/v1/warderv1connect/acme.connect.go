@@ -7,40 +7,48 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// ACMEServiceName is the fully-qualified name of the ACMEService service.
 	ACMEServiceName = "warder.v1.ACMEService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// ACMEServiceCreateACMEKeyProcedure is the fully-qualified name of the ACMEService's CreateACMEKey
-	// RPC.
+	// ACMEServiceCreateACMEKeyProcedure is the procedure name of the ACMEService's CreateACMEKey RPC.
 	ACMEServiceCreateACMEKeyProcedure = "/warder.v1.ACMEService/CreateACMEKey"
-	// ACMEServiceListACMEAccountsProcedure is the fully-qualified name of the ACMEService's
-	// ListACMEAccounts RPC.
+	// ACMEServiceListACMEAccountsProcedure is the procedure name of the ACMEService's ListACMEAccounts
+	// RPC.
 	ACMEServiceListACMEAccountsProcedure = "/warder.v1.ACMEService/ListACMEAccounts"
+)
+
+var (
+	aCMEServiceCreateACMEKeySpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_acme_proto.Services().ByName("ACMEService").Methods().ByName("CreateACMEKey"),
+			Procedure:  ACMEServiceCreateACMEKeyProcedure,
+		}
+	})
+	aCMEServiceListACMEAccountsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_acme_proto.Services().ByName("ACMEService").Methods().ByName("ListACMEAccounts"),
+			Procedure:        ACMEServiceListACMEAccountsProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
 )
 
 // ACMEServiceClient is a client for the warder.v1.ACMEService service.
@@ -51,55 +59,10 @@ type ACMEServiceClient interface {
 	ListACMEAccounts(context.Context, *v1.ListACMEAccountsRequest) (*v1.ListACMEAccountsResponse, error)
 }
 
-// NewACMEServiceClient constructs a client for the warder.v1.ACMEService service. By default, it
-// uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and sends
-// uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC() or
-// connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewACMEServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) ACMEServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	aCMEServiceMethods := v1.File_warder_v1_acme_proto.Services().ByName("ACMEService").Methods()
-	return &aCMEServiceClient{
-		createACMEKey: connect.NewClient[v1.CreateACMEKeyRequest, v1.CreateACMEKeyResponse](
-			httpClient,
-			baseURL+ACMEServiceCreateACMEKeyProcedure,
-			connect.WithSchema(aCMEServiceMethods.ByName("CreateACMEKey")),
-			connect.WithClientOptions(opts...),
-		),
-		listACMEAccounts: connect.NewClient[v1.ListACMEAccountsRequest, v1.ListACMEAccountsResponse](
-			httpClient,
-			baseURL+ACMEServiceListACMEAccountsProcedure,
-			connect.WithSchema(aCMEServiceMethods.ByName("ListACMEAccounts")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// aCMEServiceClient implements ACMEServiceClient.
-type aCMEServiceClient struct {
-	createACMEKey    *connect.Client[v1.CreateACMEKeyRequest, v1.CreateACMEKeyResponse]
-	listACMEAccounts *connect.Client[v1.ListACMEAccountsRequest, v1.ListACMEAccountsResponse]
-}
-
-// CreateACMEKey calls warder.v1.ACMEService.CreateACMEKey.
-func (c *aCMEServiceClient) CreateACMEKey(ctx context.Context, req *v1.CreateACMEKeyRequest) (*v1.CreateACMEKeyResponse, error) {
-	response, err := c.createACMEKey.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ListACMEAccounts calls warder.v1.ACMEService.ListACMEAccounts.
-func (c *aCMEServiceClient) ListACMEAccounts(ctx context.Context, req *v1.ListACMEAccountsRequest) (*v1.ListACMEAccountsResponse, error) {
-	response, err := c.listACMEAccounts.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewACMEServiceClient constructs a client for the warder.v1.ACMEService service. Multiple service
+// clients may share a single connect.Client.
+func NewACMEServiceClient(client *connect.Client) ACMEServiceClient {
+	return &aCMEServiceClient{client: client}
 }
 
 // ACMEServiceHandler is an implementation of the warder.v1.ACMEService service.
@@ -110,45 +73,68 @@ type ACMEServiceHandler interface {
 	ListACMEAccounts(context.Context, *v1.ListACMEAccountsRequest) (*v1.ListACMEAccountsResponse, error)
 }
 
-// NewACMEServiceHandler builds an HTTP handler from the service implementation. It returns the path
-// on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewACMEServiceHandler(svc ACMEServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	aCMEServiceMethods := v1.File_warder_v1_acme_proto.Services().ByName("ACMEService").Methods()
-	aCMEServiceCreateACMEKeyHandler := connect.NewUnaryHandlerSimple(
-		ACMEServiceCreateACMEKeyProcedure,
-		svc.CreateACMEKey,
-		connect.WithSchema(aCMEServiceMethods.ByName("CreateACMEKey")),
-		connect.WithHandlerOptions(opts...),
+// RegisterACMEServiceHandler registers svc as the warder.v1.ACMEService implementation on server.
+func RegisterACMEServiceHandler(server *connect.Server, svc ACMEServiceHandler) {
+	adapter := aCMEServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: aCMEServiceCreateACMEKeySpec(), Handler: adapter.createACMEKey},
+		connect.Method{Spec: aCMEServiceListACMEAccountsSpec(), Handler: adapter.listACMEAccounts},
 	)
-	aCMEServiceListACMEAccountsHandler := connect.NewUnaryHandlerSimple(
-		ACMEServiceListACMEAccountsProcedure,
-		svc.ListACMEAccounts,
-		connect.WithSchema(aCMEServiceMethods.ByName("ListACMEAccounts")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.ACMEService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case ACMEServiceCreateACMEKeyProcedure:
-			aCMEServiceCreateACMEKeyHandler.ServeHTTP(w, r)
-		case ACMEServiceListACMEAccountsProcedure:
-			aCMEServiceListACMEAccountsHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedACMEServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedACMEServiceHandler struct{}
 
 func (UnimplementedACMEServiceHandler) CreateACMEKey(context.Context, *v1.CreateACMEKeyRequest) (*v1.CreateACMEKeyResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ACMEService.CreateACMEKey is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.ACMEService.CreateACMEKey is not implemented")
 }
 
 func (UnimplementedACMEServiceHandler) ListACMEAccounts(context.Context, *v1.ListACMEAccountsRequest) (*v1.ListACMEAccountsResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ACMEService.ListACMEAccounts is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.ACMEService.ListACMEAccounts is not implemented")
+}
+
+type aCMEServiceClient struct {
+	client *connect.Client
+}
+
+func (c *aCMEServiceClient) CreateACMEKey(ctx context.Context, req *v1.CreateACMEKeyRequest) (*v1.CreateACMEKeyResponse, error) {
+	var res v1.CreateACMEKeyResponse
+	if err := c.client.CallUnary(ctx, aCMEServiceCreateACMEKeySpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *aCMEServiceClient) ListACMEAccounts(ctx context.Context, req *v1.ListACMEAccountsRequest) (*v1.ListACMEAccountsResponse, error) {
+	var res v1.ListACMEAccountsResponse
+	if err := c.client.CallUnary(ctx, aCMEServiceListACMEAccountsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type aCMEServiceHandler struct{ svc ACMEServiceHandler }
+
+func (h aCMEServiceHandler) createACMEKey(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CreateACMEKeyRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.CreateACMEKey(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h aCMEServiceHandler) listACMEAccounts(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListACMEAccountsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListACMEAccounts(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

@@ -7,54 +7,107 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// AlertServiceName is the fully-qualified name of the AlertService service.
 	AlertServiceName = "warder.v1.AlertService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// AlertServiceListAlertsProcedure is the fully-qualified name of the AlertService's ListAlerts RPC.
+	// AlertServiceListAlertsProcedure is the procedure name of the AlertService's ListAlerts RPC.
 	AlertServiceListAlertsProcedure = "/warder.v1.AlertService/ListAlerts"
-	// AlertServiceGetAlertProcedure is the fully-qualified name of the AlertService's GetAlert RPC.
+	// AlertServiceGetAlertProcedure is the procedure name of the AlertService's GetAlert RPC.
 	AlertServiceGetAlertProcedure = "/warder.v1.AlertService/GetAlert"
-	// AlertServiceAcknowledgeAlertProcedure is the fully-qualified name of the AlertService's
+	// AlertServiceAcknowledgeAlertProcedure is the procedure name of the AlertService's
 	// AcknowledgeAlert RPC.
 	AlertServiceAcknowledgeAlertProcedure = "/warder.v1.AlertService/AcknowledgeAlert"
-	// AlertServiceMuteAlertsProcedure is the fully-qualified name of the AlertService's MuteAlerts RPC.
+	// AlertServiceMuteAlertsProcedure is the procedure name of the AlertService's MuteAlerts RPC.
 	AlertServiceMuteAlertsProcedure = "/warder.v1.AlertService/MuteAlerts"
-	// AlertServiceSetAlertResponseProcedure is the fully-qualified name of the AlertService's
+	// AlertServiceSetAlertResponseProcedure is the procedure name of the AlertService's
 	// SetAlertResponse RPC.
 	AlertServiceSetAlertResponseProcedure = "/warder.v1.AlertService/SetAlertResponse"
-	// AlertServiceSetDecoyProcedure is the fully-qualified name of the AlertService's SetDecoy RPC.
+	// AlertServiceSetDecoyProcedure is the procedure name of the AlertService's SetDecoy RPC.
 	AlertServiceSetDecoyProcedure = "/warder.v1.AlertService/SetDecoy"
-	// AlertServiceGetAlertSettingsProcedure is the fully-qualified name of the AlertService's
+	// AlertServiceGetAlertSettingsProcedure is the procedure name of the AlertService's
 	// GetAlertSettings RPC.
 	AlertServiceGetAlertSettingsProcedure = "/warder.v1.AlertService/GetAlertSettings"
-	// AlertServiceReportAgentProcedure is the fully-qualified name of the AlertService's ReportAgent
-	// RPC.
+	// AlertServiceReportAgentProcedure is the procedure name of the AlertService's ReportAgent RPC.
 	AlertServiceReportAgentProcedure = "/warder.v1.AlertService/ReportAgent"
+)
+
+var (
+	alertServiceListAlertsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_alert_proto.Services().ByName("AlertService").Methods().ByName("ListAlerts"),
+			Procedure:        AlertServiceListAlertsProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	alertServiceGetAlertSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_alert_proto.Services().ByName("AlertService").Methods().ByName("GetAlert"),
+			Procedure:        AlertServiceGetAlertProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	alertServiceAcknowledgeAlertSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_alert_proto.Services().ByName("AlertService").Methods().ByName("AcknowledgeAlert"),
+			Procedure:  AlertServiceAcknowledgeAlertProcedure,
+		}
+	})
+	alertServiceMuteAlertsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_alert_proto.Services().ByName("AlertService").Methods().ByName("MuteAlerts"),
+			Procedure:  AlertServiceMuteAlertsProcedure,
+		}
+	})
+	alertServiceSetAlertResponseSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_alert_proto.Services().ByName("AlertService").Methods().ByName("SetAlertResponse"),
+			Procedure:  AlertServiceSetAlertResponseProcedure,
+		}
+	})
+	alertServiceSetDecoySpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_alert_proto.Services().ByName("AlertService").Methods().ByName("SetDecoy"),
+			Procedure:  AlertServiceSetDecoyProcedure,
+		}
+	})
+	alertServiceGetAlertSettingsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_alert_proto.Services().ByName("AlertService").Methods().ByName("GetAlertSettings"),
+			Procedure:        AlertServiceGetAlertSettingsProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	alertServiceReportAgentSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_alert_proto.Services().ByName("AlertService").Methods().ByName("ReportAgent"),
+			Procedure:        AlertServiceReportAgentProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
 )
 
 // AlertServiceClient is a client for the warder.v1.AlertService service.
@@ -77,154 +130,10 @@ type AlertServiceClient interface {
 	ReportAgent(context.Context, *v1.ReportAgentRequest) (*v1.ReportAgentResponse, error)
 }
 
-// NewAlertServiceClient constructs a client for the warder.v1.AlertService service. By default, it
-// uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and sends
-// uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC() or
-// connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewAlertServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) AlertServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	alertServiceMethods := v1.File_warder_v1_alert_proto.Services().ByName("AlertService").Methods()
-	return &alertServiceClient{
-		listAlerts: connect.NewClient[v1.ListAlertsRequest, v1.ListAlertsResponse](
-			httpClient,
-			baseURL+AlertServiceListAlertsProcedure,
-			connect.WithSchema(alertServiceMethods.ByName("ListAlerts")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		getAlert: connect.NewClient[v1.GetAlertRequest, v1.GetAlertResponse](
-			httpClient,
-			baseURL+AlertServiceGetAlertProcedure,
-			connect.WithSchema(alertServiceMethods.ByName("GetAlert")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		acknowledgeAlert: connect.NewClient[v1.AcknowledgeAlertRequest, v1.AcknowledgeAlertResponse](
-			httpClient,
-			baseURL+AlertServiceAcknowledgeAlertProcedure,
-			connect.WithSchema(alertServiceMethods.ByName("AcknowledgeAlert")),
-			connect.WithClientOptions(opts...),
-		),
-		muteAlerts: connect.NewClient[v1.MuteAlertsRequest, v1.MuteAlertsResponse](
-			httpClient,
-			baseURL+AlertServiceMuteAlertsProcedure,
-			connect.WithSchema(alertServiceMethods.ByName("MuteAlerts")),
-			connect.WithClientOptions(opts...),
-		),
-		setAlertResponse: connect.NewClient[v1.SetAlertResponseRequest, v1.SetAlertResponseResponse](
-			httpClient,
-			baseURL+AlertServiceSetAlertResponseProcedure,
-			connect.WithSchema(alertServiceMethods.ByName("SetAlertResponse")),
-			connect.WithClientOptions(opts...),
-		),
-		setDecoy: connect.NewClient[v1.SetDecoyRequest, v1.SetDecoyResponse](
-			httpClient,
-			baseURL+AlertServiceSetDecoyProcedure,
-			connect.WithSchema(alertServiceMethods.ByName("SetDecoy")),
-			connect.WithClientOptions(opts...),
-		),
-		getAlertSettings: connect.NewClient[v1.GetAlertSettingsRequest, v1.GetAlertSettingsResponse](
-			httpClient,
-			baseURL+AlertServiceGetAlertSettingsProcedure,
-			connect.WithSchema(alertServiceMethods.ByName("GetAlertSettings")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		reportAgent: connect.NewClient[v1.ReportAgentRequest, v1.ReportAgentResponse](
-			httpClient,
-			baseURL+AlertServiceReportAgentProcedure,
-			connect.WithSchema(alertServiceMethods.ByName("ReportAgent")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// alertServiceClient implements AlertServiceClient.
-type alertServiceClient struct {
-	listAlerts       *connect.Client[v1.ListAlertsRequest, v1.ListAlertsResponse]
-	getAlert         *connect.Client[v1.GetAlertRequest, v1.GetAlertResponse]
-	acknowledgeAlert *connect.Client[v1.AcknowledgeAlertRequest, v1.AcknowledgeAlertResponse]
-	muteAlerts       *connect.Client[v1.MuteAlertsRequest, v1.MuteAlertsResponse]
-	setAlertResponse *connect.Client[v1.SetAlertResponseRequest, v1.SetAlertResponseResponse]
-	setDecoy         *connect.Client[v1.SetDecoyRequest, v1.SetDecoyResponse]
-	getAlertSettings *connect.Client[v1.GetAlertSettingsRequest, v1.GetAlertSettingsResponse]
-	reportAgent      *connect.Client[v1.ReportAgentRequest, v1.ReportAgentResponse]
-}
-
-// ListAlerts calls warder.v1.AlertService.ListAlerts.
-func (c *alertServiceClient) ListAlerts(ctx context.Context, req *v1.ListAlertsRequest) (*v1.ListAlertsResponse, error) {
-	response, err := c.listAlerts.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// GetAlert calls warder.v1.AlertService.GetAlert.
-func (c *alertServiceClient) GetAlert(ctx context.Context, req *v1.GetAlertRequest) (*v1.GetAlertResponse, error) {
-	response, err := c.getAlert.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// AcknowledgeAlert calls warder.v1.AlertService.AcknowledgeAlert.
-func (c *alertServiceClient) AcknowledgeAlert(ctx context.Context, req *v1.AcknowledgeAlertRequest) (*v1.AcknowledgeAlertResponse, error) {
-	response, err := c.acknowledgeAlert.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// MuteAlerts calls warder.v1.AlertService.MuteAlerts.
-func (c *alertServiceClient) MuteAlerts(ctx context.Context, req *v1.MuteAlertsRequest) (*v1.MuteAlertsResponse, error) {
-	response, err := c.muteAlerts.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// SetAlertResponse calls warder.v1.AlertService.SetAlertResponse.
-func (c *alertServiceClient) SetAlertResponse(ctx context.Context, req *v1.SetAlertResponseRequest) (*v1.SetAlertResponseResponse, error) {
-	response, err := c.setAlertResponse.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// SetDecoy calls warder.v1.AlertService.SetDecoy.
-func (c *alertServiceClient) SetDecoy(ctx context.Context, req *v1.SetDecoyRequest) (*v1.SetDecoyResponse, error) {
-	response, err := c.setDecoy.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// GetAlertSettings calls warder.v1.AlertService.GetAlertSettings.
-func (c *alertServiceClient) GetAlertSettings(ctx context.Context, req *v1.GetAlertSettingsRequest) (*v1.GetAlertSettingsResponse, error) {
-	response, err := c.getAlertSettings.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ReportAgent calls warder.v1.AlertService.ReportAgent.
-func (c *alertServiceClient) ReportAgent(ctx context.Context, req *v1.ReportAgentRequest) (*v1.ReportAgentResponse, error) {
-	response, err := c.reportAgent.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewAlertServiceClient constructs a client for the warder.v1.AlertService service. Multiple
+// service clients may share a single connect.Client.
+func NewAlertServiceClient(client *connect.Client) AlertServiceClient {
+	return &alertServiceClient{client: client}
 }
 
 // AlertServiceHandler is an implementation of the warder.v1.AlertService service.
@@ -247,120 +156,218 @@ type AlertServiceHandler interface {
 	ReportAgent(context.Context, *v1.ReportAgentRequest) (*v1.ReportAgentResponse, error)
 }
 
-// NewAlertServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewAlertServiceHandler(svc AlertServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	alertServiceMethods := v1.File_warder_v1_alert_proto.Services().ByName("AlertService").Methods()
-	alertServiceListAlertsHandler := connect.NewUnaryHandlerSimple(
-		AlertServiceListAlertsProcedure,
-		svc.ListAlerts,
-		connect.WithSchema(alertServiceMethods.ByName("ListAlerts")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
+// RegisterAlertServiceHandler registers svc as the warder.v1.AlertService implementation on server.
+func RegisterAlertServiceHandler(server *connect.Server, svc AlertServiceHandler) {
+	adapter := alertServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: alertServiceListAlertsSpec(), Handler: adapter.listAlerts},
+		connect.Method{Spec: alertServiceGetAlertSpec(), Handler: adapter.getAlert},
+		connect.Method{Spec: alertServiceAcknowledgeAlertSpec(), Handler: adapter.acknowledgeAlert},
+		connect.Method{Spec: alertServiceMuteAlertsSpec(), Handler: adapter.muteAlerts},
+		connect.Method{Spec: alertServiceSetAlertResponseSpec(), Handler: adapter.setAlertResponse},
+		connect.Method{Spec: alertServiceSetDecoySpec(), Handler: adapter.setDecoy},
+		connect.Method{Spec: alertServiceGetAlertSettingsSpec(), Handler: adapter.getAlertSettings},
+		connect.Method{Spec: alertServiceReportAgentSpec(), Handler: adapter.reportAgent},
 	)
-	alertServiceGetAlertHandler := connect.NewUnaryHandlerSimple(
-		AlertServiceGetAlertProcedure,
-		svc.GetAlert,
-		connect.WithSchema(alertServiceMethods.ByName("GetAlert")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	alertServiceAcknowledgeAlertHandler := connect.NewUnaryHandlerSimple(
-		AlertServiceAcknowledgeAlertProcedure,
-		svc.AcknowledgeAlert,
-		connect.WithSchema(alertServiceMethods.ByName("AcknowledgeAlert")),
-		connect.WithHandlerOptions(opts...),
-	)
-	alertServiceMuteAlertsHandler := connect.NewUnaryHandlerSimple(
-		AlertServiceMuteAlertsProcedure,
-		svc.MuteAlerts,
-		connect.WithSchema(alertServiceMethods.ByName("MuteAlerts")),
-		connect.WithHandlerOptions(opts...),
-	)
-	alertServiceSetAlertResponseHandler := connect.NewUnaryHandlerSimple(
-		AlertServiceSetAlertResponseProcedure,
-		svc.SetAlertResponse,
-		connect.WithSchema(alertServiceMethods.ByName("SetAlertResponse")),
-		connect.WithHandlerOptions(opts...),
-	)
-	alertServiceSetDecoyHandler := connect.NewUnaryHandlerSimple(
-		AlertServiceSetDecoyProcedure,
-		svc.SetDecoy,
-		connect.WithSchema(alertServiceMethods.ByName("SetDecoy")),
-		connect.WithHandlerOptions(opts...),
-	)
-	alertServiceGetAlertSettingsHandler := connect.NewUnaryHandlerSimple(
-		AlertServiceGetAlertSettingsProcedure,
-		svc.GetAlertSettings,
-		connect.WithSchema(alertServiceMethods.ByName("GetAlertSettings")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	alertServiceReportAgentHandler := connect.NewUnaryHandlerSimple(
-		AlertServiceReportAgentProcedure,
-		svc.ReportAgent,
-		connect.WithSchema(alertServiceMethods.ByName("ReportAgent")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.AlertService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case AlertServiceListAlertsProcedure:
-			alertServiceListAlertsHandler.ServeHTTP(w, r)
-		case AlertServiceGetAlertProcedure:
-			alertServiceGetAlertHandler.ServeHTTP(w, r)
-		case AlertServiceAcknowledgeAlertProcedure:
-			alertServiceAcknowledgeAlertHandler.ServeHTTP(w, r)
-		case AlertServiceMuteAlertsProcedure:
-			alertServiceMuteAlertsHandler.ServeHTTP(w, r)
-		case AlertServiceSetAlertResponseProcedure:
-			alertServiceSetAlertResponseHandler.ServeHTTP(w, r)
-		case AlertServiceSetDecoyProcedure:
-			alertServiceSetDecoyHandler.ServeHTTP(w, r)
-		case AlertServiceGetAlertSettingsProcedure:
-			alertServiceGetAlertSettingsHandler.ServeHTTP(w, r)
-		case AlertServiceReportAgentProcedure:
-			alertServiceReportAgentHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedAlertServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedAlertServiceHandler struct{}
 
 func (UnimplementedAlertServiceHandler) ListAlerts(context.Context, *v1.ListAlertsRequest) (*v1.ListAlertsResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.AlertService.ListAlerts is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.AlertService.ListAlerts is not implemented")
 }
 
 func (UnimplementedAlertServiceHandler) GetAlert(context.Context, *v1.GetAlertRequest) (*v1.GetAlertResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.AlertService.GetAlert is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.AlertService.GetAlert is not implemented")
 }
 
 func (UnimplementedAlertServiceHandler) AcknowledgeAlert(context.Context, *v1.AcknowledgeAlertRequest) (*v1.AcknowledgeAlertResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.AlertService.AcknowledgeAlert is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.AlertService.AcknowledgeAlert is not implemented")
 }
 
 func (UnimplementedAlertServiceHandler) MuteAlerts(context.Context, *v1.MuteAlertsRequest) (*v1.MuteAlertsResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.AlertService.MuteAlerts is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.AlertService.MuteAlerts is not implemented")
 }
 
 func (UnimplementedAlertServiceHandler) SetAlertResponse(context.Context, *v1.SetAlertResponseRequest) (*v1.SetAlertResponseResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.AlertService.SetAlertResponse is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.AlertService.SetAlertResponse is not implemented")
 }
 
 func (UnimplementedAlertServiceHandler) SetDecoy(context.Context, *v1.SetDecoyRequest) (*v1.SetDecoyResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.AlertService.SetDecoy is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.AlertService.SetDecoy is not implemented")
 }
 
 func (UnimplementedAlertServiceHandler) GetAlertSettings(context.Context, *v1.GetAlertSettingsRequest) (*v1.GetAlertSettingsResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.AlertService.GetAlertSettings is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.AlertService.GetAlertSettings is not implemented")
 }
 
 func (UnimplementedAlertServiceHandler) ReportAgent(context.Context, *v1.ReportAgentRequest) (*v1.ReportAgentResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.AlertService.ReportAgent is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.AlertService.ReportAgent is not implemented")
+}
+
+type alertServiceClient struct {
+	client *connect.Client
+}
+
+func (c *alertServiceClient) ListAlerts(ctx context.Context, req *v1.ListAlertsRequest) (*v1.ListAlertsResponse, error) {
+	var res v1.ListAlertsResponse
+	if err := c.client.CallUnary(ctx, alertServiceListAlertsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *alertServiceClient) GetAlert(ctx context.Context, req *v1.GetAlertRequest) (*v1.GetAlertResponse, error) {
+	var res v1.GetAlertResponse
+	if err := c.client.CallUnary(ctx, alertServiceGetAlertSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *alertServiceClient) AcknowledgeAlert(ctx context.Context, req *v1.AcknowledgeAlertRequest) (*v1.AcknowledgeAlertResponse, error) {
+	var res v1.AcknowledgeAlertResponse
+	if err := c.client.CallUnary(ctx, alertServiceAcknowledgeAlertSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *alertServiceClient) MuteAlerts(ctx context.Context, req *v1.MuteAlertsRequest) (*v1.MuteAlertsResponse, error) {
+	var res v1.MuteAlertsResponse
+	if err := c.client.CallUnary(ctx, alertServiceMuteAlertsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *alertServiceClient) SetAlertResponse(ctx context.Context, req *v1.SetAlertResponseRequest) (*v1.SetAlertResponseResponse, error) {
+	var res v1.SetAlertResponseResponse
+	if err := c.client.CallUnary(ctx, alertServiceSetAlertResponseSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *alertServiceClient) SetDecoy(ctx context.Context, req *v1.SetDecoyRequest) (*v1.SetDecoyResponse, error) {
+	var res v1.SetDecoyResponse
+	if err := c.client.CallUnary(ctx, alertServiceSetDecoySpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *alertServiceClient) GetAlertSettings(ctx context.Context, req *v1.GetAlertSettingsRequest) (*v1.GetAlertSettingsResponse, error) {
+	var res v1.GetAlertSettingsResponse
+	if err := c.client.CallUnary(ctx, alertServiceGetAlertSettingsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *alertServiceClient) ReportAgent(ctx context.Context, req *v1.ReportAgentRequest) (*v1.ReportAgentResponse, error) {
+	var res v1.ReportAgentResponse
+	if err := c.client.CallUnary(ctx, alertServiceReportAgentSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type alertServiceHandler struct{ svc AlertServiceHandler }
+
+func (h alertServiceHandler) listAlerts(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListAlertsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListAlerts(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h alertServiceHandler) getAlert(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetAlertRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetAlert(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h alertServiceHandler) acknowledgeAlert(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.AcknowledgeAlertRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.AcknowledgeAlert(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h alertServiceHandler) muteAlerts(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.MuteAlertsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.MuteAlerts(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h alertServiceHandler) setAlertResponse(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.SetAlertResponseRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.SetAlertResponse(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h alertServiceHandler) setDecoy(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.SetDecoyRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.SetDecoy(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h alertServiceHandler) getAlertSettings(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetAlertSettingsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetAlertSettings(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h alertServiceHandler) reportAgent(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ReportAgentRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ReportAgent(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

@@ -7,37 +7,39 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// AllowanceServiceName is the fully-qualified name of the AllowanceService service.
 	AllowanceServiceName = "warder.v1.AllowanceService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// AllowanceServiceGetAllowanceProcedure is the fully-qualified name of the AllowanceService's
+	// AllowanceServiceGetAllowanceProcedure is the procedure name of the AllowanceService's
 	// GetAllowance RPC.
 	AllowanceServiceGetAllowanceProcedure = "/warder.v1.AllowanceService/GetAllowance"
+)
+
+var (
+	allowanceServiceGetAllowanceSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_allowance_proto.Services().ByName("AllowanceService").Methods().ByName("GetAllowance"),
+			Procedure:        AllowanceServiceGetAllowanceProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
 )
 
 // AllowanceServiceClient is a client for the warder.v1.AllowanceService service.
@@ -46,39 +48,10 @@ type AllowanceServiceClient interface {
 	GetAllowance(context.Context, *v1.GetAllowanceRequest) (*v1.GetAllowanceResponse, error)
 }
 
-// NewAllowanceServiceClient constructs a client for the warder.v1.AllowanceService service. By
-// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
-// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
-// connect.WithGRPC() or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewAllowanceServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) AllowanceServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	allowanceServiceMethods := v1.File_warder_v1_allowance_proto.Services().ByName("AllowanceService").Methods()
-	return &allowanceServiceClient{
-		getAllowance: connect.NewClient[v1.GetAllowanceRequest, v1.GetAllowanceResponse](
-			httpClient,
-			baseURL+AllowanceServiceGetAllowanceProcedure,
-			connect.WithSchema(allowanceServiceMethods.ByName("GetAllowance")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// allowanceServiceClient implements AllowanceServiceClient.
-type allowanceServiceClient struct {
-	getAllowance *connect.Client[v1.GetAllowanceRequest, v1.GetAllowanceResponse]
-}
-
-// GetAllowance calls warder.v1.AllowanceService.GetAllowance.
-func (c *allowanceServiceClient) GetAllowance(ctx context.Context, req *v1.GetAllowanceRequest) (*v1.GetAllowanceResponse, error) {
-	response, err := c.getAllowance.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewAllowanceServiceClient constructs a client for the warder.v1.AllowanceService service.
+// Multiple service clients may share a single connect.Client.
+func NewAllowanceServiceClient(client *connect.Client) AllowanceServiceClient {
+	return &allowanceServiceClient{client: client}
 }
 
 // AllowanceServiceHandler is an implementation of the warder.v1.AllowanceService service.
@@ -87,33 +60,44 @@ type AllowanceServiceHandler interface {
 	GetAllowance(context.Context, *v1.GetAllowanceRequest) (*v1.GetAllowanceResponse, error)
 }
 
-// NewAllowanceServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewAllowanceServiceHandler(svc AllowanceServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	allowanceServiceMethods := v1.File_warder_v1_allowance_proto.Services().ByName("AllowanceService").Methods()
-	allowanceServiceGetAllowanceHandler := connect.NewUnaryHandlerSimple(
-		AllowanceServiceGetAllowanceProcedure,
-		svc.GetAllowance,
-		connect.WithSchema(allowanceServiceMethods.ByName("GetAllowance")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
+// RegisterAllowanceServiceHandler registers svc as the warder.v1.AllowanceService implementation on
+// server.
+func RegisterAllowanceServiceHandler(server *connect.Server, svc AllowanceServiceHandler) {
+	adapter := allowanceServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: allowanceServiceGetAllowanceSpec(), Handler: adapter.getAllowance},
 	)
-	return "/warder.v1.AllowanceService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case AllowanceServiceGetAllowanceProcedure:
-			allowanceServiceGetAllowanceHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedAllowanceServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedAllowanceServiceHandler struct{}
 
 func (UnimplementedAllowanceServiceHandler) GetAllowance(context.Context, *v1.GetAllowanceRequest) (*v1.GetAllowanceResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.AllowanceService.GetAllowance is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.AllowanceService.GetAllowance is not implemented")
+}
+
+type allowanceServiceClient struct {
+	client *connect.Client
+}
+
+func (c *allowanceServiceClient) GetAllowance(ctx context.Context, req *v1.GetAllowanceRequest) (*v1.GetAllowanceResponse, error) {
+	var res v1.GetAllowanceResponse
+	if err := c.client.CallUnary(ctx, allowanceServiceGetAllowanceSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type allowanceServiceHandler struct{ svc AllowanceServiceHandler }
+
+func (h allowanceServiceHandler) getAllowance(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetAllowanceRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetAllowance(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

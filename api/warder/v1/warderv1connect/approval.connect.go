@@ -7,47 +7,77 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// ApprovalServiceName is the fully-qualified name of the ApprovalService service.
 	ApprovalServiceName = "warder.v1.ApprovalService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// ApprovalServiceListApprovalsProcedure is the fully-qualified name of the ApprovalService's
+	// ApprovalServiceListApprovalsProcedure is the procedure name of the ApprovalService's
 	// ListApprovals RPC.
 	ApprovalServiceListApprovalsProcedure = "/warder.v1.ApprovalService/ListApprovals"
-	// ApprovalServiceGetApprovalProcedure is the fully-qualified name of the ApprovalService's
-	// GetApproval RPC.
+	// ApprovalServiceGetApprovalProcedure is the procedure name of the ApprovalService's GetApproval
+	// RPC.
 	ApprovalServiceGetApprovalProcedure = "/warder.v1.ApprovalService/GetApproval"
-	// ApprovalServiceApproveProcedure is the fully-qualified name of the ApprovalService's Approve RPC.
+	// ApprovalServiceApproveProcedure is the procedure name of the ApprovalService's Approve RPC.
 	ApprovalServiceApproveProcedure = "/warder.v1.ApprovalService/Approve"
-	// ApprovalServiceRejectProcedure is the fully-qualified name of the ApprovalService's Reject RPC.
+	// ApprovalServiceRejectProcedure is the procedure name of the ApprovalService's Reject RPC.
 	ApprovalServiceRejectProcedure = "/warder.v1.ApprovalService/Reject"
-	// ApprovalServiceBreakGlassProcedure is the fully-qualified name of the ApprovalService's
-	// BreakGlass RPC.
+	// ApprovalServiceBreakGlassProcedure is the procedure name of the ApprovalService's BreakGlass RPC.
 	ApprovalServiceBreakGlassProcedure = "/warder.v1.ApprovalService/BreakGlass"
+)
+
+var (
+	approvalServiceListApprovalsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_approval_proto.Services().ByName("ApprovalService").Methods().ByName("ListApprovals"),
+			Procedure:        ApprovalServiceListApprovalsProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	approvalServiceGetApprovalSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_approval_proto.Services().ByName("ApprovalService").Methods().ByName("GetApproval"),
+			Procedure:        ApprovalServiceGetApprovalProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	approvalServiceApproveSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_approval_proto.Services().ByName("ApprovalService").Methods().ByName("Approve"),
+			Procedure:  ApprovalServiceApproveProcedure,
+		}
+	})
+	approvalServiceRejectSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_approval_proto.Services().ByName("ApprovalService").Methods().ByName("Reject"),
+			Procedure:  ApprovalServiceRejectProcedure,
+		}
+	})
+	approvalServiceBreakGlassSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_approval_proto.Services().ByName("ApprovalService").Methods().ByName("BreakGlass"),
+			Procedure:  ApprovalServiceBreakGlassProcedure,
+		}
+	})
 )
 
 // ApprovalServiceClient is a client for the warder.v1.ApprovalService service.
@@ -64,104 +94,10 @@ type ApprovalServiceClient interface {
 	BreakGlass(context.Context, *v1.BreakGlassRequest) (*v1.BreakGlassResponse, error)
 }
 
-// NewApprovalServiceClient constructs a client for the warder.v1.ApprovalService service. By
-// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
-// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
-// connect.WithGRPC() or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewApprovalServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) ApprovalServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	approvalServiceMethods := v1.File_warder_v1_approval_proto.Services().ByName("ApprovalService").Methods()
-	return &approvalServiceClient{
-		listApprovals: connect.NewClient[v1.ListApprovalsRequest, v1.ListApprovalsResponse](
-			httpClient,
-			baseURL+ApprovalServiceListApprovalsProcedure,
-			connect.WithSchema(approvalServiceMethods.ByName("ListApprovals")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		getApproval: connect.NewClient[v1.GetApprovalRequest, v1.GetApprovalResponse](
-			httpClient,
-			baseURL+ApprovalServiceGetApprovalProcedure,
-			connect.WithSchema(approvalServiceMethods.ByName("GetApproval")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		approve: connect.NewClient[v1.ApproveRequest, v1.ApproveResponse](
-			httpClient,
-			baseURL+ApprovalServiceApproveProcedure,
-			connect.WithSchema(approvalServiceMethods.ByName("Approve")),
-			connect.WithClientOptions(opts...),
-		),
-		reject: connect.NewClient[v1.RejectRequest, v1.RejectResponse](
-			httpClient,
-			baseURL+ApprovalServiceRejectProcedure,
-			connect.WithSchema(approvalServiceMethods.ByName("Reject")),
-			connect.WithClientOptions(opts...),
-		),
-		breakGlass: connect.NewClient[v1.BreakGlassRequest, v1.BreakGlassResponse](
-			httpClient,
-			baseURL+ApprovalServiceBreakGlassProcedure,
-			connect.WithSchema(approvalServiceMethods.ByName("BreakGlass")),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// approvalServiceClient implements ApprovalServiceClient.
-type approvalServiceClient struct {
-	listApprovals *connect.Client[v1.ListApprovalsRequest, v1.ListApprovalsResponse]
-	getApproval   *connect.Client[v1.GetApprovalRequest, v1.GetApprovalResponse]
-	approve       *connect.Client[v1.ApproveRequest, v1.ApproveResponse]
-	reject        *connect.Client[v1.RejectRequest, v1.RejectResponse]
-	breakGlass    *connect.Client[v1.BreakGlassRequest, v1.BreakGlassResponse]
-}
-
-// ListApprovals calls warder.v1.ApprovalService.ListApprovals.
-func (c *approvalServiceClient) ListApprovals(ctx context.Context, req *v1.ListApprovalsRequest) (*v1.ListApprovalsResponse, error) {
-	response, err := c.listApprovals.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// GetApproval calls warder.v1.ApprovalService.GetApproval.
-func (c *approvalServiceClient) GetApproval(ctx context.Context, req *v1.GetApprovalRequest) (*v1.GetApprovalResponse, error) {
-	response, err := c.getApproval.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// Approve calls warder.v1.ApprovalService.Approve.
-func (c *approvalServiceClient) Approve(ctx context.Context, req *v1.ApproveRequest) (*v1.ApproveResponse, error) {
-	response, err := c.approve.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// Reject calls warder.v1.ApprovalService.Reject.
-func (c *approvalServiceClient) Reject(ctx context.Context, req *v1.RejectRequest) (*v1.RejectResponse, error) {
-	response, err := c.reject.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// BreakGlass calls warder.v1.ApprovalService.BreakGlass.
-func (c *approvalServiceClient) BreakGlass(ctx context.Context, req *v1.BreakGlassRequest) (*v1.BreakGlassResponse, error) {
-	response, err := c.breakGlass.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewApprovalServiceClient constructs a client for the warder.v1.ApprovalService service. Multiple
+// service clients may share a single connect.Client.
+func NewApprovalServiceClient(client *connect.Client) ApprovalServiceClient {
+	return &approvalServiceClient{client: client}
 }
 
 // ApprovalServiceHandler is an implementation of the warder.v1.ApprovalService service.
@@ -178,82 +114,144 @@ type ApprovalServiceHandler interface {
 	BreakGlass(context.Context, *v1.BreakGlassRequest) (*v1.BreakGlassResponse, error)
 }
 
-// NewApprovalServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewApprovalServiceHandler(svc ApprovalServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	approvalServiceMethods := v1.File_warder_v1_approval_proto.Services().ByName("ApprovalService").Methods()
-	approvalServiceListApprovalsHandler := connect.NewUnaryHandlerSimple(
-		ApprovalServiceListApprovalsProcedure,
-		svc.ListApprovals,
-		connect.WithSchema(approvalServiceMethods.ByName("ListApprovals")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
+// RegisterApprovalServiceHandler registers svc as the warder.v1.ApprovalService implementation on
+// server.
+func RegisterApprovalServiceHandler(server *connect.Server, svc ApprovalServiceHandler) {
+	adapter := approvalServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: approvalServiceListApprovalsSpec(), Handler: adapter.listApprovals},
+		connect.Method{Spec: approvalServiceGetApprovalSpec(), Handler: adapter.getApproval},
+		connect.Method{Spec: approvalServiceApproveSpec(), Handler: adapter.approve},
+		connect.Method{Spec: approvalServiceRejectSpec(), Handler: adapter.reject},
+		connect.Method{Spec: approvalServiceBreakGlassSpec(), Handler: adapter.breakGlass},
 	)
-	approvalServiceGetApprovalHandler := connect.NewUnaryHandlerSimple(
-		ApprovalServiceGetApprovalProcedure,
-		svc.GetApproval,
-		connect.WithSchema(approvalServiceMethods.ByName("GetApproval")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	approvalServiceApproveHandler := connect.NewUnaryHandlerSimple(
-		ApprovalServiceApproveProcedure,
-		svc.Approve,
-		connect.WithSchema(approvalServiceMethods.ByName("Approve")),
-		connect.WithHandlerOptions(opts...),
-	)
-	approvalServiceRejectHandler := connect.NewUnaryHandlerSimple(
-		ApprovalServiceRejectProcedure,
-		svc.Reject,
-		connect.WithSchema(approvalServiceMethods.ByName("Reject")),
-		connect.WithHandlerOptions(opts...),
-	)
-	approvalServiceBreakGlassHandler := connect.NewUnaryHandlerSimple(
-		ApprovalServiceBreakGlassProcedure,
-		svc.BreakGlass,
-		connect.WithSchema(approvalServiceMethods.ByName("BreakGlass")),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.ApprovalService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case ApprovalServiceListApprovalsProcedure:
-			approvalServiceListApprovalsHandler.ServeHTTP(w, r)
-		case ApprovalServiceGetApprovalProcedure:
-			approvalServiceGetApprovalHandler.ServeHTTP(w, r)
-		case ApprovalServiceApproveProcedure:
-			approvalServiceApproveHandler.ServeHTTP(w, r)
-		case ApprovalServiceRejectProcedure:
-			approvalServiceRejectHandler.ServeHTTP(w, r)
-		case ApprovalServiceBreakGlassProcedure:
-			approvalServiceBreakGlassHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedApprovalServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedApprovalServiceHandler struct{}
 
 func (UnimplementedApprovalServiceHandler) ListApprovals(context.Context, *v1.ListApprovalsRequest) (*v1.ListApprovalsResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ApprovalService.ListApprovals is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.ApprovalService.ListApprovals is not implemented")
 }
 
 func (UnimplementedApprovalServiceHandler) GetApproval(context.Context, *v1.GetApprovalRequest) (*v1.GetApprovalResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ApprovalService.GetApproval is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.ApprovalService.GetApproval is not implemented")
 }
 
 func (UnimplementedApprovalServiceHandler) Approve(context.Context, *v1.ApproveRequest) (*v1.ApproveResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ApprovalService.Approve is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.ApprovalService.Approve is not implemented")
 }
 
 func (UnimplementedApprovalServiceHandler) Reject(context.Context, *v1.RejectRequest) (*v1.RejectResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ApprovalService.Reject is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.ApprovalService.Reject is not implemented")
 }
 
 func (UnimplementedApprovalServiceHandler) BreakGlass(context.Context, *v1.BreakGlassRequest) (*v1.BreakGlassResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ApprovalService.BreakGlass is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.ApprovalService.BreakGlass is not implemented")
+}
+
+type approvalServiceClient struct {
+	client *connect.Client
+}
+
+func (c *approvalServiceClient) ListApprovals(ctx context.Context, req *v1.ListApprovalsRequest) (*v1.ListApprovalsResponse, error) {
+	var res v1.ListApprovalsResponse
+	if err := c.client.CallUnary(ctx, approvalServiceListApprovalsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *approvalServiceClient) GetApproval(ctx context.Context, req *v1.GetApprovalRequest) (*v1.GetApprovalResponse, error) {
+	var res v1.GetApprovalResponse
+	if err := c.client.CallUnary(ctx, approvalServiceGetApprovalSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *approvalServiceClient) Approve(ctx context.Context, req *v1.ApproveRequest) (*v1.ApproveResponse, error) {
+	var res v1.ApproveResponse
+	if err := c.client.CallUnary(ctx, approvalServiceApproveSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *approvalServiceClient) Reject(ctx context.Context, req *v1.RejectRequest) (*v1.RejectResponse, error) {
+	var res v1.RejectResponse
+	if err := c.client.CallUnary(ctx, approvalServiceRejectSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *approvalServiceClient) BreakGlass(ctx context.Context, req *v1.BreakGlassRequest) (*v1.BreakGlassResponse, error) {
+	var res v1.BreakGlassResponse
+	if err := c.client.CallUnary(ctx, approvalServiceBreakGlassSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type approvalServiceHandler struct{ svc ApprovalServiceHandler }
+
+func (h approvalServiceHandler) listApprovals(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListApprovalsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListApprovals(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h approvalServiceHandler) getApproval(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetApprovalRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetApproval(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h approvalServiceHandler) approve(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ApproveRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.Approve(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h approvalServiceHandler) reject(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.RejectRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.Reject(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h approvalServiceHandler) breakGlass(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.BreakGlassRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.BreakGlass(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

@@ -7,57 +7,97 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// AuditServiceName is the fully-qualified name of the AuditService service.
 	AuditServiceName = "warder.v1.AuditService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// AuditServiceTailAuditProcedure is the fully-qualified name of the AuditService's TailAudit RPC.
+	// AuditServiceTailAuditProcedure is the procedure name of the AuditService's TailAudit RPC.
 	AuditServiceTailAuditProcedure = "/warder.v1.AuditService/TailAudit"
-	// AuditServiceSearchAuditProcedure is the fully-qualified name of the AuditService's SearchAudit
-	// RPC.
+	// AuditServiceSearchAuditProcedure is the procedure name of the AuditService's SearchAudit RPC.
 	AuditServiceSearchAuditProcedure = "/warder.v1.AuditService/SearchAudit"
-	// AuditServiceGetAuditCheckpointProcedure is the fully-qualified name of the AuditService's
+	// AuditServiceGetAuditCheckpointProcedure is the procedure name of the AuditService's
 	// GetAuditCheckpoint RPC.
 	AuditServiceGetAuditCheckpointProcedure = "/warder.v1.AuditService/GetAuditCheckpoint"
-	// AuditServiceListAuditEntriesProcedure is the fully-qualified name of the AuditService's
+	// AuditServiceListAuditEntriesProcedure is the procedure name of the AuditService's
 	// ListAuditEntries RPC.
 	AuditServiceListAuditEntriesProcedure = "/warder.v1.AuditService/ListAuditEntries"
-	// AuditServiceListAuditAnchorsProcedure is the fully-qualified name of the AuditService's
+	// AuditServiceListAuditAnchorsProcedure is the procedure name of the AuditService's
 	// ListAuditAnchors RPC.
 	AuditServiceListAuditAnchorsProcedure = "/warder.v1.AuditService/ListAuditAnchors"
-	// AuditServiceAcknowledgeAuditLossProcedure is the fully-qualified name of the AuditService's
+	// AuditServiceAcknowledgeAuditLossProcedure is the procedure name of the AuditService's
 	// AcknowledgeAuditLoss RPC.
 	AuditServiceAcknowledgeAuditLossProcedure = "/warder.v1.AuditService/AcknowledgeAuditLoss"
+)
+
+var (
+	auditServiceTailAuditSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeServer,
+			Schema:           v1.File_warder_v1_audit_proto.Services().ByName("AuditService").Methods().ByName("TailAudit"),
+			Procedure:        AuditServiceTailAuditProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	auditServiceSearchAuditSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_audit_proto.Services().ByName("AuditService").Methods().ByName("SearchAudit"),
+			Procedure:        AuditServiceSearchAuditProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	auditServiceGetAuditCheckpointSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_audit_proto.Services().ByName("AuditService").Methods().ByName("GetAuditCheckpoint"),
+			Procedure:        AuditServiceGetAuditCheckpointProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	auditServiceListAuditEntriesSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_audit_proto.Services().ByName("AuditService").Methods().ByName("ListAuditEntries"),
+			Procedure:        AuditServiceListAuditEntriesProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	auditServiceListAuditAnchorsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_audit_proto.Services().ByName("AuditService").Methods().ByName("ListAuditAnchors"),
+			Procedure:        AuditServiceListAuditAnchorsProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	auditServiceAcknowledgeAuditLossSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_audit_proto.Services().ByName("AuditService").Methods().ByName("AcknowledgeAuditLoss"),
+			Procedure:  AuditServiceAcknowledgeAuditLossProcedure,
+		}
+	})
 )
 
 // AuditServiceClient is a client for the warder.v1.AuditService service.
 type AuditServiceClient interface {
 	// TailAudit streams the node's records, starting at an index.
-	TailAudit(context.Context, *v1.TailAuditRequest) (*connect.ServerStreamForClient[v1.TailAuditResponse], error)
+	TailAudit(context.Context, *v1.TailAuditRequest) (AuditServiceTailAuditClientStream, error)
 	// SearchAudit returns one page of the node's records that match the request.
 	SearchAudit(context.Context, *v1.SearchAuditRequest) (*v1.SearchAuditResponse, error)
 	// GetAuditCheckpoint returns the node's latest signed checkpoint and the node's anchors.
@@ -72,125 +112,36 @@ type AuditServiceClient interface {
 	AcknowledgeAuditLoss(context.Context, *v1.AcknowledgeAuditLossRequest) (*v1.AcknowledgeAuditLossResponse, error)
 }
 
-// NewAuditServiceClient constructs a client for the warder.v1.AuditService service. By default, it
-// uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and sends
-// uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC() or
-// connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewAuditServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) AuditServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	auditServiceMethods := v1.File_warder_v1_audit_proto.Services().ByName("AuditService").Methods()
-	return &auditServiceClient{
-		tailAudit: connect.NewClient[v1.TailAuditRequest, v1.TailAuditResponse](
-			httpClient,
-			baseURL+AuditServiceTailAuditProcedure,
-			connect.WithSchema(auditServiceMethods.ByName("TailAudit")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		searchAudit: connect.NewClient[v1.SearchAuditRequest, v1.SearchAuditResponse](
-			httpClient,
-			baseURL+AuditServiceSearchAuditProcedure,
-			connect.WithSchema(auditServiceMethods.ByName("SearchAudit")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		getAuditCheckpoint: connect.NewClient[v1.GetAuditCheckpointRequest, v1.GetAuditCheckpointResponse](
-			httpClient,
-			baseURL+AuditServiceGetAuditCheckpointProcedure,
-			connect.WithSchema(auditServiceMethods.ByName("GetAuditCheckpoint")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		listAuditEntries: connect.NewClient[v1.ListAuditEntriesRequest, v1.ListAuditEntriesResponse](
-			httpClient,
-			baseURL+AuditServiceListAuditEntriesProcedure,
-			connect.WithSchema(auditServiceMethods.ByName("ListAuditEntries")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		listAuditAnchors: connect.NewClient[v1.ListAuditAnchorsRequest, v1.ListAuditAnchorsResponse](
-			httpClient,
-			baseURL+AuditServiceListAuditAnchorsProcedure,
-			connect.WithSchema(auditServiceMethods.ByName("ListAuditAnchors")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		acknowledgeAuditLoss: connect.NewClient[v1.AcknowledgeAuditLossRequest, v1.AcknowledgeAuditLossResponse](
-			httpClient,
-			baseURL+AuditServiceAcknowledgeAuditLossProcedure,
-			connect.WithSchema(auditServiceMethods.ByName("AcknowledgeAuditLoss")),
-			connect.WithClientOptions(opts...),
-		),
+// NewAuditServiceClient constructs a client for the warder.v1.AuditService service. Multiple
+// service clients may share a single connect.Client.
+func NewAuditServiceClient(client *connect.Client) AuditServiceClient {
+	return &auditServiceClient{client: client}
+}
+
+// AuditServiceTailAuditClientStream is the client stream for the AuditService's TailAudit RPC.
+type AuditServiceTailAuditClientStream struct {
+	stream connect.ClientStream
+}
+
+// Receive returns the next response message from the server.
+func (s AuditServiceTailAuditClientStream) Receive() (*v1.TailAuditResponse, error) {
+	var res v1.TailAuditResponse
+	if err := s.stream.Receive(&res); err != nil {
+		return nil, err
 	}
+	return &res, nil
 }
 
-// auditServiceClient implements AuditServiceClient.
-type auditServiceClient struct {
-	tailAudit            *connect.Client[v1.TailAuditRequest, v1.TailAuditResponse]
-	searchAudit          *connect.Client[v1.SearchAuditRequest, v1.SearchAuditResponse]
-	getAuditCheckpoint   *connect.Client[v1.GetAuditCheckpointRequest, v1.GetAuditCheckpointResponse]
-	listAuditEntries     *connect.Client[v1.ListAuditEntriesRequest, v1.ListAuditEntriesResponse]
-	listAuditAnchors     *connect.Client[v1.ListAuditAnchorsRequest, v1.ListAuditAnchorsResponse]
-	acknowledgeAuditLoss *connect.Client[v1.AcknowledgeAuditLossRequest, v1.AcknowledgeAuditLossResponse]
-}
-
-// TailAudit calls warder.v1.AuditService.TailAudit.
-func (c *auditServiceClient) TailAudit(ctx context.Context, req *v1.TailAuditRequest) (*connect.ServerStreamForClient[v1.TailAuditResponse], error) {
-	return c.tailAudit.CallServerStream(ctx, connect.NewRequest(req))
-}
-
-// SearchAudit calls warder.v1.AuditService.SearchAudit.
-func (c *auditServiceClient) SearchAudit(ctx context.Context, req *v1.SearchAuditRequest) (*v1.SearchAuditResponse, error) {
-	response, err := c.searchAudit.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// GetAuditCheckpoint calls warder.v1.AuditService.GetAuditCheckpoint.
-func (c *auditServiceClient) GetAuditCheckpoint(ctx context.Context, req *v1.GetAuditCheckpointRequest) (*v1.GetAuditCheckpointResponse, error) {
-	response, err := c.getAuditCheckpoint.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ListAuditEntries calls warder.v1.AuditService.ListAuditEntries.
-func (c *auditServiceClient) ListAuditEntries(ctx context.Context, req *v1.ListAuditEntriesRequest) (*v1.ListAuditEntriesResponse, error) {
-	response, err := c.listAuditEntries.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ListAuditAnchors calls warder.v1.AuditService.ListAuditAnchors.
-func (c *auditServiceClient) ListAuditAnchors(ctx context.Context, req *v1.ListAuditAnchorsRequest) (*v1.ListAuditAnchorsResponse, error) {
-	response, err := c.listAuditAnchors.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// AcknowledgeAuditLoss calls warder.v1.AuditService.AcknowledgeAuditLoss.
-func (c *auditServiceClient) AcknowledgeAuditLoss(ctx context.Context, req *v1.AcknowledgeAuditLossRequest) (*v1.AcknowledgeAuditLossResponse, error) {
-	response, err := c.acknowledgeAuditLoss.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// Close releases the stream's resources. It is idempotent and is typically deferred to clean up a
+// stream abandoned before io.EOF.
+func (s AuditServiceTailAuditClientStream) Close() error {
+	return s.stream.Close()
 }
 
 // AuditServiceHandler is an implementation of the warder.v1.AuditService service.
 type AuditServiceHandler interface {
 	// TailAudit streams the node's records, starting at an index.
-	TailAudit(context.Context, *v1.TailAuditRequest, *connect.ServerStream[v1.TailAuditResponse]) error
+	TailAudit(context.Context, *v1.TailAuditRequest, AuditServiceTailAuditServerStream) error
 	// SearchAudit returns one page of the node's records that match the request.
 	SearchAudit(context.Context, *v1.SearchAuditRequest) (*v1.SearchAuditResponse, error)
 	// GetAuditCheckpoint returns the node's latest signed checkpoint and the node's anchors.
@@ -205,97 +156,179 @@ type AuditServiceHandler interface {
 	AcknowledgeAuditLoss(context.Context, *v1.AcknowledgeAuditLossRequest) (*v1.AcknowledgeAuditLossResponse, error)
 }
 
-// NewAuditServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewAuditServiceHandler(svc AuditServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	auditServiceMethods := v1.File_warder_v1_audit_proto.Services().ByName("AuditService").Methods()
-	auditServiceTailAuditHandler := connect.NewServerStreamHandlerSimple(
-		AuditServiceTailAuditProcedure,
-		svc.TailAudit,
-		connect.WithSchema(auditServiceMethods.ByName("TailAudit")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
+// RegisterAuditServiceHandler registers svc as the warder.v1.AuditService implementation on server.
+func RegisterAuditServiceHandler(server *connect.Server, svc AuditServiceHandler) {
+	adapter := auditServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: auditServiceTailAuditSpec(), Handler: adapter.tailAudit},
+		connect.Method{Spec: auditServiceSearchAuditSpec(), Handler: adapter.searchAudit},
+		connect.Method{Spec: auditServiceGetAuditCheckpointSpec(), Handler: adapter.getAuditCheckpoint},
+		connect.Method{Spec: auditServiceListAuditEntriesSpec(), Handler: adapter.listAuditEntries},
+		connect.Method{Spec: auditServiceListAuditAnchorsSpec(), Handler: adapter.listAuditAnchors},
+		connect.Method{Spec: auditServiceAcknowledgeAuditLossSpec(), Handler: adapter.acknowledgeAuditLoss},
 	)
-	auditServiceSearchAuditHandler := connect.NewUnaryHandlerSimple(
-		AuditServiceSearchAuditProcedure,
-		svc.SearchAudit,
-		connect.WithSchema(auditServiceMethods.ByName("SearchAudit")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	auditServiceGetAuditCheckpointHandler := connect.NewUnaryHandlerSimple(
-		AuditServiceGetAuditCheckpointProcedure,
-		svc.GetAuditCheckpoint,
-		connect.WithSchema(auditServiceMethods.ByName("GetAuditCheckpoint")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	auditServiceListAuditEntriesHandler := connect.NewUnaryHandlerSimple(
-		AuditServiceListAuditEntriesProcedure,
-		svc.ListAuditEntries,
-		connect.WithSchema(auditServiceMethods.ByName("ListAuditEntries")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	auditServiceListAuditAnchorsHandler := connect.NewUnaryHandlerSimple(
-		AuditServiceListAuditAnchorsProcedure,
-		svc.ListAuditAnchors,
-		connect.WithSchema(auditServiceMethods.ByName("ListAuditAnchors")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	auditServiceAcknowledgeAuditLossHandler := connect.NewUnaryHandlerSimple(
-		AuditServiceAcknowledgeAuditLossProcedure,
-		svc.AcknowledgeAuditLoss,
-		connect.WithSchema(auditServiceMethods.ByName("AcknowledgeAuditLoss")),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.AuditService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case AuditServiceTailAuditProcedure:
-			auditServiceTailAuditHandler.ServeHTTP(w, r)
-		case AuditServiceSearchAuditProcedure:
-			auditServiceSearchAuditHandler.ServeHTTP(w, r)
-		case AuditServiceGetAuditCheckpointProcedure:
-			auditServiceGetAuditCheckpointHandler.ServeHTTP(w, r)
-		case AuditServiceListAuditEntriesProcedure:
-			auditServiceListAuditEntriesHandler.ServeHTTP(w, r)
-		case AuditServiceListAuditAnchorsProcedure:
-			auditServiceListAuditAnchorsHandler.ServeHTTP(w, r)
-		case AuditServiceAcknowledgeAuditLossProcedure:
-			auditServiceAcknowledgeAuditLossHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
+}
+
+// AuditServiceTailAuditServerStream is the server stream for the AuditService's TailAudit RPC.
+type AuditServiceTailAuditServerStream struct {
+	stream connect.ServerStream
+}
+
+// SendHeaders flushes the response headers without a message. The first Send does this implicitly.
+func (s AuditServiceTailAuditServerStream) SendHeaders() error {
+	return s.stream.SendHeaders()
+}
+
+// Send sends a response message to the client.
+func (s AuditServiceTailAuditServerStream) Send(res *v1.TailAuditResponse) error {
+	return s.stream.Send(res)
 }
 
 // UnimplementedAuditServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedAuditServiceHandler struct{}
 
-func (UnimplementedAuditServiceHandler) TailAudit(context.Context, *v1.TailAuditRequest, *connect.ServerStream[v1.TailAuditResponse]) error {
-	return connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.AuditService.TailAudit is not implemented"))
+func (UnimplementedAuditServiceHandler) TailAudit(context.Context, *v1.TailAuditRequest, AuditServiceTailAuditServerStream) error {
+	return connect.NewError(connect.CodeUnimplemented, "warder.v1.AuditService.TailAudit is not implemented")
 }
 
 func (UnimplementedAuditServiceHandler) SearchAudit(context.Context, *v1.SearchAuditRequest) (*v1.SearchAuditResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.AuditService.SearchAudit is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.AuditService.SearchAudit is not implemented")
 }
 
 func (UnimplementedAuditServiceHandler) GetAuditCheckpoint(context.Context, *v1.GetAuditCheckpointRequest) (*v1.GetAuditCheckpointResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.AuditService.GetAuditCheckpoint is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.AuditService.GetAuditCheckpoint is not implemented")
 }
 
 func (UnimplementedAuditServiceHandler) ListAuditEntries(context.Context, *v1.ListAuditEntriesRequest) (*v1.ListAuditEntriesResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.AuditService.ListAuditEntries is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.AuditService.ListAuditEntries is not implemented")
 }
 
 func (UnimplementedAuditServiceHandler) ListAuditAnchors(context.Context, *v1.ListAuditAnchorsRequest) (*v1.ListAuditAnchorsResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.AuditService.ListAuditAnchors is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.AuditService.ListAuditAnchors is not implemented")
 }
 
 func (UnimplementedAuditServiceHandler) AcknowledgeAuditLoss(context.Context, *v1.AcknowledgeAuditLossRequest) (*v1.AcknowledgeAuditLossResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.AuditService.AcknowledgeAuditLoss is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.AuditService.AcknowledgeAuditLoss is not implemented")
+}
+
+type auditServiceClient struct {
+	client *connect.Client
+}
+
+func (c *auditServiceClient) TailAudit(ctx context.Context, req *v1.TailAuditRequest) (AuditServiceTailAuditClientStream, error) {
+	stream, err := c.client.CallServerStream(ctx, auditServiceTailAuditSpec(), req)
+	if err != nil {
+		return AuditServiceTailAuditClientStream{}, err
+	}
+	return AuditServiceTailAuditClientStream{stream: stream}, nil
+}
+
+func (c *auditServiceClient) SearchAudit(ctx context.Context, req *v1.SearchAuditRequest) (*v1.SearchAuditResponse, error) {
+	var res v1.SearchAuditResponse
+	if err := c.client.CallUnary(ctx, auditServiceSearchAuditSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *auditServiceClient) GetAuditCheckpoint(ctx context.Context, req *v1.GetAuditCheckpointRequest) (*v1.GetAuditCheckpointResponse, error) {
+	var res v1.GetAuditCheckpointResponse
+	if err := c.client.CallUnary(ctx, auditServiceGetAuditCheckpointSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *auditServiceClient) ListAuditEntries(ctx context.Context, req *v1.ListAuditEntriesRequest) (*v1.ListAuditEntriesResponse, error) {
+	var res v1.ListAuditEntriesResponse
+	if err := c.client.CallUnary(ctx, auditServiceListAuditEntriesSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *auditServiceClient) ListAuditAnchors(ctx context.Context, req *v1.ListAuditAnchorsRequest) (*v1.ListAuditAnchorsResponse, error) {
+	var res v1.ListAuditAnchorsResponse
+	if err := c.client.CallUnary(ctx, auditServiceListAuditAnchorsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *auditServiceClient) AcknowledgeAuditLoss(ctx context.Context, req *v1.AcknowledgeAuditLossRequest) (*v1.AcknowledgeAuditLossResponse, error) {
+	var res v1.AcknowledgeAuditLossResponse
+	if err := c.client.CallUnary(ctx, auditServiceAcknowledgeAuditLossSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type auditServiceHandler struct{ svc AuditServiceHandler }
+
+func (h auditServiceHandler) tailAudit(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.TailAuditRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	return h.svc.TailAudit(ctx, &req, AuditServiceTailAuditServerStream{stream: stream})
+}
+
+func (h auditServiceHandler) searchAudit(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.SearchAuditRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.SearchAudit(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h auditServiceHandler) getAuditCheckpoint(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetAuditCheckpointRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetAuditCheckpoint(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h auditServiceHandler) listAuditEntries(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListAuditEntriesRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListAuditEntries(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h auditServiceHandler) listAuditAnchors(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListAuditAnchorsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListAuditAnchors(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h auditServiceHandler) acknowledgeAuditLoss(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.AcknowledgeAuditLossRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.AcknowledgeAuditLoss(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

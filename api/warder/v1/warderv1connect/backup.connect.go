@@ -7,20 +7,11 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// BackupServiceName is the fully-qualified name of the BackupService service.
@@ -29,337 +20,568 @@ const (
 	RestoreServiceName = "warder.v1.RestoreService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// BackupServiceCreateBackupProcedure is the fully-qualified name of the BackupService's
-	// CreateBackup RPC.
+	// BackupServiceCreateBackupProcedure is the procedure name of the BackupService's CreateBackup RPC.
 	BackupServiceCreateBackupProcedure = "/warder.v1.BackupService/CreateBackup"
-	// BackupServiceExportBackupProcedure is the fully-qualified name of the BackupService's
-	// ExportBackup RPC.
+	// BackupServiceExportBackupProcedure is the procedure name of the BackupService's ExportBackup RPC.
 	BackupServiceExportBackupProcedure = "/warder.v1.BackupService/ExportBackup"
-	// BackupServiceVerifyBackupProcedure is the fully-qualified name of the BackupService's
-	// VerifyBackup RPC.
+	// BackupServiceVerifyBackupProcedure is the procedure name of the BackupService's VerifyBackup RPC.
 	BackupServiceVerifyBackupProcedure = "/warder.v1.BackupService/VerifyBackup"
-	// BackupServiceListBackupsProcedure is the fully-qualified name of the BackupService's ListBackups
-	// RPC.
+	// BackupServiceListBackupsProcedure is the procedure name of the BackupService's ListBackups RPC.
 	BackupServiceListBackupsProcedure = "/warder.v1.BackupService/ListBackups"
-	// BackupServiceReadBackupAuditProcedure is the fully-qualified name of the BackupService's
+	// BackupServiceReadBackupAuditProcedure is the procedure name of the BackupService's
 	// ReadBackupAudit RPC.
 	BackupServiceReadBackupAuditProcedure = "/warder.v1.BackupService/ReadBackupAudit"
-	// BackupServiceSearchBackupAuditProcedure is the fully-qualified name of the BackupService's
+	// BackupServiceSearchBackupAuditProcedure is the procedure name of the BackupService's
 	// SearchBackupAudit RPC.
 	BackupServiceSearchBackupAuditProcedure = "/warder.v1.BackupService/SearchBackupAudit"
-	// BackupServiceSetBackupScheduleProcedure is the fully-qualified name of the BackupService's
+	// BackupServiceSetBackupScheduleProcedure is the procedure name of the BackupService's
 	// SetBackupSchedule RPC.
 	BackupServiceSetBackupScheduleProcedure = "/warder.v1.BackupService/SetBackupSchedule"
-	// BackupServiceGetBackupStatusProcedure is the fully-qualified name of the BackupService's
+	// BackupServiceGetBackupStatusProcedure is the procedure name of the BackupService's
 	// GetBackupStatus RPC.
 	BackupServiceGetBackupStatusProcedure = "/warder.v1.BackupService/GetBackupStatus"
-	// RestoreServiceUploadManifestProcedure is the fully-qualified name of the RestoreService's
+	// RestoreServiceUploadManifestProcedure is the procedure name of the RestoreService's
 	// UploadManifest RPC.
 	RestoreServiceUploadManifestProcedure = "/warder.v1.RestoreService/UploadManifest"
-	// RestoreServiceUploadFileProcedure is the fully-qualified name of the RestoreService's UploadFile
-	// RPC.
+	// RestoreServiceUploadFileProcedure is the procedure name of the RestoreService's UploadFile RPC.
 	RestoreServiceUploadFileProcedure = "/warder.v1.RestoreService/UploadFile"
-	// RestoreServicePlanRestoreProcedure is the fully-qualified name of the RestoreService's
-	// PlanRestore RPC.
+	// RestoreServicePlanRestoreProcedure is the procedure name of the RestoreService's PlanRestore RPC.
 	RestoreServicePlanRestoreProcedure = "/warder.v1.RestoreService/PlanRestore"
-	// RestoreServiceApplyRestoreProcedure is the fully-qualified name of the RestoreService's
-	// ApplyRestore RPC.
+	// RestoreServiceApplyRestoreProcedure is the procedure name of the RestoreService's ApplyRestore
+	// RPC.
 	RestoreServiceApplyRestoreProcedure = "/warder.v1.RestoreService/ApplyRestore"
+)
+
+var (
+	backupServiceCreateBackupSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeServer,
+			Schema:     v1.File_warder_v1_backup_proto.Services().ByName("BackupService").Methods().ByName("CreateBackup"),
+			Procedure:  BackupServiceCreateBackupProcedure,
+		}
+	})
+	backupServiceExportBackupSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeServer,
+			Schema:     v1.File_warder_v1_backup_proto.Services().ByName("BackupService").Methods().ByName("ExportBackup"),
+			Procedure:  BackupServiceExportBackupProcedure,
+		}
+	})
+	backupServiceVerifyBackupSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeServer,
+			Schema:     v1.File_warder_v1_backup_proto.Services().ByName("BackupService").Methods().ByName("VerifyBackup"),
+			Procedure:  BackupServiceVerifyBackupProcedure,
+		}
+	})
+	backupServiceListBackupsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_backup_proto.Services().ByName("BackupService").Methods().ByName("ListBackups"),
+			Procedure:        BackupServiceListBackupsProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	backupServiceReadBackupAuditSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeServer,
+			Schema:     v1.File_warder_v1_backup_proto.Services().ByName("BackupService").Methods().ByName("ReadBackupAudit"),
+			Procedure:  BackupServiceReadBackupAuditProcedure,
+		}
+	})
+	backupServiceSearchBackupAuditSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeServer,
+			Schema:     v1.File_warder_v1_backup_proto.Services().ByName("BackupService").Methods().ByName("SearchBackupAudit"),
+			Procedure:  BackupServiceSearchBackupAuditProcedure,
+		}
+	})
+	backupServiceSetBackupScheduleSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_backup_proto.Services().ByName("BackupService").Methods().ByName("SetBackupSchedule"),
+			Procedure:        BackupServiceSetBackupScheduleProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	backupServiceGetBackupStatusSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_backup_proto.Services().ByName("BackupService").Methods().ByName("GetBackupStatus"),
+			Procedure:        BackupServiceGetBackupStatusProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
 )
 
 // BackupServiceClient is a client for the warder.v1.BackupService service.
 type BackupServiceClient interface {
 	// CreateBackup writes a backup to the destination, and verifies it by restoring it into a sandbox.
-	CreateBackup(context.Context, *v1.CreateBackupRequest) (*connect.ServerStreamForClient[v1.CreateBackupResponse], error)
+	CreateBackup(context.Context, *v1.CreateBackupRequest) (BackupServiceCreateBackupClientStream, error)
 	// ExportBackup sends a backup to the caller: first its manifest, then its files. The caller cannot decrypt them.
-	ExportBackup(context.Context, *v1.ExportBackupRequest) (*connect.ServerStreamForClient[v1.ExportBackupResponse], error)
+	ExportBackup(context.Context, *v1.ExportBackupRequest) (BackupServiceExportBackupClientStream, error)
 	// VerifyBackup restores a backup from the destination into a sandbox.
-	VerifyBackup(context.Context, *v1.VerifyBackupRequest) (*connect.ServerStreamForClient[v1.VerifyBackupResponse], error)
+	VerifyBackup(context.Context, *v1.VerifyBackupRequest) (BackupServiceVerifyBackupClientStream, error)
 	// ListBackups returns the newest backups in the destination, oldest first.
 	ListBackups(context.Context, *v1.ListBackupsRequest) (*v1.ListBackupsResponse, error)
 	// ReadBackupAudit sends a node's audit records from the backups in the destination.
-	ReadBackupAudit(context.Context, *v1.ReadBackupAuditRequest) (*connect.ServerStreamForClient[v1.ReadBackupAuditResponse], error)
+	ReadBackupAudit(context.Context, *v1.ReadBackupAuditRequest) (BackupServiceReadBackupAuditClientStream, error)
 	// SearchBackupAudit sends the matching records of one audit log from the backups in the destination.
-	SearchBackupAudit(context.Context, *v1.SearchBackupAuditRequest) (*connect.ServerStreamForClient[v1.SearchBackupAuditResponse], error)
+	SearchBackupAudit(context.Context, *v1.SearchBackupAuditRequest) (BackupServiceSearchBackupAuditClientStream, error)
 	// SetBackupSchedule makes the cluster's leader create backups regularly.
 	SetBackupSchedule(context.Context, *v1.SetBackupScheduleRequest) (*v1.SetBackupScheduleResponse, error)
 	// GetBackupStatus returns the schedule and the result of the last backup.
 	GetBackupStatus(context.Context, *v1.GetBackupStatusRequest) (*v1.GetBackupStatusResponse, error)
 }
 
-// NewBackupServiceClient constructs a client for the warder.v1.BackupService service. By default,
-// it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and
-// sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC()
-// or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewBackupServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) BackupServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	backupServiceMethods := v1.File_warder_v1_backup_proto.Services().ByName("BackupService").Methods()
-	return &backupServiceClient{
-		createBackup: connect.NewClient[v1.CreateBackupRequest, v1.CreateBackupResponse](
-			httpClient,
-			baseURL+BackupServiceCreateBackupProcedure,
-			connect.WithSchema(backupServiceMethods.ByName("CreateBackup")),
-			connect.WithClientOptions(opts...),
-		),
-		exportBackup: connect.NewClient[v1.ExportBackupRequest, v1.ExportBackupResponse](
-			httpClient,
-			baseURL+BackupServiceExportBackupProcedure,
-			connect.WithSchema(backupServiceMethods.ByName("ExportBackup")),
-			connect.WithClientOptions(opts...),
-		),
-		verifyBackup: connect.NewClient[v1.VerifyBackupRequest, v1.VerifyBackupResponse](
-			httpClient,
-			baseURL+BackupServiceVerifyBackupProcedure,
-			connect.WithSchema(backupServiceMethods.ByName("VerifyBackup")),
-			connect.WithClientOptions(opts...),
-		),
-		listBackups: connect.NewClient[v1.ListBackupsRequest, v1.ListBackupsResponse](
-			httpClient,
-			baseURL+BackupServiceListBackupsProcedure,
-			connect.WithSchema(backupServiceMethods.ByName("ListBackups")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		readBackupAudit: connect.NewClient[v1.ReadBackupAuditRequest, v1.ReadBackupAuditResponse](
-			httpClient,
-			baseURL+BackupServiceReadBackupAuditProcedure,
-			connect.WithSchema(backupServiceMethods.ByName("ReadBackupAudit")),
-			connect.WithClientOptions(opts...),
-		),
-		searchBackupAudit: connect.NewClient[v1.SearchBackupAuditRequest, v1.SearchBackupAuditResponse](
-			httpClient,
-			baseURL+BackupServiceSearchBackupAuditProcedure,
-			connect.WithSchema(backupServiceMethods.ByName("SearchBackupAudit")),
-			connect.WithClientOptions(opts...),
-		),
-		setBackupSchedule: connect.NewClient[v1.SetBackupScheduleRequest, v1.SetBackupScheduleResponse](
-			httpClient,
-			baseURL+BackupServiceSetBackupScheduleProcedure,
-			connect.WithSchema(backupServiceMethods.ByName("SetBackupSchedule")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		getBackupStatus: connect.NewClient[v1.GetBackupStatusRequest, v1.GetBackupStatusResponse](
-			httpClient,
-			baseURL+BackupServiceGetBackupStatusProcedure,
-			connect.WithSchema(backupServiceMethods.ByName("GetBackupStatus")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
+// NewBackupServiceClient constructs a client for the warder.v1.BackupService service. Multiple
+// service clients may share a single connect.Client.
+func NewBackupServiceClient(client *connect.Client) BackupServiceClient {
+	return &backupServiceClient{client: client}
+}
+
+// BackupServiceCreateBackupClientStream is the client stream for the BackupService's CreateBackup
+// RPC.
+type BackupServiceCreateBackupClientStream struct {
+	stream connect.ClientStream
+}
+
+// Receive returns the next response message from the server.
+func (s BackupServiceCreateBackupClientStream) Receive() (*v1.CreateBackupResponse, error) {
+	var res v1.CreateBackupResponse
+	if err := s.stream.Receive(&res); err != nil {
+		return nil, err
 	}
+	return &res, nil
 }
 
-// backupServiceClient implements BackupServiceClient.
-type backupServiceClient struct {
-	createBackup      *connect.Client[v1.CreateBackupRequest, v1.CreateBackupResponse]
-	exportBackup      *connect.Client[v1.ExportBackupRequest, v1.ExportBackupResponse]
-	verifyBackup      *connect.Client[v1.VerifyBackupRequest, v1.VerifyBackupResponse]
-	listBackups       *connect.Client[v1.ListBackupsRequest, v1.ListBackupsResponse]
-	readBackupAudit   *connect.Client[v1.ReadBackupAuditRequest, v1.ReadBackupAuditResponse]
-	searchBackupAudit *connect.Client[v1.SearchBackupAuditRequest, v1.SearchBackupAuditResponse]
-	setBackupSchedule *connect.Client[v1.SetBackupScheduleRequest, v1.SetBackupScheduleResponse]
-	getBackupStatus   *connect.Client[v1.GetBackupStatusRequest, v1.GetBackupStatusResponse]
+// Close releases the stream's resources. It is idempotent and is typically deferred to clean up a
+// stream abandoned before io.EOF.
+func (s BackupServiceCreateBackupClientStream) Close() error {
+	return s.stream.Close()
 }
 
-// CreateBackup calls warder.v1.BackupService.CreateBackup.
-func (c *backupServiceClient) CreateBackup(ctx context.Context, req *v1.CreateBackupRequest) (*connect.ServerStreamForClient[v1.CreateBackupResponse], error) {
-	return c.createBackup.CallServerStream(ctx, connect.NewRequest(req))
+// BackupServiceExportBackupClientStream is the client stream for the BackupService's ExportBackup
+// RPC.
+type BackupServiceExportBackupClientStream struct {
+	stream connect.ClientStream
 }
 
-// ExportBackup calls warder.v1.BackupService.ExportBackup.
-func (c *backupServiceClient) ExportBackup(ctx context.Context, req *v1.ExportBackupRequest) (*connect.ServerStreamForClient[v1.ExportBackupResponse], error) {
-	return c.exportBackup.CallServerStream(ctx, connect.NewRequest(req))
-}
-
-// VerifyBackup calls warder.v1.BackupService.VerifyBackup.
-func (c *backupServiceClient) VerifyBackup(ctx context.Context, req *v1.VerifyBackupRequest) (*connect.ServerStreamForClient[v1.VerifyBackupResponse], error) {
-	return c.verifyBackup.CallServerStream(ctx, connect.NewRequest(req))
-}
-
-// ListBackups calls warder.v1.BackupService.ListBackups.
-func (c *backupServiceClient) ListBackups(ctx context.Context, req *v1.ListBackupsRequest) (*v1.ListBackupsResponse, error) {
-	response, err := c.listBackups.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
+// Receive returns the next response message from the server.
+func (s BackupServiceExportBackupClientStream) Receive() (*v1.ExportBackupResponse, error) {
+	var res v1.ExportBackupResponse
+	if err := s.stream.Receive(&res); err != nil {
+		return nil, err
 	}
-	return nil, err
+	return &res, nil
 }
 
-// ReadBackupAudit calls warder.v1.BackupService.ReadBackupAudit.
-func (c *backupServiceClient) ReadBackupAudit(ctx context.Context, req *v1.ReadBackupAuditRequest) (*connect.ServerStreamForClient[v1.ReadBackupAuditResponse], error) {
-	return c.readBackupAudit.CallServerStream(ctx, connect.NewRequest(req))
+// Close releases the stream's resources. It is idempotent and is typically deferred to clean up a
+// stream abandoned before io.EOF.
+func (s BackupServiceExportBackupClientStream) Close() error {
+	return s.stream.Close()
 }
 
-// SearchBackupAudit calls warder.v1.BackupService.SearchBackupAudit.
-func (c *backupServiceClient) SearchBackupAudit(ctx context.Context, req *v1.SearchBackupAuditRequest) (*connect.ServerStreamForClient[v1.SearchBackupAuditResponse], error) {
-	return c.searchBackupAudit.CallServerStream(ctx, connect.NewRequest(req))
+// BackupServiceVerifyBackupClientStream is the client stream for the BackupService's VerifyBackup
+// RPC.
+type BackupServiceVerifyBackupClientStream struct {
+	stream connect.ClientStream
 }
 
-// SetBackupSchedule calls warder.v1.BackupService.SetBackupSchedule.
-func (c *backupServiceClient) SetBackupSchedule(ctx context.Context, req *v1.SetBackupScheduleRequest) (*v1.SetBackupScheduleResponse, error) {
-	response, err := c.setBackupSchedule.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
+// Receive returns the next response message from the server.
+func (s BackupServiceVerifyBackupClientStream) Receive() (*v1.VerifyBackupResponse, error) {
+	var res v1.VerifyBackupResponse
+	if err := s.stream.Receive(&res); err != nil {
+		return nil, err
 	}
-	return nil, err
+	return &res, nil
 }
 
-// GetBackupStatus calls warder.v1.BackupService.GetBackupStatus.
-func (c *backupServiceClient) GetBackupStatus(ctx context.Context, req *v1.GetBackupStatusRequest) (*v1.GetBackupStatusResponse, error) {
-	response, err := c.getBackupStatus.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
+// Close releases the stream's resources. It is idempotent and is typically deferred to clean up a
+// stream abandoned before io.EOF.
+func (s BackupServiceVerifyBackupClientStream) Close() error {
+	return s.stream.Close()
+}
+
+// BackupServiceReadBackupAuditClientStream is the client stream for the BackupService's
+// ReadBackupAudit RPC.
+type BackupServiceReadBackupAuditClientStream struct {
+	stream connect.ClientStream
+}
+
+// Receive returns the next response message from the server.
+func (s BackupServiceReadBackupAuditClientStream) Receive() (*v1.ReadBackupAuditResponse, error) {
+	var res v1.ReadBackupAuditResponse
+	if err := s.stream.Receive(&res); err != nil {
+		return nil, err
 	}
-	return nil, err
+	return &res, nil
+}
+
+// Close releases the stream's resources. It is idempotent and is typically deferred to clean up a
+// stream abandoned before io.EOF.
+func (s BackupServiceReadBackupAuditClientStream) Close() error {
+	return s.stream.Close()
+}
+
+// BackupServiceSearchBackupAuditClientStream is the client stream for the BackupService's
+// SearchBackupAudit RPC.
+type BackupServiceSearchBackupAuditClientStream struct {
+	stream connect.ClientStream
+}
+
+// Receive returns the next response message from the server.
+func (s BackupServiceSearchBackupAuditClientStream) Receive() (*v1.SearchBackupAuditResponse, error) {
+	var res v1.SearchBackupAuditResponse
+	if err := s.stream.Receive(&res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+// Close releases the stream's resources. It is idempotent and is typically deferred to clean up a
+// stream abandoned before io.EOF.
+func (s BackupServiceSearchBackupAuditClientStream) Close() error {
+	return s.stream.Close()
 }
 
 // BackupServiceHandler is an implementation of the warder.v1.BackupService service.
 type BackupServiceHandler interface {
 	// CreateBackup writes a backup to the destination, and verifies it by restoring it into a sandbox.
-	CreateBackup(context.Context, *v1.CreateBackupRequest, *connect.ServerStream[v1.CreateBackupResponse]) error
+	CreateBackup(context.Context, *v1.CreateBackupRequest, BackupServiceCreateBackupServerStream) error
 	// ExportBackup sends a backup to the caller: first its manifest, then its files. The caller cannot decrypt them.
-	ExportBackup(context.Context, *v1.ExportBackupRequest, *connect.ServerStream[v1.ExportBackupResponse]) error
+	ExportBackup(context.Context, *v1.ExportBackupRequest, BackupServiceExportBackupServerStream) error
 	// VerifyBackup restores a backup from the destination into a sandbox.
-	VerifyBackup(context.Context, *v1.VerifyBackupRequest, *connect.ServerStream[v1.VerifyBackupResponse]) error
+	VerifyBackup(context.Context, *v1.VerifyBackupRequest, BackupServiceVerifyBackupServerStream) error
 	// ListBackups returns the newest backups in the destination, oldest first.
 	ListBackups(context.Context, *v1.ListBackupsRequest) (*v1.ListBackupsResponse, error)
 	// ReadBackupAudit sends a node's audit records from the backups in the destination.
-	ReadBackupAudit(context.Context, *v1.ReadBackupAuditRequest, *connect.ServerStream[v1.ReadBackupAuditResponse]) error
+	ReadBackupAudit(context.Context, *v1.ReadBackupAuditRequest, BackupServiceReadBackupAuditServerStream) error
 	// SearchBackupAudit sends the matching records of one audit log from the backups in the destination.
-	SearchBackupAudit(context.Context, *v1.SearchBackupAuditRequest, *connect.ServerStream[v1.SearchBackupAuditResponse]) error
+	SearchBackupAudit(context.Context, *v1.SearchBackupAuditRequest, BackupServiceSearchBackupAuditServerStream) error
 	// SetBackupSchedule makes the cluster's leader create backups regularly.
 	SetBackupSchedule(context.Context, *v1.SetBackupScheduleRequest) (*v1.SetBackupScheduleResponse, error)
 	// GetBackupStatus returns the schedule and the result of the last backup.
 	GetBackupStatus(context.Context, *v1.GetBackupStatusRequest) (*v1.GetBackupStatusResponse, error)
 }
 
-// NewBackupServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewBackupServiceHandler(svc BackupServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	backupServiceMethods := v1.File_warder_v1_backup_proto.Services().ByName("BackupService").Methods()
-	backupServiceCreateBackupHandler := connect.NewServerStreamHandlerSimple(
-		BackupServiceCreateBackupProcedure,
-		svc.CreateBackup,
-		connect.WithSchema(backupServiceMethods.ByName("CreateBackup")),
-		connect.WithHandlerOptions(opts...),
+// RegisterBackupServiceHandler registers svc as the warder.v1.BackupService implementation on
+// server.
+func RegisterBackupServiceHandler(server *connect.Server, svc BackupServiceHandler) {
+	adapter := backupServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: backupServiceCreateBackupSpec(), Handler: adapter.createBackup},
+		connect.Method{Spec: backupServiceExportBackupSpec(), Handler: adapter.exportBackup},
+		connect.Method{Spec: backupServiceVerifyBackupSpec(), Handler: adapter.verifyBackup},
+		connect.Method{Spec: backupServiceListBackupsSpec(), Handler: adapter.listBackups},
+		connect.Method{Spec: backupServiceReadBackupAuditSpec(), Handler: adapter.readBackupAudit},
+		connect.Method{Spec: backupServiceSearchBackupAuditSpec(), Handler: adapter.searchBackupAudit},
+		connect.Method{Spec: backupServiceSetBackupScheduleSpec(), Handler: adapter.setBackupSchedule},
+		connect.Method{Spec: backupServiceGetBackupStatusSpec(), Handler: adapter.getBackupStatus},
 	)
-	backupServiceExportBackupHandler := connect.NewServerStreamHandlerSimple(
-		BackupServiceExportBackupProcedure,
-		svc.ExportBackup,
-		connect.WithSchema(backupServiceMethods.ByName("ExportBackup")),
-		connect.WithHandlerOptions(opts...),
-	)
-	backupServiceVerifyBackupHandler := connect.NewServerStreamHandlerSimple(
-		BackupServiceVerifyBackupProcedure,
-		svc.VerifyBackup,
-		connect.WithSchema(backupServiceMethods.ByName("VerifyBackup")),
-		connect.WithHandlerOptions(opts...),
-	)
-	backupServiceListBackupsHandler := connect.NewUnaryHandlerSimple(
-		BackupServiceListBackupsProcedure,
-		svc.ListBackups,
-		connect.WithSchema(backupServiceMethods.ByName("ListBackups")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	backupServiceReadBackupAuditHandler := connect.NewServerStreamHandlerSimple(
-		BackupServiceReadBackupAuditProcedure,
-		svc.ReadBackupAudit,
-		connect.WithSchema(backupServiceMethods.ByName("ReadBackupAudit")),
-		connect.WithHandlerOptions(opts...),
-	)
-	backupServiceSearchBackupAuditHandler := connect.NewServerStreamHandlerSimple(
-		BackupServiceSearchBackupAuditProcedure,
-		svc.SearchBackupAudit,
-		connect.WithSchema(backupServiceMethods.ByName("SearchBackupAudit")),
-		connect.WithHandlerOptions(opts...),
-	)
-	backupServiceSetBackupScheduleHandler := connect.NewUnaryHandlerSimple(
-		BackupServiceSetBackupScheduleProcedure,
-		svc.SetBackupSchedule,
-		connect.WithSchema(backupServiceMethods.ByName("SetBackupSchedule")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	backupServiceGetBackupStatusHandler := connect.NewUnaryHandlerSimple(
-		BackupServiceGetBackupStatusProcedure,
-		svc.GetBackupStatus,
-		connect.WithSchema(backupServiceMethods.ByName("GetBackupStatus")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.BackupService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case BackupServiceCreateBackupProcedure:
-			backupServiceCreateBackupHandler.ServeHTTP(w, r)
-		case BackupServiceExportBackupProcedure:
-			backupServiceExportBackupHandler.ServeHTTP(w, r)
-		case BackupServiceVerifyBackupProcedure:
-			backupServiceVerifyBackupHandler.ServeHTTP(w, r)
-		case BackupServiceListBackupsProcedure:
-			backupServiceListBackupsHandler.ServeHTTP(w, r)
-		case BackupServiceReadBackupAuditProcedure:
-			backupServiceReadBackupAuditHandler.ServeHTTP(w, r)
-		case BackupServiceSearchBackupAuditProcedure:
-			backupServiceSearchBackupAuditHandler.ServeHTTP(w, r)
-		case BackupServiceSetBackupScheduleProcedure:
-			backupServiceSetBackupScheduleHandler.ServeHTTP(w, r)
-		case BackupServiceGetBackupStatusProcedure:
-			backupServiceGetBackupStatusHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
+}
+
+// BackupServiceCreateBackupServerStream is the server stream for the BackupService's CreateBackup
+// RPC.
+type BackupServiceCreateBackupServerStream struct {
+	stream connect.ServerStream
+}
+
+// SendHeaders flushes the response headers without a message. The first Send does this implicitly.
+func (s BackupServiceCreateBackupServerStream) SendHeaders() error {
+	return s.stream.SendHeaders()
+}
+
+// Send sends a response message to the client.
+func (s BackupServiceCreateBackupServerStream) Send(res *v1.CreateBackupResponse) error {
+	return s.stream.Send(res)
+}
+
+// BackupServiceExportBackupServerStream is the server stream for the BackupService's ExportBackup
+// RPC.
+type BackupServiceExportBackupServerStream struct {
+	stream connect.ServerStream
+}
+
+// SendHeaders flushes the response headers without a message. The first Send does this implicitly.
+func (s BackupServiceExportBackupServerStream) SendHeaders() error {
+	return s.stream.SendHeaders()
+}
+
+// Send sends a response message to the client.
+func (s BackupServiceExportBackupServerStream) Send(res *v1.ExportBackupResponse) error {
+	return s.stream.Send(res)
+}
+
+// BackupServiceVerifyBackupServerStream is the server stream for the BackupService's VerifyBackup
+// RPC.
+type BackupServiceVerifyBackupServerStream struct {
+	stream connect.ServerStream
+}
+
+// SendHeaders flushes the response headers without a message. The first Send does this implicitly.
+func (s BackupServiceVerifyBackupServerStream) SendHeaders() error {
+	return s.stream.SendHeaders()
+}
+
+// Send sends a response message to the client.
+func (s BackupServiceVerifyBackupServerStream) Send(res *v1.VerifyBackupResponse) error {
+	return s.stream.Send(res)
+}
+
+// BackupServiceReadBackupAuditServerStream is the server stream for the BackupService's
+// ReadBackupAudit RPC.
+type BackupServiceReadBackupAuditServerStream struct {
+	stream connect.ServerStream
+}
+
+// SendHeaders flushes the response headers without a message. The first Send does this implicitly.
+func (s BackupServiceReadBackupAuditServerStream) SendHeaders() error {
+	return s.stream.SendHeaders()
+}
+
+// Send sends a response message to the client.
+func (s BackupServiceReadBackupAuditServerStream) Send(res *v1.ReadBackupAuditResponse) error {
+	return s.stream.Send(res)
+}
+
+// BackupServiceSearchBackupAuditServerStream is the server stream for the BackupService's
+// SearchBackupAudit RPC.
+type BackupServiceSearchBackupAuditServerStream struct {
+	stream connect.ServerStream
+}
+
+// SendHeaders flushes the response headers without a message. The first Send does this implicitly.
+func (s BackupServiceSearchBackupAuditServerStream) SendHeaders() error {
+	return s.stream.SendHeaders()
+}
+
+// Send sends a response message to the client.
+func (s BackupServiceSearchBackupAuditServerStream) Send(res *v1.SearchBackupAuditResponse) error {
+	return s.stream.Send(res)
 }
 
 // UnimplementedBackupServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedBackupServiceHandler struct{}
 
-func (UnimplementedBackupServiceHandler) CreateBackup(context.Context, *v1.CreateBackupRequest, *connect.ServerStream[v1.CreateBackupResponse]) error {
-	return connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.BackupService.CreateBackup is not implemented"))
+func (UnimplementedBackupServiceHandler) CreateBackup(context.Context, *v1.CreateBackupRequest, BackupServiceCreateBackupServerStream) error {
+	return connect.NewError(connect.CodeUnimplemented, "warder.v1.BackupService.CreateBackup is not implemented")
 }
 
-func (UnimplementedBackupServiceHandler) ExportBackup(context.Context, *v1.ExportBackupRequest, *connect.ServerStream[v1.ExportBackupResponse]) error {
-	return connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.BackupService.ExportBackup is not implemented"))
+func (UnimplementedBackupServiceHandler) ExportBackup(context.Context, *v1.ExportBackupRequest, BackupServiceExportBackupServerStream) error {
+	return connect.NewError(connect.CodeUnimplemented, "warder.v1.BackupService.ExportBackup is not implemented")
 }
 
-func (UnimplementedBackupServiceHandler) VerifyBackup(context.Context, *v1.VerifyBackupRequest, *connect.ServerStream[v1.VerifyBackupResponse]) error {
-	return connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.BackupService.VerifyBackup is not implemented"))
+func (UnimplementedBackupServiceHandler) VerifyBackup(context.Context, *v1.VerifyBackupRequest, BackupServiceVerifyBackupServerStream) error {
+	return connect.NewError(connect.CodeUnimplemented, "warder.v1.BackupService.VerifyBackup is not implemented")
 }
 
 func (UnimplementedBackupServiceHandler) ListBackups(context.Context, *v1.ListBackupsRequest) (*v1.ListBackupsResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.BackupService.ListBackups is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.BackupService.ListBackups is not implemented")
 }
 
-func (UnimplementedBackupServiceHandler) ReadBackupAudit(context.Context, *v1.ReadBackupAuditRequest, *connect.ServerStream[v1.ReadBackupAuditResponse]) error {
-	return connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.BackupService.ReadBackupAudit is not implemented"))
+func (UnimplementedBackupServiceHandler) ReadBackupAudit(context.Context, *v1.ReadBackupAuditRequest, BackupServiceReadBackupAuditServerStream) error {
+	return connect.NewError(connect.CodeUnimplemented, "warder.v1.BackupService.ReadBackupAudit is not implemented")
 }
 
-func (UnimplementedBackupServiceHandler) SearchBackupAudit(context.Context, *v1.SearchBackupAuditRequest, *connect.ServerStream[v1.SearchBackupAuditResponse]) error {
-	return connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.BackupService.SearchBackupAudit is not implemented"))
+func (UnimplementedBackupServiceHandler) SearchBackupAudit(context.Context, *v1.SearchBackupAuditRequest, BackupServiceSearchBackupAuditServerStream) error {
+	return connect.NewError(connect.CodeUnimplemented, "warder.v1.BackupService.SearchBackupAudit is not implemented")
 }
 
 func (UnimplementedBackupServiceHandler) SetBackupSchedule(context.Context, *v1.SetBackupScheduleRequest) (*v1.SetBackupScheduleResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.BackupService.SetBackupSchedule is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.BackupService.SetBackupSchedule is not implemented")
 }
 
 func (UnimplementedBackupServiceHandler) GetBackupStatus(context.Context, *v1.GetBackupStatusRequest) (*v1.GetBackupStatusResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.BackupService.GetBackupStatus is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.BackupService.GetBackupStatus is not implemented")
 }
+
+type backupServiceClient struct {
+	client *connect.Client
+}
+
+func (c *backupServiceClient) CreateBackup(ctx context.Context, req *v1.CreateBackupRequest) (BackupServiceCreateBackupClientStream, error) {
+	stream, err := c.client.CallServerStream(ctx, backupServiceCreateBackupSpec(), req)
+	if err != nil {
+		return BackupServiceCreateBackupClientStream{}, err
+	}
+	return BackupServiceCreateBackupClientStream{stream: stream}, nil
+}
+
+func (c *backupServiceClient) ExportBackup(ctx context.Context, req *v1.ExportBackupRequest) (BackupServiceExportBackupClientStream, error) {
+	stream, err := c.client.CallServerStream(ctx, backupServiceExportBackupSpec(), req)
+	if err != nil {
+		return BackupServiceExportBackupClientStream{}, err
+	}
+	return BackupServiceExportBackupClientStream{stream: stream}, nil
+}
+
+func (c *backupServiceClient) VerifyBackup(ctx context.Context, req *v1.VerifyBackupRequest) (BackupServiceVerifyBackupClientStream, error) {
+	stream, err := c.client.CallServerStream(ctx, backupServiceVerifyBackupSpec(), req)
+	if err != nil {
+		return BackupServiceVerifyBackupClientStream{}, err
+	}
+	return BackupServiceVerifyBackupClientStream{stream: stream}, nil
+}
+
+func (c *backupServiceClient) ListBackups(ctx context.Context, req *v1.ListBackupsRequest) (*v1.ListBackupsResponse, error) {
+	var res v1.ListBackupsResponse
+	if err := c.client.CallUnary(ctx, backupServiceListBackupsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *backupServiceClient) ReadBackupAudit(ctx context.Context, req *v1.ReadBackupAuditRequest) (BackupServiceReadBackupAuditClientStream, error) {
+	stream, err := c.client.CallServerStream(ctx, backupServiceReadBackupAuditSpec(), req)
+	if err != nil {
+		return BackupServiceReadBackupAuditClientStream{}, err
+	}
+	return BackupServiceReadBackupAuditClientStream{stream: stream}, nil
+}
+
+func (c *backupServiceClient) SearchBackupAudit(ctx context.Context, req *v1.SearchBackupAuditRequest) (BackupServiceSearchBackupAuditClientStream, error) {
+	stream, err := c.client.CallServerStream(ctx, backupServiceSearchBackupAuditSpec(), req)
+	if err != nil {
+		return BackupServiceSearchBackupAuditClientStream{}, err
+	}
+	return BackupServiceSearchBackupAuditClientStream{stream: stream}, nil
+}
+
+func (c *backupServiceClient) SetBackupSchedule(ctx context.Context, req *v1.SetBackupScheduleRequest) (*v1.SetBackupScheduleResponse, error) {
+	var res v1.SetBackupScheduleResponse
+	if err := c.client.CallUnary(ctx, backupServiceSetBackupScheduleSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *backupServiceClient) GetBackupStatus(ctx context.Context, req *v1.GetBackupStatusRequest) (*v1.GetBackupStatusResponse, error) {
+	var res v1.GetBackupStatusResponse
+	if err := c.client.CallUnary(ctx, backupServiceGetBackupStatusSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type backupServiceHandler struct{ svc BackupServiceHandler }
+
+func (h backupServiceHandler) createBackup(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CreateBackupRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	return h.svc.CreateBackup(ctx, &req, BackupServiceCreateBackupServerStream{stream: stream})
+}
+
+func (h backupServiceHandler) exportBackup(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ExportBackupRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	return h.svc.ExportBackup(ctx, &req, BackupServiceExportBackupServerStream{stream: stream})
+}
+
+func (h backupServiceHandler) verifyBackup(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.VerifyBackupRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	return h.svc.VerifyBackup(ctx, &req, BackupServiceVerifyBackupServerStream{stream: stream})
+}
+
+func (h backupServiceHandler) listBackups(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListBackupsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListBackups(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h backupServiceHandler) readBackupAudit(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ReadBackupAuditRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	return h.svc.ReadBackupAudit(ctx, &req, BackupServiceReadBackupAuditServerStream{stream: stream})
+}
+
+func (h backupServiceHandler) searchBackupAudit(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.SearchBackupAuditRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	return h.svc.SearchBackupAudit(ctx, &req, BackupServiceSearchBackupAuditServerStream{stream: stream})
+}
+
+func (h backupServiceHandler) setBackupSchedule(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.SetBackupScheduleRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.SetBackupSchedule(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h backupServiceHandler) getBackupStatus(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetBackupStatusRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetBackupStatus(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+var (
+	restoreServiceUploadManifestSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_backup_proto.Services().ByName("RestoreService").Methods().ByName("UploadManifest"),
+			Procedure:        RestoreServiceUploadManifestProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	restoreServiceUploadFileSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_backup_proto.Services().ByName("RestoreService").Methods().ByName("UploadFile"),
+			Procedure:        RestoreServiceUploadFileProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	restoreServicePlanRestoreSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeServer,
+			Schema:     v1.File_warder_v1_backup_proto.Services().ByName("RestoreService").Methods().ByName("PlanRestore"),
+			Procedure:  RestoreServicePlanRestoreProcedure,
+		}
+	})
+	restoreServiceApplyRestoreSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeServer,
+			Schema:     v1.File_warder_v1_backup_proto.Services().ByName("RestoreService").Methods().ByName("ApplyRestore"),
+			Procedure:  RestoreServiceApplyRestoreProcedure,
+		}
+	})
+)
 
 // RestoreServiceClient is a client for the warder.v1.RestoreService service.
 type RestoreServiceClient interface {
@@ -368,85 +590,57 @@ type RestoreServiceClient interface {
 	// UploadFile gives the node one file of that backup.
 	UploadFile(context.Context, *v1.UploadFileRequest) (*v1.UploadFileResponse, error)
 	// PlanRestore restores a backup into a sandbox, and reports what a cluster with this state would be like.
-	PlanRestore(context.Context, *v1.PlanRestoreRequest) (*connect.ServerStreamForClient[v1.PlanRestoreResponse], error)
+	PlanRestore(context.Context, *v1.PlanRestoreRequest) (RestoreServicePlanRestoreClientStream, error)
 	// ApplyRestore makes the node the only member of a cluster with the sandbox's state, and waits until the data keys are rotated.
-	ApplyRestore(context.Context, *v1.ApplyRestoreRequest) (*connect.ServerStreamForClient[v1.ApplyRestoreResponse], error)
+	ApplyRestore(context.Context, *v1.ApplyRestoreRequest) (RestoreServiceApplyRestoreClientStream, error)
 }
 
-// NewRestoreServiceClient constructs a client for the warder.v1.RestoreService service. By default,
-// it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and
-// sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC()
-// or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewRestoreServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) RestoreServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	restoreServiceMethods := v1.File_warder_v1_backup_proto.Services().ByName("RestoreService").Methods()
-	return &restoreServiceClient{
-		uploadManifest: connect.NewClient[v1.UploadManifestRequest, v1.UploadManifestResponse](
-			httpClient,
-			baseURL+RestoreServiceUploadManifestProcedure,
-			connect.WithSchema(restoreServiceMethods.ByName("UploadManifest")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		uploadFile: connect.NewClient[v1.UploadFileRequest, v1.UploadFileResponse](
-			httpClient,
-			baseURL+RestoreServiceUploadFileProcedure,
-			connect.WithSchema(restoreServiceMethods.ByName("UploadFile")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		planRestore: connect.NewClient[v1.PlanRestoreRequest, v1.PlanRestoreResponse](
-			httpClient,
-			baseURL+RestoreServicePlanRestoreProcedure,
-			connect.WithSchema(restoreServiceMethods.ByName("PlanRestore")),
-			connect.WithClientOptions(opts...),
-		),
-		applyRestore: connect.NewClient[v1.ApplyRestoreRequest, v1.ApplyRestoreResponse](
-			httpClient,
-			baseURL+RestoreServiceApplyRestoreProcedure,
-			connect.WithSchema(restoreServiceMethods.ByName("ApplyRestore")),
-			connect.WithClientOptions(opts...),
-		),
+// NewRestoreServiceClient constructs a client for the warder.v1.RestoreService service. Multiple
+// service clients may share a single connect.Client.
+func NewRestoreServiceClient(client *connect.Client) RestoreServiceClient {
+	return &restoreServiceClient{client: client}
+}
+
+// RestoreServicePlanRestoreClientStream is the client stream for the RestoreService's PlanRestore
+// RPC.
+type RestoreServicePlanRestoreClientStream struct {
+	stream connect.ClientStream
+}
+
+// Receive returns the next response message from the server.
+func (s RestoreServicePlanRestoreClientStream) Receive() (*v1.PlanRestoreResponse, error) {
+	var res v1.PlanRestoreResponse
+	if err := s.stream.Receive(&res); err != nil {
+		return nil, err
 	}
+	return &res, nil
 }
 
-// restoreServiceClient implements RestoreServiceClient.
-type restoreServiceClient struct {
-	uploadManifest *connect.Client[v1.UploadManifestRequest, v1.UploadManifestResponse]
-	uploadFile     *connect.Client[v1.UploadFileRequest, v1.UploadFileResponse]
-	planRestore    *connect.Client[v1.PlanRestoreRequest, v1.PlanRestoreResponse]
-	applyRestore   *connect.Client[v1.ApplyRestoreRequest, v1.ApplyRestoreResponse]
+// Close releases the stream's resources. It is idempotent and is typically deferred to clean up a
+// stream abandoned before io.EOF.
+func (s RestoreServicePlanRestoreClientStream) Close() error {
+	return s.stream.Close()
 }
 
-// UploadManifest calls warder.v1.RestoreService.UploadManifest.
-func (c *restoreServiceClient) UploadManifest(ctx context.Context, req *v1.UploadManifestRequest) (*v1.UploadManifestResponse, error) {
-	response, err := c.uploadManifest.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
+// RestoreServiceApplyRestoreClientStream is the client stream for the RestoreService's ApplyRestore
+// RPC.
+type RestoreServiceApplyRestoreClientStream struct {
+	stream connect.ClientStream
+}
+
+// Receive returns the next response message from the server.
+func (s RestoreServiceApplyRestoreClientStream) Receive() (*v1.ApplyRestoreResponse, error) {
+	var res v1.ApplyRestoreResponse
+	if err := s.stream.Receive(&res); err != nil {
+		return nil, err
 	}
-	return nil, err
+	return &res, nil
 }
 
-// UploadFile calls warder.v1.RestoreService.UploadFile.
-func (c *restoreServiceClient) UploadFile(ctx context.Context, req *v1.UploadFileRequest) (*v1.UploadFileResponse, error) {
-	response, err := c.uploadFile.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// PlanRestore calls warder.v1.RestoreService.PlanRestore.
-func (c *restoreServiceClient) PlanRestore(ctx context.Context, req *v1.PlanRestoreRequest) (*connect.ServerStreamForClient[v1.PlanRestoreResponse], error) {
-	return c.planRestore.CallServerStream(ctx, connect.NewRequest(req))
-}
-
-// ApplyRestore calls warder.v1.RestoreService.ApplyRestore.
-func (c *restoreServiceClient) ApplyRestore(ctx context.Context, req *v1.ApplyRestoreRequest) (*connect.ServerStreamForClient[v1.ApplyRestoreResponse], error) {
-	return c.applyRestore.CallServerStream(ctx, connect.NewRequest(req))
+// Close releases the stream's resources. It is idempotent and is typically deferred to clean up a
+// stream abandoned before io.EOF.
+func (s RestoreServiceApplyRestoreClientStream) Close() error {
+	return s.stream.Close()
 }
 
 // RestoreServiceHandler is an implementation of the warder.v1.RestoreService service.
@@ -456,75 +650,148 @@ type RestoreServiceHandler interface {
 	// UploadFile gives the node one file of that backup.
 	UploadFile(context.Context, *v1.UploadFileRequest) (*v1.UploadFileResponse, error)
 	// PlanRestore restores a backup into a sandbox, and reports what a cluster with this state would be like.
-	PlanRestore(context.Context, *v1.PlanRestoreRequest, *connect.ServerStream[v1.PlanRestoreResponse]) error
+	PlanRestore(context.Context, *v1.PlanRestoreRequest, RestoreServicePlanRestoreServerStream) error
 	// ApplyRestore makes the node the only member of a cluster with the sandbox's state, and waits until the data keys are rotated.
-	ApplyRestore(context.Context, *v1.ApplyRestoreRequest, *connect.ServerStream[v1.ApplyRestoreResponse]) error
+	ApplyRestore(context.Context, *v1.ApplyRestoreRequest, RestoreServiceApplyRestoreServerStream) error
 }
 
-// NewRestoreServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewRestoreServiceHandler(svc RestoreServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	restoreServiceMethods := v1.File_warder_v1_backup_proto.Services().ByName("RestoreService").Methods()
-	restoreServiceUploadManifestHandler := connect.NewUnaryHandlerSimple(
-		RestoreServiceUploadManifestProcedure,
-		svc.UploadManifest,
-		connect.WithSchema(restoreServiceMethods.ByName("UploadManifest")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
+// RegisterRestoreServiceHandler registers svc as the warder.v1.RestoreService implementation on
+// server.
+func RegisterRestoreServiceHandler(server *connect.Server, svc RestoreServiceHandler) {
+	adapter := restoreServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: restoreServiceUploadManifestSpec(), Handler: adapter.uploadManifest},
+		connect.Method{Spec: restoreServiceUploadFileSpec(), Handler: adapter.uploadFile},
+		connect.Method{Spec: restoreServicePlanRestoreSpec(), Handler: adapter.planRestore},
+		connect.Method{Spec: restoreServiceApplyRestoreSpec(), Handler: adapter.applyRestore},
 	)
-	restoreServiceUploadFileHandler := connect.NewUnaryHandlerSimple(
-		RestoreServiceUploadFileProcedure,
-		svc.UploadFile,
-		connect.WithSchema(restoreServiceMethods.ByName("UploadFile")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	restoreServicePlanRestoreHandler := connect.NewServerStreamHandlerSimple(
-		RestoreServicePlanRestoreProcedure,
-		svc.PlanRestore,
-		connect.WithSchema(restoreServiceMethods.ByName("PlanRestore")),
-		connect.WithHandlerOptions(opts...),
-	)
-	restoreServiceApplyRestoreHandler := connect.NewServerStreamHandlerSimple(
-		RestoreServiceApplyRestoreProcedure,
-		svc.ApplyRestore,
-		connect.WithSchema(restoreServiceMethods.ByName("ApplyRestore")),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.RestoreService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case RestoreServiceUploadManifestProcedure:
-			restoreServiceUploadManifestHandler.ServeHTTP(w, r)
-		case RestoreServiceUploadFileProcedure:
-			restoreServiceUploadFileHandler.ServeHTTP(w, r)
-		case RestoreServicePlanRestoreProcedure:
-			restoreServicePlanRestoreHandler.ServeHTTP(w, r)
-		case RestoreServiceApplyRestoreProcedure:
-			restoreServiceApplyRestoreHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
+}
+
+// RestoreServicePlanRestoreServerStream is the server stream for the RestoreService's PlanRestore
+// RPC.
+type RestoreServicePlanRestoreServerStream struct {
+	stream connect.ServerStream
+}
+
+// SendHeaders flushes the response headers without a message. The first Send does this implicitly.
+func (s RestoreServicePlanRestoreServerStream) SendHeaders() error {
+	return s.stream.SendHeaders()
+}
+
+// Send sends a response message to the client.
+func (s RestoreServicePlanRestoreServerStream) Send(res *v1.PlanRestoreResponse) error {
+	return s.stream.Send(res)
+}
+
+// RestoreServiceApplyRestoreServerStream is the server stream for the RestoreService's ApplyRestore
+// RPC.
+type RestoreServiceApplyRestoreServerStream struct {
+	stream connect.ServerStream
+}
+
+// SendHeaders flushes the response headers without a message. The first Send does this implicitly.
+func (s RestoreServiceApplyRestoreServerStream) SendHeaders() error {
+	return s.stream.SendHeaders()
+}
+
+// Send sends a response message to the client.
+func (s RestoreServiceApplyRestoreServerStream) Send(res *v1.ApplyRestoreResponse) error {
+	return s.stream.Send(res)
 }
 
 // UnimplementedRestoreServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedRestoreServiceHandler struct{}
 
 func (UnimplementedRestoreServiceHandler) UploadManifest(context.Context, *v1.UploadManifestRequest) (*v1.UploadManifestResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.RestoreService.UploadManifest is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.RestoreService.UploadManifest is not implemented")
 }
 
 func (UnimplementedRestoreServiceHandler) UploadFile(context.Context, *v1.UploadFileRequest) (*v1.UploadFileResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.RestoreService.UploadFile is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.RestoreService.UploadFile is not implemented")
 }
 
-func (UnimplementedRestoreServiceHandler) PlanRestore(context.Context, *v1.PlanRestoreRequest, *connect.ServerStream[v1.PlanRestoreResponse]) error {
-	return connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.RestoreService.PlanRestore is not implemented"))
+func (UnimplementedRestoreServiceHandler) PlanRestore(context.Context, *v1.PlanRestoreRequest, RestoreServicePlanRestoreServerStream) error {
+	return connect.NewError(connect.CodeUnimplemented, "warder.v1.RestoreService.PlanRestore is not implemented")
 }
 
-func (UnimplementedRestoreServiceHandler) ApplyRestore(context.Context, *v1.ApplyRestoreRequest, *connect.ServerStream[v1.ApplyRestoreResponse]) error {
-	return connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.RestoreService.ApplyRestore is not implemented"))
+func (UnimplementedRestoreServiceHandler) ApplyRestore(context.Context, *v1.ApplyRestoreRequest, RestoreServiceApplyRestoreServerStream) error {
+	return connect.NewError(connect.CodeUnimplemented, "warder.v1.RestoreService.ApplyRestore is not implemented")
+}
+
+type restoreServiceClient struct {
+	client *connect.Client
+}
+
+func (c *restoreServiceClient) UploadManifest(ctx context.Context, req *v1.UploadManifestRequest) (*v1.UploadManifestResponse, error) {
+	var res v1.UploadManifestResponse
+	if err := c.client.CallUnary(ctx, restoreServiceUploadManifestSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *restoreServiceClient) UploadFile(ctx context.Context, req *v1.UploadFileRequest) (*v1.UploadFileResponse, error) {
+	var res v1.UploadFileResponse
+	if err := c.client.CallUnary(ctx, restoreServiceUploadFileSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *restoreServiceClient) PlanRestore(ctx context.Context, req *v1.PlanRestoreRequest) (RestoreServicePlanRestoreClientStream, error) {
+	stream, err := c.client.CallServerStream(ctx, restoreServicePlanRestoreSpec(), req)
+	if err != nil {
+		return RestoreServicePlanRestoreClientStream{}, err
+	}
+	return RestoreServicePlanRestoreClientStream{stream: stream}, nil
+}
+
+func (c *restoreServiceClient) ApplyRestore(ctx context.Context, req *v1.ApplyRestoreRequest) (RestoreServiceApplyRestoreClientStream, error) {
+	stream, err := c.client.CallServerStream(ctx, restoreServiceApplyRestoreSpec(), req)
+	if err != nil {
+		return RestoreServiceApplyRestoreClientStream{}, err
+	}
+	return RestoreServiceApplyRestoreClientStream{stream: stream}, nil
+}
+
+type restoreServiceHandler struct{ svc RestoreServiceHandler }
+
+func (h restoreServiceHandler) uploadManifest(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.UploadManifestRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.UploadManifest(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h restoreServiceHandler) uploadFile(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.UploadFileRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.UploadFile(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h restoreServiceHandler) planRestore(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.PlanRestoreRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	return h.svc.PlanRestore(ctx, &req, RestoreServicePlanRestoreServerStream{stream: stream})
+}
+
+func (h restoreServiceHandler) applyRestore(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ApplyRestoreRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	return h.svc.ApplyRestore(ctx, &req, RestoreServiceApplyRestoreServerStream{stream: stream})
 }

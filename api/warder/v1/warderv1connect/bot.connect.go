@@ -7,40 +7,58 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// BotServiceName is the fully-qualified name of the BotService service.
 	BotServiceName = "warder.v1.BotService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// BotServicePlanBotProcedure is the fully-qualified name of the BotService's PlanBot RPC.
+	// BotServicePlanBotProcedure is the procedure name of the BotService's PlanBot RPC.
 	BotServicePlanBotProcedure = "/warder.v1.BotService/PlanBot"
-	// BotServiceInspectBotProcedure is the fully-qualified name of the BotService's InspectBot RPC.
+	// BotServiceInspectBotProcedure is the procedure name of the BotService's InspectBot RPC.
 	BotServiceInspectBotProcedure = "/warder.v1.BotService/InspectBot"
-	// BotServiceListBotsProcedure is the fully-qualified name of the BotService's ListBots RPC.
+	// BotServiceListBotsProcedure is the procedure name of the BotService's ListBots RPC.
 	BotServiceListBotsProcedure = "/warder.v1.BotService/ListBots"
+)
+
+var (
+	botServicePlanBotSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_bot_proto.Services().ByName("BotService").Methods().ByName("PlanBot"),
+			Procedure:        BotServicePlanBotProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	botServiceInspectBotSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_bot_proto.Services().ByName("BotService").Methods().ByName("InspectBot"),
+			Procedure:        BotServiceInspectBotProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	botServiceListBotsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_bot_proto.Services().ByName("BotService").Methods().ByName("ListBots"),
+			Procedure:        BotServiceListBotsProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
 )
 
 // BotServiceClient is a client for the warder.v1.BotService service.
@@ -57,73 +75,10 @@ type BotServiceClient interface {
 	ListBots(context.Context, *v1.ListBotsRequest) (*v1.ListBotsResponse, error)
 }
 
-// NewBotServiceClient constructs a client for the warder.v1.BotService service. By default, it uses
-// the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and sends
-// uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC() or
-// connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewBotServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) BotServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	botServiceMethods := v1.File_warder_v1_bot_proto.Services().ByName("BotService").Methods()
-	return &botServiceClient{
-		planBot: connect.NewClient[v1.PlanBotRequest, v1.PlanBotResponse](
-			httpClient,
-			baseURL+BotServicePlanBotProcedure,
-			connect.WithSchema(botServiceMethods.ByName("PlanBot")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		inspectBot: connect.NewClient[v1.InspectBotRequest, v1.InspectBotResponse](
-			httpClient,
-			baseURL+BotServiceInspectBotProcedure,
-			connect.WithSchema(botServiceMethods.ByName("InspectBot")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		listBots: connect.NewClient[v1.ListBotsRequest, v1.ListBotsResponse](
-			httpClient,
-			baseURL+BotServiceListBotsProcedure,
-			connect.WithSchema(botServiceMethods.ByName("ListBots")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// botServiceClient implements BotServiceClient.
-type botServiceClient struct {
-	planBot    *connect.Client[v1.PlanBotRequest, v1.PlanBotResponse]
-	inspectBot *connect.Client[v1.InspectBotRequest, v1.InspectBotResponse]
-	listBots   *connect.Client[v1.ListBotsRequest, v1.ListBotsResponse]
-}
-
-// PlanBot calls warder.v1.BotService.PlanBot.
-func (c *botServiceClient) PlanBot(ctx context.Context, req *v1.PlanBotRequest) (*v1.PlanBotResponse, error) {
-	response, err := c.planBot.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// InspectBot calls warder.v1.BotService.InspectBot.
-func (c *botServiceClient) InspectBot(ctx context.Context, req *v1.InspectBotRequest) (*v1.InspectBotResponse, error) {
-	response, err := c.inspectBot.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ListBots calls warder.v1.BotService.ListBots.
-func (c *botServiceClient) ListBots(ctx context.Context, req *v1.ListBotsRequest) (*v1.ListBotsResponse, error) {
-	response, err := c.listBots.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewBotServiceClient constructs a client for the warder.v1.BotService service. Multiple service
+// clients may share a single connect.Client.
+func NewBotServiceClient(client *connect.Client) BotServiceClient {
+	return &botServiceClient{client: client}
 }
 
 // BotServiceHandler is an implementation of the warder.v1.BotService service.
@@ -140,59 +95,93 @@ type BotServiceHandler interface {
 	ListBots(context.Context, *v1.ListBotsRequest) (*v1.ListBotsResponse, error)
 }
 
-// NewBotServiceHandler builds an HTTP handler from the service implementation. It returns the path
-// on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewBotServiceHandler(svc BotServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	botServiceMethods := v1.File_warder_v1_bot_proto.Services().ByName("BotService").Methods()
-	botServicePlanBotHandler := connect.NewUnaryHandlerSimple(
-		BotServicePlanBotProcedure,
-		svc.PlanBot,
-		connect.WithSchema(botServiceMethods.ByName("PlanBot")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
+// RegisterBotServiceHandler registers svc as the warder.v1.BotService implementation on server.
+func RegisterBotServiceHandler(server *connect.Server, svc BotServiceHandler) {
+	adapter := botServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: botServicePlanBotSpec(), Handler: adapter.planBot},
+		connect.Method{Spec: botServiceInspectBotSpec(), Handler: adapter.inspectBot},
+		connect.Method{Spec: botServiceListBotsSpec(), Handler: adapter.listBots},
 	)
-	botServiceInspectBotHandler := connect.NewUnaryHandlerSimple(
-		BotServiceInspectBotProcedure,
-		svc.InspectBot,
-		connect.WithSchema(botServiceMethods.ByName("InspectBot")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	botServiceListBotsHandler := connect.NewUnaryHandlerSimple(
-		BotServiceListBotsProcedure,
-		svc.ListBots,
-		connect.WithSchema(botServiceMethods.ByName("ListBots")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.BotService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case BotServicePlanBotProcedure:
-			botServicePlanBotHandler.ServeHTTP(w, r)
-		case BotServiceInspectBotProcedure:
-			botServiceInspectBotHandler.ServeHTTP(w, r)
-		case BotServiceListBotsProcedure:
-			botServiceListBotsHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedBotServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedBotServiceHandler struct{}
 
 func (UnimplementedBotServiceHandler) PlanBot(context.Context, *v1.PlanBotRequest) (*v1.PlanBotResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.BotService.PlanBot is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.BotService.PlanBot is not implemented")
 }
 
 func (UnimplementedBotServiceHandler) InspectBot(context.Context, *v1.InspectBotRequest) (*v1.InspectBotResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.BotService.InspectBot is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.BotService.InspectBot is not implemented")
 }
 
 func (UnimplementedBotServiceHandler) ListBots(context.Context, *v1.ListBotsRequest) (*v1.ListBotsResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.BotService.ListBots is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.BotService.ListBots is not implemented")
+}
+
+type botServiceClient struct {
+	client *connect.Client
+}
+
+func (c *botServiceClient) PlanBot(ctx context.Context, req *v1.PlanBotRequest) (*v1.PlanBotResponse, error) {
+	var res v1.PlanBotResponse
+	if err := c.client.CallUnary(ctx, botServicePlanBotSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *botServiceClient) InspectBot(ctx context.Context, req *v1.InspectBotRequest) (*v1.InspectBotResponse, error) {
+	var res v1.InspectBotResponse
+	if err := c.client.CallUnary(ctx, botServiceInspectBotSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *botServiceClient) ListBots(ctx context.Context, req *v1.ListBotsRequest) (*v1.ListBotsResponse, error) {
+	var res v1.ListBotsResponse
+	if err := c.client.CallUnary(ctx, botServiceListBotsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type botServiceHandler struct{ svc BotServiceHandler }
+
+func (h botServiceHandler) planBot(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.PlanBotRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.PlanBot(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h botServiceHandler) inspectBot(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.InspectBotRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.InspectBot(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h botServiceHandler) listBots(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListBotsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListBots(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

@@ -7,40 +7,48 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// BotCheckServiceName is the fully-qualified name of the BotCheckService service.
 	BotCheckServiceName = "warder.v1.BotCheckService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// BotCheckServiceCheckBotProcedure is the fully-qualified name of the BotCheckService's CheckBot
-	// RPC.
+	// BotCheckServiceCheckBotProcedure is the procedure name of the BotCheckService's CheckBot RPC.
 	BotCheckServiceCheckBotProcedure = "/warder.v1.BotCheckService/CheckBot"
-	// BotCheckServicePlaceTestOrderProcedure is the fully-qualified name of the BotCheckService's
+	// BotCheckServicePlaceTestOrderProcedure is the procedure name of the BotCheckService's
 	// PlaceTestOrder RPC.
 	BotCheckServicePlaceTestOrderProcedure = "/warder.v1.BotCheckService/PlaceTestOrder"
+)
+
+var (
+	botCheckServiceCheckBotSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_botcheck_proto.Services().ByName("BotCheckService").Methods().ByName("CheckBot"),
+			Procedure:        BotCheckServiceCheckBotProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	botCheckServicePlaceTestOrderSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_botcheck_proto.Services().ByName("BotCheckService").Methods().ByName("PlaceTestOrder"),
+			Procedure:  BotCheckServicePlaceTestOrderProcedure,
+		}
+	})
 )
 
 // BotCheckServiceClient is a client for the warder.v1.BotCheckService service.
@@ -54,55 +62,10 @@ type BotCheckServiceClient interface {
 	PlaceTestOrder(context.Context, *v1.PlaceTestOrderRequest) (*v1.PlaceTestOrderResponse, error)
 }
 
-// NewBotCheckServiceClient constructs a client for the warder.v1.BotCheckService service. By
-// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
-// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
-// connect.WithGRPC() or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewBotCheckServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) BotCheckServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	botCheckServiceMethods := v1.File_warder_v1_botcheck_proto.Services().ByName("BotCheckService").Methods()
-	return &botCheckServiceClient{
-		checkBot: connect.NewClient[v1.CheckBotRequest, v1.CheckBotResponse](
-			httpClient,
-			baseURL+BotCheckServiceCheckBotProcedure,
-			connect.WithSchema(botCheckServiceMethods.ByName("CheckBot")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		placeTestOrder: connect.NewClient[v1.PlaceTestOrderRequest, v1.PlaceTestOrderResponse](
-			httpClient,
-			baseURL+BotCheckServicePlaceTestOrderProcedure,
-			connect.WithSchema(botCheckServiceMethods.ByName("PlaceTestOrder")),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// botCheckServiceClient implements BotCheckServiceClient.
-type botCheckServiceClient struct {
-	checkBot       *connect.Client[v1.CheckBotRequest, v1.CheckBotResponse]
-	placeTestOrder *connect.Client[v1.PlaceTestOrderRequest, v1.PlaceTestOrderResponse]
-}
-
-// CheckBot calls warder.v1.BotCheckService.CheckBot.
-func (c *botCheckServiceClient) CheckBot(ctx context.Context, req *v1.CheckBotRequest) (*v1.CheckBotResponse, error) {
-	response, err := c.checkBot.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// PlaceTestOrder calls warder.v1.BotCheckService.PlaceTestOrder.
-func (c *botCheckServiceClient) PlaceTestOrder(ctx context.Context, req *v1.PlaceTestOrderRequest) (*v1.PlaceTestOrderResponse, error) {
-	response, err := c.placeTestOrder.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewBotCheckServiceClient constructs a client for the warder.v1.BotCheckService service. Multiple
+// service clients may share a single connect.Client.
+func NewBotCheckServiceClient(client *connect.Client) BotCheckServiceClient {
+	return &botCheckServiceClient{client: client}
 }
 
 // BotCheckServiceHandler is an implementation of the warder.v1.BotCheckService service.
@@ -116,45 +79,69 @@ type BotCheckServiceHandler interface {
 	PlaceTestOrder(context.Context, *v1.PlaceTestOrderRequest) (*v1.PlaceTestOrderResponse, error)
 }
 
-// NewBotCheckServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewBotCheckServiceHandler(svc BotCheckServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	botCheckServiceMethods := v1.File_warder_v1_botcheck_proto.Services().ByName("BotCheckService").Methods()
-	botCheckServiceCheckBotHandler := connect.NewUnaryHandlerSimple(
-		BotCheckServiceCheckBotProcedure,
-		svc.CheckBot,
-		connect.WithSchema(botCheckServiceMethods.ByName("CheckBot")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
+// RegisterBotCheckServiceHandler registers svc as the warder.v1.BotCheckService implementation on
+// server.
+func RegisterBotCheckServiceHandler(server *connect.Server, svc BotCheckServiceHandler) {
+	adapter := botCheckServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: botCheckServiceCheckBotSpec(), Handler: adapter.checkBot},
+		connect.Method{Spec: botCheckServicePlaceTestOrderSpec(), Handler: adapter.placeTestOrder},
 	)
-	botCheckServicePlaceTestOrderHandler := connect.NewUnaryHandlerSimple(
-		BotCheckServicePlaceTestOrderProcedure,
-		svc.PlaceTestOrder,
-		connect.WithSchema(botCheckServiceMethods.ByName("PlaceTestOrder")),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.BotCheckService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case BotCheckServiceCheckBotProcedure:
-			botCheckServiceCheckBotHandler.ServeHTTP(w, r)
-		case BotCheckServicePlaceTestOrderProcedure:
-			botCheckServicePlaceTestOrderHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedBotCheckServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedBotCheckServiceHandler struct{}
 
 func (UnimplementedBotCheckServiceHandler) CheckBot(context.Context, *v1.CheckBotRequest) (*v1.CheckBotResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.BotCheckService.CheckBot is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.BotCheckService.CheckBot is not implemented")
 }
 
 func (UnimplementedBotCheckServiceHandler) PlaceTestOrder(context.Context, *v1.PlaceTestOrderRequest) (*v1.PlaceTestOrderResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.BotCheckService.PlaceTestOrder is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.BotCheckService.PlaceTestOrder is not implemented")
+}
+
+type botCheckServiceClient struct {
+	client *connect.Client
+}
+
+func (c *botCheckServiceClient) CheckBot(ctx context.Context, req *v1.CheckBotRequest) (*v1.CheckBotResponse, error) {
+	var res v1.CheckBotResponse
+	if err := c.client.CallUnary(ctx, botCheckServiceCheckBotSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *botCheckServiceClient) PlaceTestOrder(ctx context.Context, req *v1.PlaceTestOrderRequest) (*v1.PlaceTestOrderResponse, error) {
+	var res v1.PlaceTestOrderResponse
+	if err := c.client.CallUnary(ctx, botCheckServicePlaceTestOrderSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type botCheckServiceHandler struct{ svc BotCheckServiceHandler }
+
+func (h botCheckServiceHandler) checkBot(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CheckBotRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.CheckBot(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h botCheckServiceHandler) placeTestOrder(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.PlaceTestOrderRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.PlaceTestOrder(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

@@ -7,37 +7,39 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// BotStatusServiceName is the fully-qualified name of the BotStatusService service.
 	BotStatusServiceName = "warder.v1.BotStatusService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// BotStatusServiceListBotStatusesProcedure is the fully-qualified name of the BotStatusService's
+	// BotStatusServiceListBotStatusesProcedure is the procedure name of the BotStatusService's
 	// ListBotStatuses RPC.
 	BotStatusServiceListBotStatusesProcedure = "/warder.v1.BotStatusService/ListBotStatuses"
+)
+
+var (
+	botStatusServiceListBotStatusesSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_botstatus_proto.Services().ByName("BotStatusService").Methods().ByName("ListBotStatuses"),
+			Procedure:        BotStatusServiceListBotStatusesProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
 )
 
 // BotStatusServiceClient is a client for the warder.v1.BotStatusService service.
@@ -46,39 +48,10 @@ type BotStatusServiceClient interface {
 	ListBotStatuses(context.Context, *v1.ListBotStatusesRequest) (*v1.ListBotStatusesResponse, error)
 }
 
-// NewBotStatusServiceClient constructs a client for the warder.v1.BotStatusService service. By
-// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
-// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
-// connect.WithGRPC() or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewBotStatusServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) BotStatusServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	botStatusServiceMethods := v1.File_warder_v1_botstatus_proto.Services().ByName("BotStatusService").Methods()
-	return &botStatusServiceClient{
-		listBotStatuses: connect.NewClient[v1.ListBotStatusesRequest, v1.ListBotStatusesResponse](
-			httpClient,
-			baseURL+BotStatusServiceListBotStatusesProcedure,
-			connect.WithSchema(botStatusServiceMethods.ByName("ListBotStatuses")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// botStatusServiceClient implements BotStatusServiceClient.
-type botStatusServiceClient struct {
-	listBotStatuses *connect.Client[v1.ListBotStatusesRequest, v1.ListBotStatusesResponse]
-}
-
-// ListBotStatuses calls warder.v1.BotStatusService.ListBotStatuses.
-func (c *botStatusServiceClient) ListBotStatuses(ctx context.Context, req *v1.ListBotStatusesRequest) (*v1.ListBotStatusesResponse, error) {
-	response, err := c.listBotStatuses.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewBotStatusServiceClient constructs a client for the warder.v1.BotStatusService service.
+// Multiple service clients may share a single connect.Client.
+func NewBotStatusServiceClient(client *connect.Client) BotStatusServiceClient {
+	return &botStatusServiceClient{client: client}
 }
 
 // BotStatusServiceHandler is an implementation of the warder.v1.BotStatusService service.
@@ -87,33 +60,44 @@ type BotStatusServiceHandler interface {
 	ListBotStatuses(context.Context, *v1.ListBotStatusesRequest) (*v1.ListBotStatusesResponse, error)
 }
 
-// NewBotStatusServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewBotStatusServiceHandler(svc BotStatusServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	botStatusServiceMethods := v1.File_warder_v1_botstatus_proto.Services().ByName("BotStatusService").Methods()
-	botStatusServiceListBotStatusesHandler := connect.NewUnaryHandlerSimple(
-		BotStatusServiceListBotStatusesProcedure,
-		svc.ListBotStatuses,
-		connect.WithSchema(botStatusServiceMethods.ByName("ListBotStatuses")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
+// RegisterBotStatusServiceHandler registers svc as the warder.v1.BotStatusService implementation on
+// server.
+func RegisterBotStatusServiceHandler(server *connect.Server, svc BotStatusServiceHandler) {
+	adapter := botStatusServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: botStatusServiceListBotStatusesSpec(), Handler: adapter.listBotStatuses},
 	)
-	return "/warder.v1.BotStatusService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case BotStatusServiceListBotStatusesProcedure:
-			botStatusServiceListBotStatusesHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedBotStatusServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedBotStatusServiceHandler struct{}
 
 func (UnimplementedBotStatusServiceHandler) ListBotStatuses(context.Context, *v1.ListBotStatusesRequest) (*v1.ListBotStatusesResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.BotStatusService.ListBotStatuses is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.BotStatusService.ListBotStatuses is not implemented")
+}
+
+type botStatusServiceClient struct {
+	client *connect.Client
+}
+
+func (c *botStatusServiceClient) ListBotStatuses(ctx context.Context, req *v1.ListBotStatusesRequest) (*v1.ListBotStatusesResponse, error) {
+	var res v1.ListBotStatusesResponse
+	if err := c.client.CallUnary(ctx, botStatusServiceListBotStatusesSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type botStatusServiceHandler struct{ svc BotStatusServiceHandler }
+
+func (h botStatusServiceHandler) listBotStatuses(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListBotStatusesRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListBotStatuses(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

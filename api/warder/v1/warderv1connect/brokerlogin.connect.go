@@ -7,46 +7,70 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// BrokerLoginServiceName is the fully-qualified name of the BrokerLoginService service.
 	BrokerLoginServiceName = "warder.v1.BrokerLoginService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// BrokerLoginServiceBeginBrokerLoginProcedure is the fully-qualified name of the
-	// BrokerLoginService's BeginBrokerLogin RPC.
+	// BrokerLoginServiceBeginBrokerLoginProcedure is the procedure name of the BrokerLoginService's
+	// BeginBrokerLogin RPC.
 	BrokerLoginServiceBeginBrokerLoginProcedure = "/warder.v1.BrokerLoginService/BeginBrokerLogin"
-	// BrokerLoginServiceFinishBrokerLoginProcedure is the fully-qualified name of the
-	// BrokerLoginService's FinishBrokerLogin RPC.
+	// BrokerLoginServiceFinishBrokerLoginProcedure is the procedure name of the BrokerLoginService's
+	// FinishBrokerLogin RPC.
 	BrokerLoginServiceFinishBrokerLoginProcedure = "/warder.v1.BrokerLoginService/FinishBrokerLogin"
-	// BrokerLoginServiceEndBrokerLoginProcedure is the fully-qualified name of the BrokerLoginService's
+	// BrokerLoginServiceEndBrokerLoginProcedure is the procedure name of the BrokerLoginService's
 	// EndBrokerLogin RPC.
 	BrokerLoginServiceEndBrokerLoginProcedure = "/warder.v1.BrokerLoginService/EndBrokerLogin"
-	// BrokerLoginServiceListBrokerLoginsProcedure is the fully-qualified name of the
-	// BrokerLoginService's ListBrokerLogins RPC.
+	// BrokerLoginServiceListBrokerLoginsProcedure is the procedure name of the BrokerLoginService's
+	// ListBrokerLogins RPC.
 	BrokerLoginServiceListBrokerLoginsProcedure = "/warder.v1.BrokerLoginService/ListBrokerLogins"
+)
+
+var (
+	brokerLoginServiceBeginBrokerLoginSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_brokerlogin_proto.Services().ByName("BrokerLoginService").Methods().ByName("BeginBrokerLogin"),
+			Procedure:  BrokerLoginServiceBeginBrokerLoginProcedure,
+		}
+	})
+	brokerLoginServiceFinishBrokerLoginSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_brokerlogin_proto.Services().ByName("BrokerLoginService").Methods().ByName("FinishBrokerLogin"),
+			Procedure:  BrokerLoginServiceFinishBrokerLoginProcedure,
+		}
+	})
+	brokerLoginServiceEndBrokerLoginSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_brokerlogin_proto.Services().ByName("BrokerLoginService").Methods().ByName("EndBrokerLogin"),
+			Procedure:        BrokerLoginServiceEndBrokerLoginProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	brokerLoginServiceListBrokerLoginsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_brokerlogin_proto.Services().ByName("BrokerLoginService").Methods().ByName("ListBrokerLogins"),
+			Procedure:        BrokerLoginServiceListBrokerLoginsProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
 )
 
 // BrokerLoginServiceClient is a client for the warder.v1.BrokerLoginService service.
@@ -62,88 +86,10 @@ type BrokerLoginServiceClient interface {
 	ListBrokerLogins(context.Context, *v1.ListBrokerLoginsRequest) (*v1.ListBrokerLoginsResponse, error)
 }
 
-// NewBrokerLoginServiceClient constructs a client for the warder.v1.BrokerLoginService service. By
-// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
-// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
-// connect.WithGRPC() or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewBrokerLoginServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) BrokerLoginServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	brokerLoginServiceMethods := v1.File_warder_v1_brokerlogin_proto.Services().ByName("BrokerLoginService").Methods()
-	return &brokerLoginServiceClient{
-		beginBrokerLogin: connect.NewClient[v1.BeginBrokerLoginRequest, v1.BeginBrokerLoginResponse](
-			httpClient,
-			baseURL+BrokerLoginServiceBeginBrokerLoginProcedure,
-			connect.WithSchema(brokerLoginServiceMethods.ByName("BeginBrokerLogin")),
-			connect.WithClientOptions(opts...),
-		),
-		finishBrokerLogin: connect.NewClient[v1.FinishBrokerLoginRequest, v1.FinishBrokerLoginResponse](
-			httpClient,
-			baseURL+BrokerLoginServiceFinishBrokerLoginProcedure,
-			connect.WithSchema(brokerLoginServiceMethods.ByName("FinishBrokerLogin")),
-			connect.WithClientOptions(opts...),
-		),
-		endBrokerLogin: connect.NewClient[v1.EndBrokerLoginRequest, v1.EndBrokerLoginResponse](
-			httpClient,
-			baseURL+BrokerLoginServiceEndBrokerLoginProcedure,
-			connect.WithSchema(brokerLoginServiceMethods.ByName("EndBrokerLogin")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		listBrokerLogins: connect.NewClient[v1.ListBrokerLoginsRequest, v1.ListBrokerLoginsResponse](
-			httpClient,
-			baseURL+BrokerLoginServiceListBrokerLoginsProcedure,
-			connect.WithSchema(brokerLoginServiceMethods.ByName("ListBrokerLogins")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// brokerLoginServiceClient implements BrokerLoginServiceClient.
-type brokerLoginServiceClient struct {
-	beginBrokerLogin  *connect.Client[v1.BeginBrokerLoginRequest, v1.BeginBrokerLoginResponse]
-	finishBrokerLogin *connect.Client[v1.FinishBrokerLoginRequest, v1.FinishBrokerLoginResponse]
-	endBrokerLogin    *connect.Client[v1.EndBrokerLoginRequest, v1.EndBrokerLoginResponse]
-	listBrokerLogins  *connect.Client[v1.ListBrokerLoginsRequest, v1.ListBrokerLoginsResponse]
-}
-
-// BeginBrokerLogin calls warder.v1.BrokerLoginService.BeginBrokerLogin.
-func (c *brokerLoginServiceClient) BeginBrokerLogin(ctx context.Context, req *v1.BeginBrokerLoginRequest) (*v1.BeginBrokerLoginResponse, error) {
-	response, err := c.beginBrokerLogin.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// FinishBrokerLogin calls warder.v1.BrokerLoginService.FinishBrokerLogin.
-func (c *brokerLoginServiceClient) FinishBrokerLogin(ctx context.Context, req *v1.FinishBrokerLoginRequest) (*v1.FinishBrokerLoginResponse, error) {
-	response, err := c.finishBrokerLogin.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// EndBrokerLogin calls warder.v1.BrokerLoginService.EndBrokerLogin.
-func (c *brokerLoginServiceClient) EndBrokerLogin(ctx context.Context, req *v1.EndBrokerLoginRequest) (*v1.EndBrokerLoginResponse, error) {
-	response, err := c.endBrokerLogin.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ListBrokerLogins calls warder.v1.BrokerLoginService.ListBrokerLogins.
-func (c *brokerLoginServiceClient) ListBrokerLogins(ctx context.Context, req *v1.ListBrokerLoginsRequest) (*v1.ListBrokerLoginsResponse, error) {
-	response, err := c.listBrokerLogins.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewBrokerLoginServiceClient constructs a client for the warder.v1.BrokerLoginService service.
+// Multiple service clients may share a single connect.Client.
+func NewBrokerLoginServiceClient(client *connect.Client) BrokerLoginServiceClient {
+	return &brokerLoginServiceClient{client: client}
 }
 
 // BrokerLoginServiceHandler is an implementation of the warder.v1.BrokerLoginService service.
@@ -159,70 +105,119 @@ type BrokerLoginServiceHandler interface {
 	ListBrokerLogins(context.Context, *v1.ListBrokerLoginsRequest) (*v1.ListBrokerLoginsResponse, error)
 }
 
-// NewBrokerLoginServiceHandler builds an HTTP handler from the service implementation. It returns
-// the path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewBrokerLoginServiceHandler(svc BrokerLoginServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	brokerLoginServiceMethods := v1.File_warder_v1_brokerlogin_proto.Services().ByName("BrokerLoginService").Methods()
-	brokerLoginServiceBeginBrokerLoginHandler := connect.NewUnaryHandlerSimple(
-		BrokerLoginServiceBeginBrokerLoginProcedure,
-		svc.BeginBrokerLogin,
-		connect.WithSchema(brokerLoginServiceMethods.ByName("BeginBrokerLogin")),
-		connect.WithHandlerOptions(opts...),
+// RegisterBrokerLoginServiceHandler registers svc as the warder.v1.BrokerLoginService
+// implementation on server.
+func RegisterBrokerLoginServiceHandler(server *connect.Server, svc BrokerLoginServiceHandler) {
+	adapter := brokerLoginServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: brokerLoginServiceBeginBrokerLoginSpec(), Handler: adapter.beginBrokerLogin},
+		connect.Method{Spec: brokerLoginServiceFinishBrokerLoginSpec(), Handler: adapter.finishBrokerLogin},
+		connect.Method{Spec: brokerLoginServiceEndBrokerLoginSpec(), Handler: adapter.endBrokerLogin},
+		connect.Method{Spec: brokerLoginServiceListBrokerLoginsSpec(), Handler: adapter.listBrokerLogins},
 	)
-	brokerLoginServiceFinishBrokerLoginHandler := connect.NewUnaryHandlerSimple(
-		BrokerLoginServiceFinishBrokerLoginProcedure,
-		svc.FinishBrokerLogin,
-		connect.WithSchema(brokerLoginServiceMethods.ByName("FinishBrokerLogin")),
-		connect.WithHandlerOptions(opts...),
-	)
-	brokerLoginServiceEndBrokerLoginHandler := connect.NewUnaryHandlerSimple(
-		BrokerLoginServiceEndBrokerLoginProcedure,
-		svc.EndBrokerLogin,
-		connect.WithSchema(brokerLoginServiceMethods.ByName("EndBrokerLogin")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	brokerLoginServiceListBrokerLoginsHandler := connect.NewUnaryHandlerSimple(
-		BrokerLoginServiceListBrokerLoginsProcedure,
-		svc.ListBrokerLogins,
-		connect.WithSchema(brokerLoginServiceMethods.ByName("ListBrokerLogins")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.BrokerLoginService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case BrokerLoginServiceBeginBrokerLoginProcedure:
-			brokerLoginServiceBeginBrokerLoginHandler.ServeHTTP(w, r)
-		case BrokerLoginServiceFinishBrokerLoginProcedure:
-			brokerLoginServiceFinishBrokerLoginHandler.ServeHTTP(w, r)
-		case BrokerLoginServiceEndBrokerLoginProcedure:
-			brokerLoginServiceEndBrokerLoginHandler.ServeHTTP(w, r)
-		case BrokerLoginServiceListBrokerLoginsProcedure:
-			brokerLoginServiceListBrokerLoginsHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedBrokerLoginServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedBrokerLoginServiceHandler struct{}
 
 func (UnimplementedBrokerLoginServiceHandler) BeginBrokerLogin(context.Context, *v1.BeginBrokerLoginRequest) (*v1.BeginBrokerLoginResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.BrokerLoginService.BeginBrokerLogin is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.BrokerLoginService.BeginBrokerLogin is not implemented")
 }
 
 func (UnimplementedBrokerLoginServiceHandler) FinishBrokerLogin(context.Context, *v1.FinishBrokerLoginRequest) (*v1.FinishBrokerLoginResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.BrokerLoginService.FinishBrokerLogin is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.BrokerLoginService.FinishBrokerLogin is not implemented")
 }
 
 func (UnimplementedBrokerLoginServiceHandler) EndBrokerLogin(context.Context, *v1.EndBrokerLoginRequest) (*v1.EndBrokerLoginResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.BrokerLoginService.EndBrokerLogin is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.BrokerLoginService.EndBrokerLogin is not implemented")
 }
 
 func (UnimplementedBrokerLoginServiceHandler) ListBrokerLogins(context.Context, *v1.ListBrokerLoginsRequest) (*v1.ListBrokerLoginsResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.BrokerLoginService.ListBrokerLogins is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.BrokerLoginService.ListBrokerLogins is not implemented")
+}
+
+type brokerLoginServiceClient struct {
+	client *connect.Client
+}
+
+func (c *brokerLoginServiceClient) BeginBrokerLogin(ctx context.Context, req *v1.BeginBrokerLoginRequest) (*v1.BeginBrokerLoginResponse, error) {
+	var res v1.BeginBrokerLoginResponse
+	if err := c.client.CallUnary(ctx, brokerLoginServiceBeginBrokerLoginSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *brokerLoginServiceClient) FinishBrokerLogin(ctx context.Context, req *v1.FinishBrokerLoginRequest) (*v1.FinishBrokerLoginResponse, error) {
+	var res v1.FinishBrokerLoginResponse
+	if err := c.client.CallUnary(ctx, brokerLoginServiceFinishBrokerLoginSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *brokerLoginServiceClient) EndBrokerLogin(ctx context.Context, req *v1.EndBrokerLoginRequest) (*v1.EndBrokerLoginResponse, error) {
+	var res v1.EndBrokerLoginResponse
+	if err := c.client.CallUnary(ctx, brokerLoginServiceEndBrokerLoginSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *brokerLoginServiceClient) ListBrokerLogins(ctx context.Context, req *v1.ListBrokerLoginsRequest) (*v1.ListBrokerLoginsResponse, error) {
+	var res v1.ListBrokerLoginsResponse
+	if err := c.client.CallUnary(ctx, brokerLoginServiceListBrokerLoginsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type brokerLoginServiceHandler struct{ svc BrokerLoginServiceHandler }
+
+func (h brokerLoginServiceHandler) beginBrokerLogin(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.BeginBrokerLoginRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.BeginBrokerLogin(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h brokerLoginServiceHandler) finishBrokerLogin(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.FinishBrokerLoginRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.FinishBrokerLogin(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h brokerLoginServiceHandler) endBrokerLogin(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.EndBrokerLoginRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.EndBrokerLogin(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h brokerLoginServiceHandler) listBrokerLogins(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListBrokerLoginsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListBrokerLogins(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

@@ -7,37 +7,38 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// ChangeServiceName is the fully-qualified name of the ChangeService service.
 	ChangeServiceName = "warder.v1.ChangeService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// ChangeServiceCheckChangeProcedure is the fully-qualified name of the ChangeService's CheckChange
-	// RPC.
+	// ChangeServiceCheckChangeProcedure is the procedure name of the ChangeService's CheckChange RPC.
 	ChangeServiceCheckChangeProcedure = "/warder.v1.ChangeService/CheckChange"
+)
+
+var (
+	changeServiceCheckChangeSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_change_proto.Services().ByName("ChangeService").Methods().ByName("CheckChange"),
+			Procedure:        ChangeServiceCheckChangeProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
 )
 
 // ChangeServiceClient is a client for the warder.v1.ChangeService service.
@@ -47,39 +48,10 @@ type ChangeServiceClient interface {
 	CheckChange(context.Context, *v1.CheckChangeRequest) (*v1.CheckChangeResponse, error)
 }
 
-// NewChangeServiceClient constructs a client for the warder.v1.ChangeService service. By default,
-// it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and
-// sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC()
-// or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewChangeServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) ChangeServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	changeServiceMethods := v1.File_warder_v1_change_proto.Services().ByName("ChangeService").Methods()
-	return &changeServiceClient{
-		checkChange: connect.NewClient[v1.CheckChangeRequest, v1.CheckChangeResponse](
-			httpClient,
-			baseURL+ChangeServiceCheckChangeProcedure,
-			connect.WithSchema(changeServiceMethods.ByName("CheckChange")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// changeServiceClient implements ChangeServiceClient.
-type changeServiceClient struct {
-	checkChange *connect.Client[v1.CheckChangeRequest, v1.CheckChangeResponse]
-}
-
-// CheckChange calls warder.v1.ChangeService.CheckChange.
-func (c *changeServiceClient) CheckChange(ctx context.Context, req *v1.CheckChangeRequest) (*v1.CheckChangeResponse, error) {
-	response, err := c.checkChange.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewChangeServiceClient constructs a client for the warder.v1.ChangeService service. Multiple
+// service clients may share a single connect.Client.
+func NewChangeServiceClient(client *connect.Client) ChangeServiceClient {
+	return &changeServiceClient{client: client}
 }
 
 // ChangeServiceHandler is an implementation of the warder.v1.ChangeService service.
@@ -89,33 +61,44 @@ type ChangeServiceHandler interface {
 	CheckChange(context.Context, *v1.CheckChangeRequest) (*v1.CheckChangeResponse, error)
 }
 
-// NewChangeServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewChangeServiceHandler(svc ChangeServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	changeServiceMethods := v1.File_warder_v1_change_proto.Services().ByName("ChangeService").Methods()
-	changeServiceCheckChangeHandler := connect.NewUnaryHandlerSimple(
-		ChangeServiceCheckChangeProcedure,
-		svc.CheckChange,
-		connect.WithSchema(changeServiceMethods.ByName("CheckChange")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
+// RegisterChangeServiceHandler registers svc as the warder.v1.ChangeService implementation on
+// server.
+func RegisterChangeServiceHandler(server *connect.Server, svc ChangeServiceHandler) {
+	adapter := changeServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: changeServiceCheckChangeSpec(), Handler: adapter.checkChange},
 	)
-	return "/warder.v1.ChangeService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case ChangeServiceCheckChangeProcedure:
-			changeServiceCheckChangeHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedChangeServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedChangeServiceHandler struct{}
 
 func (UnimplementedChangeServiceHandler) CheckChange(context.Context, *v1.CheckChangeRequest) (*v1.CheckChangeResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ChangeService.CheckChange is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.ChangeService.CheckChange is not implemented")
+}
+
+type changeServiceClient struct {
+	client *connect.Client
+}
+
+func (c *changeServiceClient) CheckChange(ctx context.Context, req *v1.CheckChangeRequest) (*v1.CheckChangeResponse, error) {
+	var res v1.CheckChangeResponse
+	if err := c.client.CallUnary(ctx, changeServiceCheckChangeSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type changeServiceHandler struct{ svc ChangeServiceHandler }
+
+func (h changeServiceHandler) checkChange(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CheckChangeRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.CheckChange(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

@@ -7,37 +7,38 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// CloseServiceName is the fully-qualified name of the CloseService service.
 	CloseServiceName = "warder.v1.CloseService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// CloseServiceClosePositionsProcedure is the fully-qualified name of the CloseService's
-	// ClosePositions RPC.
+	// CloseServiceClosePositionsProcedure is the procedure name of the CloseService's ClosePositions
+	// RPC.
 	CloseServiceClosePositionsProcedure = "/warder.v1.CloseService/ClosePositions"
+)
+
+var (
+	closeServiceClosePositionsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_close_proto.Services().ByName("CloseService").Methods().ByName("ClosePositions"),
+			Procedure:  CloseServiceClosePositionsProcedure,
+		}
+	})
 )
 
 // CloseServiceClient is a client for the warder.v1.CloseService service.
@@ -47,38 +48,10 @@ type CloseServiceClient interface {
 	ClosePositions(context.Context, *v1.ClosePositionsRequest) (*v1.ClosePositionsResponse, error)
 }
 
-// NewCloseServiceClient constructs a client for the warder.v1.CloseService service. By default, it
-// uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and sends
-// uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC() or
-// connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewCloseServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) CloseServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	closeServiceMethods := v1.File_warder_v1_close_proto.Services().ByName("CloseService").Methods()
-	return &closeServiceClient{
-		closePositions: connect.NewClient[v1.ClosePositionsRequest, v1.ClosePositionsResponse](
-			httpClient,
-			baseURL+CloseServiceClosePositionsProcedure,
-			connect.WithSchema(closeServiceMethods.ByName("ClosePositions")),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// closeServiceClient implements CloseServiceClient.
-type closeServiceClient struct {
-	closePositions *connect.Client[v1.ClosePositionsRequest, v1.ClosePositionsResponse]
-}
-
-// ClosePositions calls warder.v1.CloseService.ClosePositions.
-func (c *closeServiceClient) ClosePositions(ctx context.Context, req *v1.ClosePositionsRequest) (*v1.ClosePositionsResponse, error) {
-	response, err := c.closePositions.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewCloseServiceClient constructs a client for the warder.v1.CloseService service. Multiple
+// service clients may share a single connect.Client.
+func NewCloseServiceClient(client *connect.Client) CloseServiceClient {
+	return &closeServiceClient{client: client}
 }
 
 // CloseServiceHandler is an implementation of the warder.v1.CloseService service.
@@ -88,32 +61,43 @@ type CloseServiceHandler interface {
 	ClosePositions(context.Context, *v1.ClosePositionsRequest) (*v1.ClosePositionsResponse, error)
 }
 
-// NewCloseServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewCloseServiceHandler(svc CloseServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	closeServiceMethods := v1.File_warder_v1_close_proto.Services().ByName("CloseService").Methods()
-	closeServiceClosePositionsHandler := connect.NewUnaryHandlerSimple(
-		CloseServiceClosePositionsProcedure,
-		svc.ClosePositions,
-		connect.WithSchema(closeServiceMethods.ByName("ClosePositions")),
-		connect.WithHandlerOptions(opts...),
+// RegisterCloseServiceHandler registers svc as the warder.v1.CloseService implementation on server.
+func RegisterCloseServiceHandler(server *connect.Server, svc CloseServiceHandler) {
+	adapter := closeServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: closeServiceClosePositionsSpec(), Handler: adapter.closePositions},
 	)
-	return "/warder.v1.CloseService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case CloseServiceClosePositionsProcedure:
-			closeServiceClosePositionsHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedCloseServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedCloseServiceHandler struct{}
 
 func (UnimplementedCloseServiceHandler) ClosePositions(context.Context, *v1.ClosePositionsRequest) (*v1.ClosePositionsResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.CloseService.ClosePositions is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.CloseService.ClosePositions is not implemented")
+}
+
+type closeServiceClient struct {
+	client *connect.Client
+}
+
+func (c *closeServiceClient) ClosePositions(ctx context.Context, req *v1.ClosePositionsRequest) (*v1.ClosePositionsResponse, error) {
+	var res v1.ClosePositionsResponse
+	if err := c.client.CallUnary(ctx, closeServiceClosePositionsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type closeServiceHandler struct{ svc CloseServiceHandler }
+
+func (h closeServiceHandler) closePositions(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ClosePositionsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ClosePositions(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

@@ -7,63 +7,124 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// ClusterServiceName is the fully-qualified name of the ClusterService service.
 	ClusterServiceName = "warder.v1.ClusterService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// ClusterServiceListMembersProcedure is the fully-qualified name of the ClusterService's
-	// ListMembers RPC.
+	// ClusterServiceListMembersProcedure is the procedure name of the ClusterService's ListMembers RPC.
 	ClusterServiceListMembersProcedure = "/warder.v1.ClusterService/ListMembers"
-	// ClusterServiceCreateJoinTokenProcedure is the fully-qualified name of the ClusterService's
+	// ClusterServiceCreateJoinTokenProcedure is the procedure name of the ClusterService's
 	// CreateJoinToken RPC.
 	ClusterServiceCreateJoinTokenProcedure = "/warder.v1.ClusterService/CreateJoinToken"
-	// ClusterServiceJoinClusterProcedure is the fully-qualified name of the ClusterService's
-	// JoinCluster RPC.
+	// ClusterServiceJoinClusterProcedure is the procedure name of the ClusterService's JoinCluster RPC.
 	ClusterServiceJoinClusterProcedure = "/warder.v1.ClusterService/JoinCluster"
-	// ClusterServiceRemoveMemberProcedure is the fully-qualified name of the ClusterService's
-	// RemoveMember RPC.
+	// ClusterServiceRemoveMemberProcedure is the procedure name of the ClusterService's RemoveMember
+	// RPC.
 	ClusterServiceRemoveMemberProcedure = "/warder.v1.ClusterService/RemoveMember"
-	// ClusterServiceStepDownProcedure is the fully-qualified name of the ClusterService's StepDown RPC.
+	// ClusterServiceStepDownProcedure is the procedure name of the ClusterService's StepDown RPC.
 	ClusterServiceStepDownProcedure = "/warder.v1.ClusterService/StepDown"
-	// ClusterServiceRotateRootProcedure is the fully-qualified name of the ClusterService's RotateRoot
-	// RPC.
+	// ClusterServiceRotateRootProcedure is the procedure name of the ClusterService's RotateRoot RPC.
 	ClusterServiceRotateRootProcedure = "/warder.v1.ClusterService/RotateRoot"
-	// ClusterServiceRotateDataProcedure is the fully-qualified name of the ClusterService's RotateData
-	// RPC.
+	// ClusterServiceRotateDataProcedure is the procedure name of the ClusterService's RotateData RPC.
 	ClusterServiceRotateDataProcedure = "/warder.v1.ClusterService/RotateData"
-	// ClusterServiceRotateAuthorityProcedure is the fully-qualified name of the ClusterService's
+	// ClusterServiceRotateAuthorityProcedure is the procedure name of the ClusterService's
 	// RotateAuthority RPC.
 	ClusterServiceRotateAuthorityProcedure = "/warder.v1.ClusterService/RotateAuthority"
-	// ClusterServiceDropOldAuthorityProcedure is the fully-qualified name of the ClusterService's
+	// ClusterServiceDropOldAuthorityProcedure is the procedure name of the ClusterService's
 	// DropOldAuthority RPC.
 	ClusterServiceDropOldAuthorityProcedure = "/warder.v1.ClusterService/DropOldAuthority"
-	// ClusterServiceGetRotationProcedure is the fully-qualified name of the ClusterService's
-	// GetRotation RPC.
+	// ClusterServiceGetRotationProcedure is the procedure name of the ClusterService's GetRotation RPC.
 	ClusterServiceGetRotationProcedure = "/warder.v1.ClusterService/GetRotation"
+)
+
+var (
+	clusterServiceListMembersSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_cluster_proto.Services().ByName("ClusterService").Methods().ByName("ListMembers"),
+			Procedure:        ClusterServiceListMembersProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	clusterServiceCreateJoinTokenSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_cluster_proto.Services().ByName("ClusterService").Methods().ByName("CreateJoinToken"),
+			Procedure:  ClusterServiceCreateJoinTokenProcedure,
+		}
+	})
+	clusterServiceJoinClusterSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_cluster_proto.Services().ByName("ClusterService").Methods().ByName("JoinCluster"),
+			Procedure:  ClusterServiceJoinClusterProcedure,
+		}
+	})
+	clusterServiceRemoveMemberSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_cluster_proto.Services().ByName("ClusterService").Methods().ByName("RemoveMember"),
+			Procedure:  ClusterServiceRemoveMemberProcedure,
+		}
+	})
+	clusterServiceStepDownSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_cluster_proto.Services().ByName("ClusterService").Methods().ByName("StepDown"),
+			Procedure:  ClusterServiceStepDownProcedure,
+		}
+	})
+	clusterServiceRotateRootSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_cluster_proto.Services().ByName("ClusterService").Methods().ByName("RotateRoot"),
+			Procedure:  ClusterServiceRotateRootProcedure,
+		}
+	})
+	clusterServiceRotateDataSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_cluster_proto.Services().ByName("ClusterService").Methods().ByName("RotateData"),
+			Procedure:  ClusterServiceRotateDataProcedure,
+		}
+	})
+	clusterServiceRotateAuthoritySpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_cluster_proto.Services().ByName("ClusterService").Methods().ByName("RotateAuthority"),
+			Procedure:  ClusterServiceRotateAuthorityProcedure,
+		}
+	})
+	clusterServiceDropOldAuthoritySpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_cluster_proto.Services().ByName("ClusterService").Methods().ByName("DropOldAuthority"),
+			Procedure:  ClusterServiceDropOldAuthorityProcedure,
+		}
+	})
+	clusterServiceGetRotationSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_cluster_proto.Services().ByName("ClusterService").Methods().ByName("GetRotation"),
+			Procedure:        ClusterServiceGetRotationProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
 )
 
 // ClusterServiceClient is a client for the warder.v1.ClusterService service.
@@ -91,184 +152,10 @@ type ClusterServiceClient interface {
 	GetRotation(context.Context, *v1.GetRotationRequest) (*v1.GetRotationResponse, error)
 }
 
-// NewClusterServiceClient constructs a client for the warder.v1.ClusterService service. By default,
-// it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and
-// sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC()
-// or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewClusterServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) ClusterServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	clusterServiceMethods := v1.File_warder_v1_cluster_proto.Services().ByName("ClusterService").Methods()
-	return &clusterServiceClient{
-		listMembers: connect.NewClient[v1.ListMembersRequest, v1.ListMembersResponse](
-			httpClient,
-			baseURL+ClusterServiceListMembersProcedure,
-			connect.WithSchema(clusterServiceMethods.ByName("ListMembers")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		createJoinToken: connect.NewClient[v1.CreateJoinTokenRequest, v1.CreateJoinTokenResponse](
-			httpClient,
-			baseURL+ClusterServiceCreateJoinTokenProcedure,
-			connect.WithSchema(clusterServiceMethods.ByName("CreateJoinToken")),
-			connect.WithClientOptions(opts...),
-		),
-		joinCluster: connect.NewClient[v1.JoinClusterRequest, v1.JoinClusterResponse](
-			httpClient,
-			baseURL+ClusterServiceJoinClusterProcedure,
-			connect.WithSchema(clusterServiceMethods.ByName("JoinCluster")),
-			connect.WithClientOptions(opts...),
-		),
-		removeMember: connect.NewClient[v1.RemoveMemberRequest, v1.RemoveMemberResponse](
-			httpClient,
-			baseURL+ClusterServiceRemoveMemberProcedure,
-			connect.WithSchema(clusterServiceMethods.ByName("RemoveMember")),
-			connect.WithClientOptions(opts...),
-		),
-		stepDown: connect.NewClient[v1.StepDownRequest, v1.StepDownResponse](
-			httpClient,
-			baseURL+ClusterServiceStepDownProcedure,
-			connect.WithSchema(clusterServiceMethods.ByName("StepDown")),
-			connect.WithClientOptions(opts...),
-		),
-		rotateRoot: connect.NewClient[v1.RotateRootRequest, v1.RotateRootResponse](
-			httpClient,
-			baseURL+ClusterServiceRotateRootProcedure,
-			connect.WithSchema(clusterServiceMethods.ByName("RotateRoot")),
-			connect.WithClientOptions(opts...),
-		),
-		rotateData: connect.NewClient[v1.RotateDataRequest, v1.RotateDataResponse](
-			httpClient,
-			baseURL+ClusterServiceRotateDataProcedure,
-			connect.WithSchema(clusterServiceMethods.ByName("RotateData")),
-			connect.WithClientOptions(opts...),
-		),
-		rotateAuthority: connect.NewClient[v1.RotateAuthorityRequest, v1.RotateAuthorityResponse](
-			httpClient,
-			baseURL+ClusterServiceRotateAuthorityProcedure,
-			connect.WithSchema(clusterServiceMethods.ByName("RotateAuthority")),
-			connect.WithClientOptions(opts...),
-		),
-		dropOldAuthority: connect.NewClient[v1.DropOldAuthorityRequest, v1.DropOldAuthorityResponse](
-			httpClient,
-			baseURL+ClusterServiceDropOldAuthorityProcedure,
-			connect.WithSchema(clusterServiceMethods.ByName("DropOldAuthority")),
-			connect.WithClientOptions(opts...),
-		),
-		getRotation: connect.NewClient[v1.GetRotationRequest, v1.GetRotationResponse](
-			httpClient,
-			baseURL+ClusterServiceGetRotationProcedure,
-			connect.WithSchema(clusterServiceMethods.ByName("GetRotation")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// clusterServiceClient implements ClusterServiceClient.
-type clusterServiceClient struct {
-	listMembers      *connect.Client[v1.ListMembersRequest, v1.ListMembersResponse]
-	createJoinToken  *connect.Client[v1.CreateJoinTokenRequest, v1.CreateJoinTokenResponse]
-	joinCluster      *connect.Client[v1.JoinClusterRequest, v1.JoinClusterResponse]
-	removeMember     *connect.Client[v1.RemoveMemberRequest, v1.RemoveMemberResponse]
-	stepDown         *connect.Client[v1.StepDownRequest, v1.StepDownResponse]
-	rotateRoot       *connect.Client[v1.RotateRootRequest, v1.RotateRootResponse]
-	rotateData       *connect.Client[v1.RotateDataRequest, v1.RotateDataResponse]
-	rotateAuthority  *connect.Client[v1.RotateAuthorityRequest, v1.RotateAuthorityResponse]
-	dropOldAuthority *connect.Client[v1.DropOldAuthorityRequest, v1.DropOldAuthorityResponse]
-	getRotation      *connect.Client[v1.GetRotationRequest, v1.GetRotationResponse]
-}
-
-// ListMembers calls warder.v1.ClusterService.ListMembers.
-func (c *clusterServiceClient) ListMembers(ctx context.Context, req *v1.ListMembersRequest) (*v1.ListMembersResponse, error) {
-	response, err := c.listMembers.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// CreateJoinToken calls warder.v1.ClusterService.CreateJoinToken.
-func (c *clusterServiceClient) CreateJoinToken(ctx context.Context, req *v1.CreateJoinTokenRequest) (*v1.CreateJoinTokenResponse, error) {
-	response, err := c.createJoinToken.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// JoinCluster calls warder.v1.ClusterService.JoinCluster.
-func (c *clusterServiceClient) JoinCluster(ctx context.Context, req *v1.JoinClusterRequest) (*v1.JoinClusterResponse, error) {
-	response, err := c.joinCluster.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// RemoveMember calls warder.v1.ClusterService.RemoveMember.
-func (c *clusterServiceClient) RemoveMember(ctx context.Context, req *v1.RemoveMemberRequest) (*v1.RemoveMemberResponse, error) {
-	response, err := c.removeMember.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// StepDown calls warder.v1.ClusterService.StepDown.
-func (c *clusterServiceClient) StepDown(ctx context.Context, req *v1.StepDownRequest) (*v1.StepDownResponse, error) {
-	response, err := c.stepDown.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// RotateRoot calls warder.v1.ClusterService.RotateRoot.
-func (c *clusterServiceClient) RotateRoot(ctx context.Context, req *v1.RotateRootRequest) (*v1.RotateRootResponse, error) {
-	response, err := c.rotateRoot.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// RotateData calls warder.v1.ClusterService.RotateData.
-func (c *clusterServiceClient) RotateData(ctx context.Context, req *v1.RotateDataRequest) (*v1.RotateDataResponse, error) {
-	response, err := c.rotateData.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// RotateAuthority calls warder.v1.ClusterService.RotateAuthority.
-func (c *clusterServiceClient) RotateAuthority(ctx context.Context, req *v1.RotateAuthorityRequest) (*v1.RotateAuthorityResponse, error) {
-	response, err := c.rotateAuthority.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// DropOldAuthority calls warder.v1.ClusterService.DropOldAuthority.
-func (c *clusterServiceClient) DropOldAuthority(ctx context.Context, req *v1.DropOldAuthorityRequest) (*v1.DropOldAuthorityResponse, error) {
-	response, err := c.dropOldAuthority.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// GetRotation calls warder.v1.ClusterService.GetRotation.
-func (c *clusterServiceClient) GetRotation(ctx context.Context, req *v1.GetRotationRequest) (*v1.GetRotationResponse, error) {
-	response, err := c.getRotation.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewClusterServiceClient constructs a client for the warder.v1.ClusterService service. Multiple
+// service clients may share a single connect.Client.
+func NewClusterServiceClient(client *connect.Client) ClusterServiceClient {
+	return &clusterServiceClient{client: client}
 }
 
 // ClusterServiceHandler is an implementation of the warder.v1.ClusterService service.
@@ -296,142 +183,269 @@ type ClusterServiceHandler interface {
 	GetRotation(context.Context, *v1.GetRotationRequest) (*v1.GetRotationResponse, error)
 }
 
-// NewClusterServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewClusterServiceHandler(svc ClusterServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	clusterServiceMethods := v1.File_warder_v1_cluster_proto.Services().ByName("ClusterService").Methods()
-	clusterServiceListMembersHandler := connect.NewUnaryHandlerSimple(
-		ClusterServiceListMembersProcedure,
-		svc.ListMembers,
-		connect.WithSchema(clusterServiceMethods.ByName("ListMembers")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
+// RegisterClusterServiceHandler registers svc as the warder.v1.ClusterService implementation on
+// server.
+func RegisterClusterServiceHandler(server *connect.Server, svc ClusterServiceHandler) {
+	adapter := clusterServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: clusterServiceListMembersSpec(), Handler: adapter.listMembers},
+		connect.Method{Spec: clusterServiceCreateJoinTokenSpec(), Handler: adapter.createJoinToken},
+		connect.Method{Spec: clusterServiceJoinClusterSpec(), Handler: adapter.joinCluster},
+		connect.Method{Spec: clusterServiceRemoveMemberSpec(), Handler: adapter.removeMember},
+		connect.Method{Spec: clusterServiceStepDownSpec(), Handler: adapter.stepDown},
+		connect.Method{Spec: clusterServiceRotateRootSpec(), Handler: adapter.rotateRoot},
+		connect.Method{Spec: clusterServiceRotateDataSpec(), Handler: adapter.rotateData},
+		connect.Method{Spec: clusterServiceRotateAuthoritySpec(), Handler: adapter.rotateAuthority},
+		connect.Method{Spec: clusterServiceDropOldAuthoritySpec(), Handler: adapter.dropOldAuthority},
+		connect.Method{Spec: clusterServiceGetRotationSpec(), Handler: adapter.getRotation},
 	)
-	clusterServiceCreateJoinTokenHandler := connect.NewUnaryHandlerSimple(
-		ClusterServiceCreateJoinTokenProcedure,
-		svc.CreateJoinToken,
-		connect.WithSchema(clusterServiceMethods.ByName("CreateJoinToken")),
-		connect.WithHandlerOptions(opts...),
-	)
-	clusterServiceJoinClusterHandler := connect.NewUnaryHandlerSimple(
-		ClusterServiceJoinClusterProcedure,
-		svc.JoinCluster,
-		connect.WithSchema(clusterServiceMethods.ByName("JoinCluster")),
-		connect.WithHandlerOptions(opts...),
-	)
-	clusterServiceRemoveMemberHandler := connect.NewUnaryHandlerSimple(
-		ClusterServiceRemoveMemberProcedure,
-		svc.RemoveMember,
-		connect.WithSchema(clusterServiceMethods.ByName("RemoveMember")),
-		connect.WithHandlerOptions(opts...),
-	)
-	clusterServiceStepDownHandler := connect.NewUnaryHandlerSimple(
-		ClusterServiceStepDownProcedure,
-		svc.StepDown,
-		connect.WithSchema(clusterServiceMethods.ByName("StepDown")),
-		connect.WithHandlerOptions(opts...),
-	)
-	clusterServiceRotateRootHandler := connect.NewUnaryHandlerSimple(
-		ClusterServiceRotateRootProcedure,
-		svc.RotateRoot,
-		connect.WithSchema(clusterServiceMethods.ByName("RotateRoot")),
-		connect.WithHandlerOptions(opts...),
-	)
-	clusterServiceRotateDataHandler := connect.NewUnaryHandlerSimple(
-		ClusterServiceRotateDataProcedure,
-		svc.RotateData,
-		connect.WithSchema(clusterServiceMethods.ByName("RotateData")),
-		connect.WithHandlerOptions(opts...),
-	)
-	clusterServiceRotateAuthorityHandler := connect.NewUnaryHandlerSimple(
-		ClusterServiceRotateAuthorityProcedure,
-		svc.RotateAuthority,
-		connect.WithSchema(clusterServiceMethods.ByName("RotateAuthority")),
-		connect.WithHandlerOptions(opts...),
-	)
-	clusterServiceDropOldAuthorityHandler := connect.NewUnaryHandlerSimple(
-		ClusterServiceDropOldAuthorityProcedure,
-		svc.DropOldAuthority,
-		connect.WithSchema(clusterServiceMethods.ByName("DropOldAuthority")),
-		connect.WithHandlerOptions(opts...),
-	)
-	clusterServiceGetRotationHandler := connect.NewUnaryHandlerSimple(
-		ClusterServiceGetRotationProcedure,
-		svc.GetRotation,
-		connect.WithSchema(clusterServiceMethods.ByName("GetRotation")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.ClusterService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case ClusterServiceListMembersProcedure:
-			clusterServiceListMembersHandler.ServeHTTP(w, r)
-		case ClusterServiceCreateJoinTokenProcedure:
-			clusterServiceCreateJoinTokenHandler.ServeHTTP(w, r)
-		case ClusterServiceJoinClusterProcedure:
-			clusterServiceJoinClusterHandler.ServeHTTP(w, r)
-		case ClusterServiceRemoveMemberProcedure:
-			clusterServiceRemoveMemberHandler.ServeHTTP(w, r)
-		case ClusterServiceStepDownProcedure:
-			clusterServiceStepDownHandler.ServeHTTP(w, r)
-		case ClusterServiceRotateRootProcedure:
-			clusterServiceRotateRootHandler.ServeHTTP(w, r)
-		case ClusterServiceRotateDataProcedure:
-			clusterServiceRotateDataHandler.ServeHTTP(w, r)
-		case ClusterServiceRotateAuthorityProcedure:
-			clusterServiceRotateAuthorityHandler.ServeHTTP(w, r)
-		case ClusterServiceDropOldAuthorityProcedure:
-			clusterServiceDropOldAuthorityHandler.ServeHTTP(w, r)
-		case ClusterServiceGetRotationProcedure:
-			clusterServiceGetRotationHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedClusterServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedClusterServiceHandler struct{}
 
 func (UnimplementedClusterServiceHandler) ListMembers(context.Context, *v1.ListMembersRequest) (*v1.ListMembersResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ClusterService.ListMembers is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.ClusterService.ListMembers is not implemented")
 }
 
 func (UnimplementedClusterServiceHandler) CreateJoinToken(context.Context, *v1.CreateJoinTokenRequest) (*v1.CreateJoinTokenResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ClusterService.CreateJoinToken is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.ClusterService.CreateJoinToken is not implemented")
 }
 
 func (UnimplementedClusterServiceHandler) JoinCluster(context.Context, *v1.JoinClusterRequest) (*v1.JoinClusterResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ClusterService.JoinCluster is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.ClusterService.JoinCluster is not implemented")
 }
 
 func (UnimplementedClusterServiceHandler) RemoveMember(context.Context, *v1.RemoveMemberRequest) (*v1.RemoveMemberResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ClusterService.RemoveMember is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.ClusterService.RemoveMember is not implemented")
 }
 
 func (UnimplementedClusterServiceHandler) StepDown(context.Context, *v1.StepDownRequest) (*v1.StepDownResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ClusterService.StepDown is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.ClusterService.StepDown is not implemented")
 }
 
 func (UnimplementedClusterServiceHandler) RotateRoot(context.Context, *v1.RotateRootRequest) (*v1.RotateRootResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ClusterService.RotateRoot is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.ClusterService.RotateRoot is not implemented")
 }
 
 func (UnimplementedClusterServiceHandler) RotateData(context.Context, *v1.RotateDataRequest) (*v1.RotateDataResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ClusterService.RotateData is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.ClusterService.RotateData is not implemented")
 }
 
 func (UnimplementedClusterServiceHandler) RotateAuthority(context.Context, *v1.RotateAuthorityRequest) (*v1.RotateAuthorityResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ClusterService.RotateAuthority is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.ClusterService.RotateAuthority is not implemented")
 }
 
 func (UnimplementedClusterServiceHandler) DropOldAuthority(context.Context, *v1.DropOldAuthorityRequest) (*v1.DropOldAuthorityResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ClusterService.DropOldAuthority is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.ClusterService.DropOldAuthority is not implemented")
 }
 
 func (UnimplementedClusterServiceHandler) GetRotation(context.Context, *v1.GetRotationRequest) (*v1.GetRotationResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ClusterService.GetRotation is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.ClusterService.GetRotation is not implemented")
+}
+
+type clusterServiceClient struct {
+	client *connect.Client
+}
+
+func (c *clusterServiceClient) ListMembers(ctx context.Context, req *v1.ListMembersRequest) (*v1.ListMembersResponse, error) {
+	var res v1.ListMembersResponse
+	if err := c.client.CallUnary(ctx, clusterServiceListMembersSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *clusterServiceClient) CreateJoinToken(ctx context.Context, req *v1.CreateJoinTokenRequest) (*v1.CreateJoinTokenResponse, error) {
+	var res v1.CreateJoinTokenResponse
+	if err := c.client.CallUnary(ctx, clusterServiceCreateJoinTokenSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *clusterServiceClient) JoinCluster(ctx context.Context, req *v1.JoinClusterRequest) (*v1.JoinClusterResponse, error) {
+	var res v1.JoinClusterResponse
+	if err := c.client.CallUnary(ctx, clusterServiceJoinClusterSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *clusterServiceClient) RemoveMember(ctx context.Context, req *v1.RemoveMemberRequest) (*v1.RemoveMemberResponse, error) {
+	var res v1.RemoveMemberResponse
+	if err := c.client.CallUnary(ctx, clusterServiceRemoveMemberSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *clusterServiceClient) StepDown(ctx context.Context, req *v1.StepDownRequest) (*v1.StepDownResponse, error) {
+	var res v1.StepDownResponse
+	if err := c.client.CallUnary(ctx, clusterServiceStepDownSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *clusterServiceClient) RotateRoot(ctx context.Context, req *v1.RotateRootRequest) (*v1.RotateRootResponse, error) {
+	var res v1.RotateRootResponse
+	if err := c.client.CallUnary(ctx, clusterServiceRotateRootSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *clusterServiceClient) RotateData(ctx context.Context, req *v1.RotateDataRequest) (*v1.RotateDataResponse, error) {
+	var res v1.RotateDataResponse
+	if err := c.client.CallUnary(ctx, clusterServiceRotateDataSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *clusterServiceClient) RotateAuthority(ctx context.Context, req *v1.RotateAuthorityRequest) (*v1.RotateAuthorityResponse, error) {
+	var res v1.RotateAuthorityResponse
+	if err := c.client.CallUnary(ctx, clusterServiceRotateAuthoritySpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *clusterServiceClient) DropOldAuthority(ctx context.Context, req *v1.DropOldAuthorityRequest) (*v1.DropOldAuthorityResponse, error) {
+	var res v1.DropOldAuthorityResponse
+	if err := c.client.CallUnary(ctx, clusterServiceDropOldAuthoritySpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *clusterServiceClient) GetRotation(ctx context.Context, req *v1.GetRotationRequest) (*v1.GetRotationResponse, error) {
+	var res v1.GetRotationResponse
+	if err := c.client.CallUnary(ctx, clusterServiceGetRotationSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type clusterServiceHandler struct{ svc ClusterServiceHandler }
+
+func (h clusterServiceHandler) listMembers(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListMembersRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListMembers(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h clusterServiceHandler) createJoinToken(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CreateJoinTokenRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.CreateJoinToken(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h clusterServiceHandler) joinCluster(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.JoinClusterRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.JoinCluster(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h clusterServiceHandler) removeMember(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.RemoveMemberRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.RemoveMember(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h clusterServiceHandler) stepDown(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.StepDownRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.StepDown(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h clusterServiceHandler) rotateRoot(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.RotateRootRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.RotateRoot(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h clusterServiceHandler) rotateData(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.RotateDataRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.RotateData(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h clusterServiceHandler) rotateAuthority(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.RotateAuthorityRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.RotateAuthority(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h clusterServiceHandler) dropOldAuthority(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.DropOldAuthorityRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.DropOldAuthority(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h clusterServiceHandler) getRotation(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetRotationRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetRotation(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

@@ -7,55 +7,102 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// ConsumerServiceName is the fully-qualified name of the ConsumerService service.
 	ConsumerServiceName = "warder.v1.ConsumerService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// ConsumerServiceWaitForSecretsProcedure is the fully-qualified name of the ConsumerService's
+	// ConsumerServiceWaitForSecretsProcedure is the procedure name of the ConsumerService's
 	// WaitForSecrets RPC.
 	ConsumerServiceWaitForSecretsProcedure = "/warder.v1.ConsumerService/WaitForSecrets"
-	// ConsumerServiceReportUseProcedure is the fully-qualified name of the ConsumerService's ReportUse
-	// RPC.
+	// ConsumerServiceReportUseProcedure is the procedure name of the ConsumerService's ReportUse RPC.
 	ConsumerServiceReportUseProcedure = "/warder.v1.ConsumerService/ReportUse"
-	// ConsumerServiceReportMemberProcedure is the fully-qualified name of the ConsumerService's
-	// ReportMember RPC.
+	// ConsumerServiceReportMemberProcedure is the procedure name of the ConsumerService's ReportMember
+	// RPC.
 	ConsumerServiceReportMemberProcedure = "/warder.v1.ConsumerService/ReportMember"
-	// ConsumerServiceReportTrialProcedure is the fully-qualified name of the ConsumerService's
-	// ReportTrial RPC.
+	// ConsumerServiceReportTrialProcedure is the procedure name of the ConsumerService's ReportTrial
+	// RPC.
 	ConsumerServiceReportTrialProcedure = "/warder.v1.ConsumerService/ReportTrial"
-	// ConsumerServiceListConsumersProcedure is the fully-qualified name of the ConsumerService's
+	// ConsumerServiceListConsumersProcedure is the procedure name of the ConsumerService's
 	// ListConsumers RPC.
 	ConsumerServiceListConsumersProcedure = "/warder.v1.ConsumerService/ListConsumers"
-	// ConsumerServiceForgetConsumersProcedure is the fully-qualified name of the ConsumerService's
+	// ConsumerServiceForgetConsumersProcedure is the procedure name of the ConsumerService's
 	// ForgetConsumers RPC.
 	ConsumerServiceForgetConsumersProcedure = "/warder.v1.ConsumerService/ForgetConsumers"
-	// ConsumerServiceForgetMissingReadsProcedure is the fully-qualified name of the ConsumerService's
+	// ConsumerServiceForgetMissingReadsProcedure is the procedure name of the ConsumerService's
 	// ForgetMissingReads RPC.
 	ConsumerServiceForgetMissingReadsProcedure = "/warder.v1.ConsumerService/ForgetMissingReads"
+)
+
+var (
+	consumerServiceWaitForSecretsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_consumer_proto.Services().ByName("ConsumerService").Methods().ByName("WaitForSecrets"),
+			Procedure:        ConsumerServiceWaitForSecretsProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	consumerServiceReportUseSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_consumer_proto.Services().ByName("ConsumerService").Methods().ByName("ReportUse"),
+			Procedure:        ConsumerServiceReportUseProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	consumerServiceReportMemberSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_consumer_proto.Services().ByName("ConsumerService").Methods().ByName("ReportMember"),
+			Procedure:        ConsumerServiceReportMemberProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	consumerServiceReportTrialSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_consumer_proto.Services().ByName("ConsumerService").Methods().ByName("ReportTrial"),
+			Procedure:        ConsumerServiceReportTrialProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	consumerServiceListConsumersSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_consumer_proto.Services().ByName("ConsumerService").Methods().ByName("ListConsumers"),
+			Procedure:        ConsumerServiceListConsumersProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	consumerServiceForgetConsumersSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_consumer_proto.Services().ByName("ConsumerService").Methods().ByName("ForgetConsumers"),
+			Procedure:  ConsumerServiceForgetConsumersProcedure,
+		}
+	})
+	consumerServiceForgetMissingReadsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_consumer_proto.Services().ByName("ConsumerService").Methods().ByName("ForgetMissingReads"),
+			Procedure:  ConsumerServiceForgetMissingReadsProcedure,
+		}
+	})
 )
 
 // ConsumerServiceClient is a client for the warder.v1.ConsumerService service.
@@ -81,139 +128,10 @@ type ConsumerServiceClient interface {
 	ForgetMissingReads(context.Context, *v1.ForgetMissingReadsRequest) (*v1.ForgetMissingReadsResponse, error)
 }
 
-// NewConsumerServiceClient constructs a client for the warder.v1.ConsumerService service. By
-// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
-// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
-// connect.WithGRPC() or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewConsumerServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) ConsumerServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	consumerServiceMethods := v1.File_warder_v1_consumer_proto.Services().ByName("ConsumerService").Methods()
-	return &consumerServiceClient{
-		waitForSecrets: connect.NewClient[v1.WaitForSecretsRequest, v1.WaitForSecretsResponse](
-			httpClient,
-			baseURL+ConsumerServiceWaitForSecretsProcedure,
-			connect.WithSchema(consumerServiceMethods.ByName("WaitForSecrets")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		reportUse: connect.NewClient[v1.ReportUseRequest, v1.ReportUseResponse](
-			httpClient,
-			baseURL+ConsumerServiceReportUseProcedure,
-			connect.WithSchema(consumerServiceMethods.ByName("ReportUse")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		reportMember: connect.NewClient[v1.ReportMemberRequest, v1.ReportMemberResponse](
-			httpClient,
-			baseURL+ConsumerServiceReportMemberProcedure,
-			connect.WithSchema(consumerServiceMethods.ByName("ReportMember")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		reportTrial: connect.NewClient[v1.ReportTrialRequest, v1.ReportTrialResponse](
-			httpClient,
-			baseURL+ConsumerServiceReportTrialProcedure,
-			connect.WithSchema(consumerServiceMethods.ByName("ReportTrial")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		listConsumers: connect.NewClient[v1.ListConsumersRequest, v1.ListConsumersResponse](
-			httpClient,
-			baseURL+ConsumerServiceListConsumersProcedure,
-			connect.WithSchema(consumerServiceMethods.ByName("ListConsumers")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		forgetConsumers: connect.NewClient[v1.ForgetConsumersRequest, v1.ForgetConsumersResponse](
-			httpClient,
-			baseURL+ConsumerServiceForgetConsumersProcedure,
-			connect.WithSchema(consumerServiceMethods.ByName("ForgetConsumers")),
-			connect.WithClientOptions(opts...),
-		),
-		forgetMissingReads: connect.NewClient[v1.ForgetMissingReadsRequest, v1.ForgetMissingReadsResponse](
-			httpClient,
-			baseURL+ConsumerServiceForgetMissingReadsProcedure,
-			connect.WithSchema(consumerServiceMethods.ByName("ForgetMissingReads")),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// consumerServiceClient implements ConsumerServiceClient.
-type consumerServiceClient struct {
-	waitForSecrets     *connect.Client[v1.WaitForSecretsRequest, v1.WaitForSecretsResponse]
-	reportUse          *connect.Client[v1.ReportUseRequest, v1.ReportUseResponse]
-	reportMember       *connect.Client[v1.ReportMemberRequest, v1.ReportMemberResponse]
-	reportTrial        *connect.Client[v1.ReportTrialRequest, v1.ReportTrialResponse]
-	listConsumers      *connect.Client[v1.ListConsumersRequest, v1.ListConsumersResponse]
-	forgetConsumers    *connect.Client[v1.ForgetConsumersRequest, v1.ForgetConsumersResponse]
-	forgetMissingReads *connect.Client[v1.ForgetMissingReadsRequest, v1.ForgetMissingReadsResponse]
-}
-
-// WaitForSecrets calls warder.v1.ConsumerService.WaitForSecrets.
-func (c *consumerServiceClient) WaitForSecrets(ctx context.Context, req *v1.WaitForSecretsRequest) (*v1.WaitForSecretsResponse, error) {
-	response, err := c.waitForSecrets.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ReportUse calls warder.v1.ConsumerService.ReportUse.
-func (c *consumerServiceClient) ReportUse(ctx context.Context, req *v1.ReportUseRequest) (*v1.ReportUseResponse, error) {
-	response, err := c.reportUse.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ReportMember calls warder.v1.ConsumerService.ReportMember.
-func (c *consumerServiceClient) ReportMember(ctx context.Context, req *v1.ReportMemberRequest) (*v1.ReportMemberResponse, error) {
-	response, err := c.reportMember.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ReportTrial calls warder.v1.ConsumerService.ReportTrial.
-func (c *consumerServiceClient) ReportTrial(ctx context.Context, req *v1.ReportTrialRequest) (*v1.ReportTrialResponse, error) {
-	response, err := c.reportTrial.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ListConsumers calls warder.v1.ConsumerService.ListConsumers.
-func (c *consumerServiceClient) ListConsumers(ctx context.Context, req *v1.ListConsumersRequest) (*v1.ListConsumersResponse, error) {
-	response, err := c.listConsumers.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ForgetConsumers calls warder.v1.ConsumerService.ForgetConsumers.
-func (c *consumerServiceClient) ForgetConsumers(ctx context.Context, req *v1.ForgetConsumersRequest) (*v1.ForgetConsumersResponse, error) {
-	response, err := c.forgetConsumers.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ForgetMissingReads calls warder.v1.ConsumerService.ForgetMissingReads.
-func (c *consumerServiceClient) ForgetMissingReads(ctx context.Context, req *v1.ForgetMissingReadsRequest) (*v1.ForgetMissingReadsResponse, error) {
-	response, err := c.forgetMissingReads.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewConsumerServiceClient constructs a client for the warder.v1.ConsumerService service. Multiple
+// service clients may share a single connect.Client.
+func NewConsumerServiceClient(client *connect.Client) ConsumerServiceClient {
+	return &consumerServiceClient{client: client}
 }
 
 // ConsumerServiceHandler is an implementation of the warder.v1.ConsumerService service.
@@ -239,109 +157,194 @@ type ConsumerServiceHandler interface {
 	ForgetMissingReads(context.Context, *v1.ForgetMissingReadsRequest) (*v1.ForgetMissingReadsResponse, error)
 }
 
-// NewConsumerServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewConsumerServiceHandler(svc ConsumerServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	consumerServiceMethods := v1.File_warder_v1_consumer_proto.Services().ByName("ConsumerService").Methods()
-	consumerServiceWaitForSecretsHandler := connect.NewUnaryHandlerSimple(
-		ConsumerServiceWaitForSecretsProcedure,
-		svc.WaitForSecrets,
-		connect.WithSchema(consumerServiceMethods.ByName("WaitForSecrets")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
+// RegisterConsumerServiceHandler registers svc as the warder.v1.ConsumerService implementation on
+// server.
+func RegisterConsumerServiceHandler(server *connect.Server, svc ConsumerServiceHandler) {
+	adapter := consumerServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: consumerServiceWaitForSecretsSpec(), Handler: adapter.waitForSecrets},
+		connect.Method{Spec: consumerServiceReportUseSpec(), Handler: adapter.reportUse},
+		connect.Method{Spec: consumerServiceReportMemberSpec(), Handler: adapter.reportMember},
+		connect.Method{Spec: consumerServiceReportTrialSpec(), Handler: adapter.reportTrial},
+		connect.Method{Spec: consumerServiceListConsumersSpec(), Handler: adapter.listConsumers},
+		connect.Method{Spec: consumerServiceForgetConsumersSpec(), Handler: adapter.forgetConsumers},
+		connect.Method{Spec: consumerServiceForgetMissingReadsSpec(), Handler: adapter.forgetMissingReads},
 	)
-	consumerServiceReportUseHandler := connect.NewUnaryHandlerSimple(
-		ConsumerServiceReportUseProcedure,
-		svc.ReportUse,
-		connect.WithSchema(consumerServiceMethods.ByName("ReportUse")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	consumerServiceReportMemberHandler := connect.NewUnaryHandlerSimple(
-		ConsumerServiceReportMemberProcedure,
-		svc.ReportMember,
-		connect.WithSchema(consumerServiceMethods.ByName("ReportMember")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	consumerServiceReportTrialHandler := connect.NewUnaryHandlerSimple(
-		ConsumerServiceReportTrialProcedure,
-		svc.ReportTrial,
-		connect.WithSchema(consumerServiceMethods.ByName("ReportTrial")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	consumerServiceListConsumersHandler := connect.NewUnaryHandlerSimple(
-		ConsumerServiceListConsumersProcedure,
-		svc.ListConsumers,
-		connect.WithSchema(consumerServiceMethods.ByName("ListConsumers")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	consumerServiceForgetConsumersHandler := connect.NewUnaryHandlerSimple(
-		ConsumerServiceForgetConsumersProcedure,
-		svc.ForgetConsumers,
-		connect.WithSchema(consumerServiceMethods.ByName("ForgetConsumers")),
-		connect.WithHandlerOptions(opts...),
-	)
-	consumerServiceForgetMissingReadsHandler := connect.NewUnaryHandlerSimple(
-		ConsumerServiceForgetMissingReadsProcedure,
-		svc.ForgetMissingReads,
-		connect.WithSchema(consumerServiceMethods.ByName("ForgetMissingReads")),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.ConsumerService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case ConsumerServiceWaitForSecretsProcedure:
-			consumerServiceWaitForSecretsHandler.ServeHTTP(w, r)
-		case ConsumerServiceReportUseProcedure:
-			consumerServiceReportUseHandler.ServeHTTP(w, r)
-		case ConsumerServiceReportMemberProcedure:
-			consumerServiceReportMemberHandler.ServeHTTP(w, r)
-		case ConsumerServiceReportTrialProcedure:
-			consumerServiceReportTrialHandler.ServeHTTP(w, r)
-		case ConsumerServiceListConsumersProcedure:
-			consumerServiceListConsumersHandler.ServeHTTP(w, r)
-		case ConsumerServiceForgetConsumersProcedure:
-			consumerServiceForgetConsumersHandler.ServeHTTP(w, r)
-		case ConsumerServiceForgetMissingReadsProcedure:
-			consumerServiceForgetMissingReadsHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedConsumerServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedConsumerServiceHandler struct{}
 
 func (UnimplementedConsumerServiceHandler) WaitForSecrets(context.Context, *v1.WaitForSecretsRequest) (*v1.WaitForSecretsResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ConsumerService.WaitForSecrets is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.ConsumerService.WaitForSecrets is not implemented")
 }
 
 func (UnimplementedConsumerServiceHandler) ReportUse(context.Context, *v1.ReportUseRequest) (*v1.ReportUseResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ConsumerService.ReportUse is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.ConsumerService.ReportUse is not implemented")
 }
 
 func (UnimplementedConsumerServiceHandler) ReportMember(context.Context, *v1.ReportMemberRequest) (*v1.ReportMemberResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ConsumerService.ReportMember is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.ConsumerService.ReportMember is not implemented")
 }
 
 func (UnimplementedConsumerServiceHandler) ReportTrial(context.Context, *v1.ReportTrialRequest) (*v1.ReportTrialResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ConsumerService.ReportTrial is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.ConsumerService.ReportTrial is not implemented")
 }
 
 func (UnimplementedConsumerServiceHandler) ListConsumers(context.Context, *v1.ListConsumersRequest) (*v1.ListConsumersResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ConsumerService.ListConsumers is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.ConsumerService.ListConsumers is not implemented")
 }
 
 func (UnimplementedConsumerServiceHandler) ForgetConsumers(context.Context, *v1.ForgetConsumersRequest) (*v1.ForgetConsumersResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ConsumerService.ForgetConsumers is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.ConsumerService.ForgetConsumers is not implemented")
 }
 
 func (UnimplementedConsumerServiceHandler) ForgetMissingReads(context.Context, *v1.ForgetMissingReadsRequest) (*v1.ForgetMissingReadsResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ConsumerService.ForgetMissingReads is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.ConsumerService.ForgetMissingReads is not implemented")
+}
+
+type consumerServiceClient struct {
+	client *connect.Client
+}
+
+func (c *consumerServiceClient) WaitForSecrets(ctx context.Context, req *v1.WaitForSecretsRequest) (*v1.WaitForSecretsResponse, error) {
+	var res v1.WaitForSecretsResponse
+	if err := c.client.CallUnary(ctx, consumerServiceWaitForSecretsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *consumerServiceClient) ReportUse(ctx context.Context, req *v1.ReportUseRequest) (*v1.ReportUseResponse, error) {
+	var res v1.ReportUseResponse
+	if err := c.client.CallUnary(ctx, consumerServiceReportUseSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *consumerServiceClient) ReportMember(ctx context.Context, req *v1.ReportMemberRequest) (*v1.ReportMemberResponse, error) {
+	var res v1.ReportMemberResponse
+	if err := c.client.CallUnary(ctx, consumerServiceReportMemberSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *consumerServiceClient) ReportTrial(ctx context.Context, req *v1.ReportTrialRequest) (*v1.ReportTrialResponse, error) {
+	var res v1.ReportTrialResponse
+	if err := c.client.CallUnary(ctx, consumerServiceReportTrialSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *consumerServiceClient) ListConsumers(ctx context.Context, req *v1.ListConsumersRequest) (*v1.ListConsumersResponse, error) {
+	var res v1.ListConsumersResponse
+	if err := c.client.CallUnary(ctx, consumerServiceListConsumersSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *consumerServiceClient) ForgetConsumers(ctx context.Context, req *v1.ForgetConsumersRequest) (*v1.ForgetConsumersResponse, error) {
+	var res v1.ForgetConsumersResponse
+	if err := c.client.CallUnary(ctx, consumerServiceForgetConsumersSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *consumerServiceClient) ForgetMissingReads(ctx context.Context, req *v1.ForgetMissingReadsRequest) (*v1.ForgetMissingReadsResponse, error) {
+	var res v1.ForgetMissingReadsResponse
+	if err := c.client.CallUnary(ctx, consumerServiceForgetMissingReadsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type consumerServiceHandler struct{ svc ConsumerServiceHandler }
+
+func (h consumerServiceHandler) waitForSecrets(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.WaitForSecretsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.WaitForSecrets(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h consumerServiceHandler) reportUse(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ReportUseRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ReportUse(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h consumerServiceHandler) reportMember(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ReportMemberRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ReportMember(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h consumerServiceHandler) reportTrial(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ReportTrialRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ReportTrial(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h consumerServiceHandler) listConsumers(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListConsumersRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListConsumers(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h consumerServiceHandler) forgetConsumers(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ForgetConsumersRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ForgetConsumers(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h consumerServiceHandler) forgetMissingReads(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ForgetMissingReadsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ForgetMissingReads(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

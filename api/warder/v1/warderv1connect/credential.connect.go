@@ -7,64 +7,133 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// CredentialServiceName is the fully-qualified name of the CredentialService service.
 	CredentialServiceName = "warder.v1.CredentialService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// CredentialServicePutCredentialProcedure is the fully-qualified name of the CredentialService's
+	// CredentialServicePutCredentialProcedure is the procedure name of the CredentialService's
 	// PutCredential RPC.
 	CredentialServicePutCredentialProcedure = "/warder.v1.CredentialService/PutCredential"
-	// CredentialServiceListCredentialsProcedure is the fully-qualified name of the CredentialService's
+	// CredentialServiceListCredentialsProcedure is the procedure name of the CredentialService's
 	// ListCredentials RPC.
 	CredentialServiceListCredentialsProcedure = "/warder.v1.CredentialService/ListCredentials"
-	// CredentialServiceListVaultFolderProcedure is the fully-qualified name of the CredentialService's
+	// CredentialServiceListVaultFolderProcedure is the procedure name of the CredentialService's
 	// ListVaultFolder RPC.
 	CredentialServiceListVaultFolderProcedure = "/warder.v1.CredentialService/ListVaultFolder"
-	// CredentialServiceGetCredentialProcedure is the fully-qualified name of the CredentialService's
+	// CredentialServiceGetCredentialProcedure is the procedure name of the CredentialService's
 	// GetCredential RPC.
 	CredentialServiceGetCredentialProcedure = "/warder.v1.CredentialService/GetCredential"
-	// CredentialServiceRevealCredentialProcedure is the fully-qualified name of the CredentialService's
+	// CredentialServiceRevealCredentialProcedure is the procedure name of the CredentialService's
 	// RevealCredential RPC.
 	CredentialServiceRevealCredentialProcedure = "/warder.v1.CredentialService/RevealCredential"
-	// CredentialServiceRotateCredentialProcedure is the fully-qualified name of the CredentialService's
+	// CredentialServiceRotateCredentialProcedure is the procedure name of the CredentialService's
 	// RotateCredential RPC.
 	CredentialServiceRotateCredentialProcedure = "/warder.v1.CredentialService/RotateCredential"
-	// CredentialServiceSetCredentialEnvironmentProcedure is the fully-qualified name of the
+	// CredentialServiceSetCredentialEnvironmentProcedure is the procedure name of the
 	// CredentialService's SetCredentialEnvironment RPC.
 	CredentialServiceSetCredentialEnvironmentProcedure = "/warder.v1.CredentialService/SetCredentialEnvironment"
-	// CredentialServiceSignWithCredentialProcedure is the fully-qualified name of the
-	// CredentialService's SignWithCredential RPC.
+	// CredentialServiceSignWithCredentialProcedure is the procedure name of the CredentialService's
+	// SignWithCredential RPC.
 	CredentialServiceSignWithCredentialProcedure = "/warder.v1.CredentialService/SignWithCredential"
-	// CredentialServiceDestroyCredentialVersionProcedure is the fully-qualified name of the
+	// CredentialServiceDestroyCredentialVersionProcedure is the procedure name of the
 	// CredentialService's DestroyCredentialVersion RPC.
 	CredentialServiceDestroyCredentialVersionProcedure = "/warder.v1.CredentialService/DestroyCredentialVersion"
-	// CredentialServiceDeleteCredentialProcedure is the fully-qualified name of the CredentialService's
+	// CredentialServiceDeleteCredentialProcedure is the procedure name of the CredentialService's
 	// DeleteCredential RPC.
 	CredentialServiceDeleteCredentialProcedure = "/warder.v1.CredentialService/DeleteCredential"
+)
+
+var (
+	credentialServicePutCredentialSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_credential_proto.Services().ByName("CredentialService").Methods().ByName("PutCredential"),
+			Procedure:  CredentialServicePutCredentialProcedure,
+		}
+	})
+	credentialServiceListCredentialsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_credential_proto.Services().ByName("CredentialService").Methods().ByName("ListCredentials"),
+			Procedure:        CredentialServiceListCredentialsProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	credentialServiceListVaultFolderSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_credential_proto.Services().ByName("CredentialService").Methods().ByName("ListVaultFolder"),
+			Procedure:        CredentialServiceListVaultFolderProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	credentialServiceGetCredentialSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_credential_proto.Services().ByName("CredentialService").Methods().ByName("GetCredential"),
+			Procedure:        CredentialServiceGetCredentialProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	credentialServiceRevealCredentialSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_credential_proto.Services().ByName("CredentialService").Methods().ByName("RevealCredential"),
+			Procedure:        CredentialServiceRevealCredentialProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	credentialServiceRotateCredentialSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_credential_proto.Services().ByName("CredentialService").Methods().ByName("RotateCredential"),
+			Procedure:  CredentialServiceRotateCredentialProcedure,
+		}
+	})
+	credentialServiceSetCredentialEnvironmentSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_credential_proto.Services().ByName("CredentialService").Methods().ByName("SetCredentialEnvironment"),
+			Procedure:  CredentialServiceSetCredentialEnvironmentProcedure,
+		}
+	})
+	credentialServiceSignWithCredentialSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_credential_proto.Services().ByName("CredentialService").Methods().ByName("SignWithCredential"),
+			Procedure:        CredentialServiceSignWithCredentialProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	credentialServiceDestroyCredentialVersionSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_credential_proto.Services().ByName("CredentialService").Methods().ByName("DestroyCredentialVersion"),
+			Procedure:  CredentialServiceDestroyCredentialVersionProcedure,
+		}
+	})
+	credentialServiceDeleteCredentialSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_credential_proto.Services().ByName("CredentialService").Methods().ByName("DeleteCredential"),
+			Procedure:  CredentialServiceDeleteCredentialProcedure,
+		}
+	})
 )
 
 // CredentialServiceClient is a client for the warder.v1.CredentialService service.
@@ -97,187 +166,10 @@ type CredentialServiceClient interface {
 	DeleteCredential(context.Context, *v1.DeleteCredentialRequest) (*v1.DeleteCredentialResponse, error)
 }
 
-// NewCredentialServiceClient constructs a client for the warder.v1.CredentialService service. By
-// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
-// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
-// connect.WithGRPC() or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewCredentialServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) CredentialServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	credentialServiceMethods := v1.File_warder_v1_credential_proto.Services().ByName("CredentialService").Methods()
-	return &credentialServiceClient{
-		putCredential: connect.NewClient[v1.PutCredentialRequest, v1.PutCredentialResponse](
-			httpClient,
-			baseURL+CredentialServicePutCredentialProcedure,
-			connect.WithSchema(credentialServiceMethods.ByName("PutCredential")),
-			connect.WithClientOptions(opts...),
-		),
-		listCredentials: connect.NewClient[v1.ListCredentialsRequest, v1.ListCredentialsResponse](
-			httpClient,
-			baseURL+CredentialServiceListCredentialsProcedure,
-			connect.WithSchema(credentialServiceMethods.ByName("ListCredentials")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		listVaultFolder: connect.NewClient[v1.ListVaultFolderRequest, v1.ListVaultFolderResponse](
-			httpClient,
-			baseURL+CredentialServiceListVaultFolderProcedure,
-			connect.WithSchema(credentialServiceMethods.ByName("ListVaultFolder")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		getCredential: connect.NewClient[v1.GetCredentialRequest, v1.GetCredentialResponse](
-			httpClient,
-			baseURL+CredentialServiceGetCredentialProcedure,
-			connect.WithSchema(credentialServiceMethods.ByName("GetCredential")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		revealCredential: connect.NewClient[v1.RevealCredentialRequest, v1.RevealCredentialResponse](
-			httpClient,
-			baseURL+CredentialServiceRevealCredentialProcedure,
-			connect.WithSchema(credentialServiceMethods.ByName("RevealCredential")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		rotateCredential: connect.NewClient[v1.RotateCredentialRequest, v1.RotateCredentialResponse](
-			httpClient,
-			baseURL+CredentialServiceRotateCredentialProcedure,
-			connect.WithSchema(credentialServiceMethods.ByName("RotateCredential")),
-			connect.WithClientOptions(opts...),
-		),
-		setCredentialEnvironment: connect.NewClient[v1.SetCredentialEnvironmentRequest, v1.SetCredentialEnvironmentResponse](
-			httpClient,
-			baseURL+CredentialServiceSetCredentialEnvironmentProcedure,
-			connect.WithSchema(credentialServiceMethods.ByName("SetCredentialEnvironment")),
-			connect.WithClientOptions(opts...),
-		),
-		signWithCredential: connect.NewClient[v1.SignWithCredentialRequest, v1.SignWithCredentialResponse](
-			httpClient,
-			baseURL+CredentialServiceSignWithCredentialProcedure,
-			connect.WithSchema(credentialServiceMethods.ByName("SignWithCredential")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		destroyCredentialVersion: connect.NewClient[v1.DestroyCredentialVersionRequest, v1.DestroyCredentialVersionResponse](
-			httpClient,
-			baseURL+CredentialServiceDestroyCredentialVersionProcedure,
-			connect.WithSchema(credentialServiceMethods.ByName("DestroyCredentialVersion")),
-			connect.WithClientOptions(opts...),
-		),
-		deleteCredential: connect.NewClient[v1.DeleteCredentialRequest, v1.DeleteCredentialResponse](
-			httpClient,
-			baseURL+CredentialServiceDeleteCredentialProcedure,
-			connect.WithSchema(credentialServiceMethods.ByName("DeleteCredential")),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// credentialServiceClient implements CredentialServiceClient.
-type credentialServiceClient struct {
-	putCredential            *connect.Client[v1.PutCredentialRequest, v1.PutCredentialResponse]
-	listCredentials          *connect.Client[v1.ListCredentialsRequest, v1.ListCredentialsResponse]
-	listVaultFolder          *connect.Client[v1.ListVaultFolderRequest, v1.ListVaultFolderResponse]
-	getCredential            *connect.Client[v1.GetCredentialRequest, v1.GetCredentialResponse]
-	revealCredential         *connect.Client[v1.RevealCredentialRequest, v1.RevealCredentialResponse]
-	rotateCredential         *connect.Client[v1.RotateCredentialRequest, v1.RotateCredentialResponse]
-	setCredentialEnvironment *connect.Client[v1.SetCredentialEnvironmentRequest, v1.SetCredentialEnvironmentResponse]
-	signWithCredential       *connect.Client[v1.SignWithCredentialRequest, v1.SignWithCredentialResponse]
-	destroyCredentialVersion *connect.Client[v1.DestroyCredentialVersionRequest, v1.DestroyCredentialVersionResponse]
-	deleteCredential         *connect.Client[v1.DeleteCredentialRequest, v1.DeleteCredentialResponse]
-}
-
-// PutCredential calls warder.v1.CredentialService.PutCredential.
-func (c *credentialServiceClient) PutCredential(ctx context.Context, req *v1.PutCredentialRequest) (*v1.PutCredentialResponse, error) {
-	response, err := c.putCredential.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ListCredentials calls warder.v1.CredentialService.ListCredentials.
-func (c *credentialServiceClient) ListCredentials(ctx context.Context, req *v1.ListCredentialsRequest) (*v1.ListCredentialsResponse, error) {
-	response, err := c.listCredentials.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ListVaultFolder calls warder.v1.CredentialService.ListVaultFolder.
-func (c *credentialServiceClient) ListVaultFolder(ctx context.Context, req *v1.ListVaultFolderRequest) (*v1.ListVaultFolderResponse, error) {
-	response, err := c.listVaultFolder.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// GetCredential calls warder.v1.CredentialService.GetCredential.
-func (c *credentialServiceClient) GetCredential(ctx context.Context, req *v1.GetCredentialRequest) (*v1.GetCredentialResponse, error) {
-	response, err := c.getCredential.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// RevealCredential calls warder.v1.CredentialService.RevealCredential.
-func (c *credentialServiceClient) RevealCredential(ctx context.Context, req *v1.RevealCredentialRequest) (*v1.RevealCredentialResponse, error) {
-	response, err := c.revealCredential.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// RotateCredential calls warder.v1.CredentialService.RotateCredential.
-func (c *credentialServiceClient) RotateCredential(ctx context.Context, req *v1.RotateCredentialRequest) (*v1.RotateCredentialResponse, error) {
-	response, err := c.rotateCredential.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// SetCredentialEnvironment calls warder.v1.CredentialService.SetCredentialEnvironment.
-func (c *credentialServiceClient) SetCredentialEnvironment(ctx context.Context, req *v1.SetCredentialEnvironmentRequest) (*v1.SetCredentialEnvironmentResponse, error) {
-	response, err := c.setCredentialEnvironment.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// SignWithCredential calls warder.v1.CredentialService.SignWithCredential.
-func (c *credentialServiceClient) SignWithCredential(ctx context.Context, req *v1.SignWithCredentialRequest) (*v1.SignWithCredentialResponse, error) {
-	response, err := c.signWithCredential.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// DestroyCredentialVersion calls warder.v1.CredentialService.DestroyCredentialVersion.
-func (c *credentialServiceClient) DestroyCredentialVersion(ctx context.Context, req *v1.DestroyCredentialVersionRequest) (*v1.DestroyCredentialVersionResponse, error) {
-	response, err := c.destroyCredentialVersion.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// DeleteCredential calls warder.v1.CredentialService.DeleteCredential.
-func (c *credentialServiceClient) DeleteCredential(ctx context.Context, req *v1.DeleteCredentialRequest) (*v1.DeleteCredentialResponse, error) {
-	response, err := c.deleteCredential.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewCredentialServiceClient constructs a client for the warder.v1.CredentialService service.
+// Multiple service clients may share a single connect.Client.
+func NewCredentialServiceClient(client *connect.Client) CredentialServiceClient {
+	return &credentialServiceClient{client: client}
 }
 
 // CredentialServiceHandler is an implementation of the warder.v1.CredentialService service.
@@ -310,145 +202,269 @@ type CredentialServiceHandler interface {
 	DeleteCredential(context.Context, *v1.DeleteCredentialRequest) (*v1.DeleteCredentialResponse, error)
 }
 
-// NewCredentialServiceHandler builds an HTTP handler from the service implementation. It returns
-// the path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewCredentialServiceHandler(svc CredentialServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	credentialServiceMethods := v1.File_warder_v1_credential_proto.Services().ByName("CredentialService").Methods()
-	credentialServicePutCredentialHandler := connect.NewUnaryHandlerSimple(
-		CredentialServicePutCredentialProcedure,
-		svc.PutCredential,
-		connect.WithSchema(credentialServiceMethods.ByName("PutCredential")),
-		connect.WithHandlerOptions(opts...),
+// RegisterCredentialServiceHandler registers svc as the warder.v1.CredentialService implementation
+// on server.
+func RegisterCredentialServiceHandler(server *connect.Server, svc CredentialServiceHandler) {
+	adapter := credentialServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: credentialServicePutCredentialSpec(), Handler: adapter.putCredential},
+		connect.Method{Spec: credentialServiceListCredentialsSpec(), Handler: adapter.listCredentials},
+		connect.Method{Spec: credentialServiceListVaultFolderSpec(), Handler: adapter.listVaultFolder},
+		connect.Method{Spec: credentialServiceGetCredentialSpec(), Handler: adapter.getCredential},
+		connect.Method{Spec: credentialServiceRevealCredentialSpec(), Handler: adapter.revealCredential},
+		connect.Method{Spec: credentialServiceRotateCredentialSpec(), Handler: adapter.rotateCredential},
+		connect.Method{Spec: credentialServiceSetCredentialEnvironmentSpec(), Handler: adapter.setCredentialEnvironment},
+		connect.Method{Spec: credentialServiceSignWithCredentialSpec(), Handler: adapter.signWithCredential},
+		connect.Method{Spec: credentialServiceDestroyCredentialVersionSpec(), Handler: adapter.destroyCredentialVersion},
+		connect.Method{Spec: credentialServiceDeleteCredentialSpec(), Handler: adapter.deleteCredential},
 	)
-	credentialServiceListCredentialsHandler := connect.NewUnaryHandlerSimple(
-		CredentialServiceListCredentialsProcedure,
-		svc.ListCredentials,
-		connect.WithSchema(credentialServiceMethods.ByName("ListCredentials")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	credentialServiceListVaultFolderHandler := connect.NewUnaryHandlerSimple(
-		CredentialServiceListVaultFolderProcedure,
-		svc.ListVaultFolder,
-		connect.WithSchema(credentialServiceMethods.ByName("ListVaultFolder")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	credentialServiceGetCredentialHandler := connect.NewUnaryHandlerSimple(
-		CredentialServiceGetCredentialProcedure,
-		svc.GetCredential,
-		connect.WithSchema(credentialServiceMethods.ByName("GetCredential")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	credentialServiceRevealCredentialHandler := connect.NewUnaryHandlerSimple(
-		CredentialServiceRevealCredentialProcedure,
-		svc.RevealCredential,
-		connect.WithSchema(credentialServiceMethods.ByName("RevealCredential")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	credentialServiceRotateCredentialHandler := connect.NewUnaryHandlerSimple(
-		CredentialServiceRotateCredentialProcedure,
-		svc.RotateCredential,
-		connect.WithSchema(credentialServiceMethods.ByName("RotateCredential")),
-		connect.WithHandlerOptions(opts...),
-	)
-	credentialServiceSetCredentialEnvironmentHandler := connect.NewUnaryHandlerSimple(
-		CredentialServiceSetCredentialEnvironmentProcedure,
-		svc.SetCredentialEnvironment,
-		connect.WithSchema(credentialServiceMethods.ByName("SetCredentialEnvironment")),
-		connect.WithHandlerOptions(opts...),
-	)
-	credentialServiceSignWithCredentialHandler := connect.NewUnaryHandlerSimple(
-		CredentialServiceSignWithCredentialProcedure,
-		svc.SignWithCredential,
-		connect.WithSchema(credentialServiceMethods.ByName("SignWithCredential")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	credentialServiceDestroyCredentialVersionHandler := connect.NewUnaryHandlerSimple(
-		CredentialServiceDestroyCredentialVersionProcedure,
-		svc.DestroyCredentialVersion,
-		connect.WithSchema(credentialServiceMethods.ByName("DestroyCredentialVersion")),
-		connect.WithHandlerOptions(opts...),
-	)
-	credentialServiceDeleteCredentialHandler := connect.NewUnaryHandlerSimple(
-		CredentialServiceDeleteCredentialProcedure,
-		svc.DeleteCredential,
-		connect.WithSchema(credentialServiceMethods.ByName("DeleteCredential")),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.CredentialService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case CredentialServicePutCredentialProcedure:
-			credentialServicePutCredentialHandler.ServeHTTP(w, r)
-		case CredentialServiceListCredentialsProcedure:
-			credentialServiceListCredentialsHandler.ServeHTTP(w, r)
-		case CredentialServiceListVaultFolderProcedure:
-			credentialServiceListVaultFolderHandler.ServeHTTP(w, r)
-		case CredentialServiceGetCredentialProcedure:
-			credentialServiceGetCredentialHandler.ServeHTTP(w, r)
-		case CredentialServiceRevealCredentialProcedure:
-			credentialServiceRevealCredentialHandler.ServeHTTP(w, r)
-		case CredentialServiceRotateCredentialProcedure:
-			credentialServiceRotateCredentialHandler.ServeHTTP(w, r)
-		case CredentialServiceSetCredentialEnvironmentProcedure:
-			credentialServiceSetCredentialEnvironmentHandler.ServeHTTP(w, r)
-		case CredentialServiceSignWithCredentialProcedure:
-			credentialServiceSignWithCredentialHandler.ServeHTTP(w, r)
-		case CredentialServiceDestroyCredentialVersionProcedure:
-			credentialServiceDestroyCredentialVersionHandler.ServeHTTP(w, r)
-		case CredentialServiceDeleteCredentialProcedure:
-			credentialServiceDeleteCredentialHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedCredentialServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedCredentialServiceHandler struct{}
 
 func (UnimplementedCredentialServiceHandler) PutCredential(context.Context, *v1.PutCredentialRequest) (*v1.PutCredentialResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.CredentialService.PutCredential is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.CredentialService.PutCredential is not implemented")
 }
 
 func (UnimplementedCredentialServiceHandler) ListCredentials(context.Context, *v1.ListCredentialsRequest) (*v1.ListCredentialsResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.CredentialService.ListCredentials is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.CredentialService.ListCredentials is not implemented")
 }
 
 func (UnimplementedCredentialServiceHandler) ListVaultFolder(context.Context, *v1.ListVaultFolderRequest) (*v1.ListVaultFolderResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.CredentialService.ListVaultFolder is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.CredentialService.ListVaultFolder is not implemented")
 }
 
 func (UnimplementedCredentialServiceHandler) GetCredential(context.Context, *v1.GetCredentialRequest) (*v1.GetCredentialResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.CredentialService.GetCredential is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.CredentialService.GetCredential is not implemented")
 }
 
 func (UnimplementedCredentialServiceHandler) RevealCredential(context.Context, *v1.RevealCredentialRequest) (*v1.RevealCredentialResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.CredentialService.RevealCredential is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.CredentialService.RevealCredential is not implemented")
 }
 
 func (UnimplementedCredentialServiceHandler) RotateCredential(context.Context, *v1.RotateCredentialRequest) (*v1.RotateCredentialResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.CredentialService.RotateCredential is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.CredentialService.RotateCredential is not implemented")
 }
 
 func (UnimplementedCredentialServiceHandler) SetCredentialEnvironment(context.Context, *v1.SetCredentialEnvironmentRequest) (*v1.SetCredentialEnvironmentResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.CredentialService.SetCredentialEnvironment is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.CredentialService.SetCredentialEnvironment is not implemented")
 }
 
 func (UnimplementedCredentialServiceHandler) SignWithCredential(context.Context, *v1.SignWithCredentialRequest) (*v1.SignWithCredentialResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.CredentialService.SignWithCredential is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.CredentialService.SignWithCredential is not implemented")
 }
 
 func (UnimplementedCredentialServiceHandler) DestroyCredentialVersion(context.Context, *v1.DestroyCredentialVersionRequest) (*v1.DestroyCredentialVersionResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.CredentialService.DestroyCredentialVersion is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.CredentialService.DestroyCredentialVersion is not implemented")
 }
 
 func (UnimplementedCredentialServiceHandler) DeleteCredential(context.Context, *v1.DeleteCredentialRequest) (*v1.DeleteCredentialResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.CredentialService.DeleteCredential is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.CredentialService.DeleteCredential is not implemented")
+}
+
+type credentialServiceClient struct {
+	client *connect.Client
+}
+
+func (c *credentialServiceClient) PutCredential(ctx context.Context, req *v1.PutCredentialRequest) (*v1.PutCredentialResponse, error) {
+	var res v1.PutCredentialResponse
+	if err := c.client.CallUnary(ctx, credentialServicePutCredentialSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *credentialServiceClient) ListCredentials(ctx context.Context, req *v1.ListCredentialsRequest) (*v1.ListCredentialsResponse, error) {
+	var res v1.ListCredentialsResponse
+	if err := c.client.CallUnary(ctx, credentialServiceListCredentialsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *credentialServiceClient) ListVaultFolder(ctx context.Context, req *v1.ListVaultFolderRequest) (*v1.ListVaultFolderResponse, error) {
+	var res v1.ListVaultFolderResponse
+	if err := c.client.CallUnary(ctx, credentialServiceListVaultFolderSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *credentialServiceClient) GetCredential(ctx context.Context, req *v1.GetCredentialRequest) (*v1.GetCredentialResponse, error) {
+	var res v1.GetCredentialResponse
+	if err := c.client.CallUnary(ctx, credentialServiceGetCredentialSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *credentialServiceClient) RevealCredential(ctx context.Context, req *v1.RevealCredentialRequest) (*v1.RevealCredentialResponse, error) {
+	var res v1.RevealCredentialResponse
+	if err := c.client.CallUnary(ctx, credentialServiceRevealCredentialSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *credentialServiceClient) RotateCredential(ctx context.Context, req *v1.RotateCredentialRequest) (*v1.RotateCredentialResponse, error) {
+	var res v1.RotateCredentialResponse
+	if err := c.client.CallUnary(ctx, credentialServiceRotateCredentialSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *credentialServiceClient) SetCredentialEnvironment(ctx context.Context, req *v1.SetCredentialEnvironmentRequest) (*v1.SetCredentialEnvironmentResponse, error) {
+	var res v1.SetCredentialEnvironmentResponse
+	if err := c.client.CallUnary(ctx, credentialServiceSetCredentialEnvironmentSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *credentialServiceClient) SignWithCredential(ctx context.Context, req *v1.SignWithCredentialRequest) (*v1.SignWithCredentialResponse, error) {
+	var res v1.SignWithCredentialResponse
+	if err := c.client.CallUnary(ctx, credentialServiceSignWithCredentialSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *credentialServiceClient) DestroyCredentialVersion(ctx context.Context, req *v1.DestroyCredentialVersionRequest) (*v1.DestroyCredentialVersionResponse, error) {
+	var res v1.DestroyCredentialVersionResponse
+	if err := c.client.CallUnary(ctx, credentialServiceDestroyCredentialVersionSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *credentialServiceClient) DeleteCredential(ctx context.Context, req *v1.DeleteCredentialRequest) (*v1.DeleteCredentialResponse, error) {
+	var res v1.DeleteCredentialResponse
+	if err := c.client.CallUnary(ctx, credentialServiceDeleteCredentialSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type credentialServiceHandler struct{ svc CredentialServiceHandler }
+
+func (h credentialServiceHandler) putCredential(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.PutCredentialRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.PutCredential(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h credentialServiceHandler) listCredentials(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListCredentialsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListCredentials(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h credentialServiceHandler) listVaultFolder(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListVaultFolderRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListVaultFolder(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h credentialServiceHandler) getCredential(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetCredentialRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetCredential(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h credentialServiceHandler) revealCredential(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.RevealCredentialRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.RevealCredential(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h credentialServiceHandler) rotateCredential(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.RotateCredentialRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.RotateCredential(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h credentialServiceHandler) setCredentialEnvironment(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.SetCredentialEnvironmentRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.SetCredentialEnvironment(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h credentialServiceHandler) signWithCredential(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.SignWithCredentialRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.SignWithCredential(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h credentialServiceHandler) destroyCredentialVersion(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.DestroyCredentialVersionRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.DestroyCredentialVersion(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h credentialServiceHandler) deleteCredential(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.DeleteCredentialRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.DeleteCredential(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

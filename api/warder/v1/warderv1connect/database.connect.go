@@ -7,67 +7,141 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// DatabaseServiceName is the fully-qualified name of the DatabaseService service.
 	DatabaseServiceName = "warder.v1.DatabaseService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// DatabaseServicePutDatabaseProcedure is the fully-qualified name of the DatabaseService's
-	// PutDatabase RPC.
+	// DatabaseServicePutDatabaseProcedure is the procedure name of the DatabaseService's PutDatabase
+	// RPC.
 	DatabaseServicePutDatabaseProcedure = "/warder.v1.DatabaseService/PutDatabase"
-	// DatabaseServiceListDatabasesProcedure is the fully-qualified name of the DatabaseService's
+	// DatabaseServiceListDatabasesProcedure is the procedure name of the DatabaseService's
 	// ListDatabases RPC.
 	DatabaseServiceListDatabasesProcedure = "/warder.v1.DatabaseService/ListDatabases"
-	// DatabaseServiceRotateDatabasePasswordProcedure is the fully-qualified name of the
-	// DatabaseService's RotateDatabasePassword RPC.
+	// DatabaseServiceRotateDatabasePasswordProcedure is the procedure name of the DatabaseService's
+	// RotateDatabasePassword RPC.
 	DatabaseServiceRotateDatabasePasswordProcedure = "/warder.v1.DatabaseService/RotateDatabasePassword"
-	// DatabaseServiceDeleteDatabaseProcedure is the fully-qualified name of the DatabaseService's
+	// DatabaseServiceDeleteDatabaseProcedure is the procedure name of the DatabaseService's
 	// DeleteDatabase RPC.
 	DatabaseServiceDeleteDatabaseProcedure = "/warder.v1.DatabaseService/DeleteDatabase"
-	// DatabaseServicePutDatabaseRoleProcedure is the fully-qualified name of the DatabaseService's
+	// DatabaseServicePutDatabaseRoleProcedure is the procedure name of the DatabaseService's
 	// PutDatabaseRole RPC.
 	DatabaseServicePutDatabaseRoleProcedure = "/warder.v1.DatabaseService/PutDatabaseRole"
-	// DatabaseServiceDeleteDatabaseRoleProcedure is the fully-qualified name of the DatabaseService's
+	// DatabaseServiceDeleteDatabaseRoleProcedure is the procedure name of the DatabaseService's
 	// DeleteDatabaseRole RPC.
 	DatabaseServiceDeleteDatabaseRoleProcedure = "/warder.v1.DatabaseService/DeleteDatabaseRole"
-	// DatabaseServiceCreateDatabaseUserProcedure is the fully-qualified name of the DatabaseService's
+	// DatabaseServiceCreateDatabaseUserProcedure is the procedure name of the DatabaseService's
 	// CreateDatabaseUser RPC.
 	DatabaseServiceCreateDatabaseUserProcedure = "/warder.v1.DatabaseService/CreateDatabaseUser"
-	// DatabaseServiceRenewDatabaseUserProcedure is the fully-qualified name of the DatabaseService's
+	// DatabaseServiceRenewDatabaseUserProcedure is the procedure name of the DatabaseService's
 	// RenewDatabaseUser RPC.
 	DatabaseServiceRenewDatabaseUserProcedure = "/warder.v1.DatabaseService/RenewDatabaseUser"
-	// DatabaseServiceReleaseDatabaseUserProcedure is the fully-qualified name of the DatabaseService's
+	// DatabaseServiceReleaseDatabaseUserProcedure is the procedure name of the DatabaseService's
 	// ReleaseDatabaseUser RPC.
 	DatabaseServiceReleaseDatabaseUserProcedure = "/warder.v1.DatabaseService/ReleaseDatabaseUser"
-	// DatabaseServiceListDatabaseUsersProcedure is the fully-qualified name of the DatabaseService's
+	// DatabaseServiceListDatabaseUsersProcedure is the procedure name of the DatabaseService's
 	// ListDatabaseUsers RPC.
 	DatabaseServiceListDatabaseUsersProcedure = "/warder.v1.DatabaseService/ListDatabaseUsers"
-	// DatabaseServiceRevokeDatabaseUsersProcedure is the fully-qualified name of the DatabaseService's
+	// DatabaseServiceRevokeDatabaseUsersProcedure is the procedure name of the DatabaseService's
 	// RevokeDatabaseUsers RPC.
 	DatabaseServiceRevokeDatabaseUsersProcedure = "/warder.v1.DatabaseService/RevokeDatabaseUsers"
+)
+
+var (
+	databaseServicePutDatabaseSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_database_proto.Services().ByName("DatabaseService").Methods().ByName("PutDatabase"),
+			Procedure:  DatabaseServicePutDatabaseProcedure,
+		}
+	})
+	databaseServiceListDatabasesSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_database_proto.Services().ByName("DatabaseService").Methods().ByName("ListDatabases"),
+			Procedure:        DatabaseServiceListDatabasesProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	databaseServiceRotateDatabasePasswordSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_database_proto.Services().ByName("DatabaseService").Methods().ByName("RotateDatabasePassword"),
+			Procedure:  DatabaseServiceRotateDatabasePasswordProcedure,
+		}
+	})
+	databaseServiceDeleteDatabaseSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_database_proto.Services().ByName("DatabaseService").Methods().ByName("DeleteDatabase"),
+			Procedure:  DatabaseServiceDeleteDatabaseProcedure,
+		}
+	})
+	databaseServicePutDatabaseRoleSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_database_proto.Services().ByName("DatabaseService").Methods().ByName("PutDatabaseRole"),
+			Procedure:  DatabaseServicePutDatabaseRoleProcedure,
+		}
+	})
+	databaseServiceDeleteDatabaseRoleSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_database_proto.Services().ByName("DatabaseService").Methods().ByName("DeleteDatabaseRole"),
+			Procedure:  DatabaseServiceDeleteDatabaseRoleProcedure,
+		}
+	})
+	databaseServiceCreateDatabaseUserSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_database_proto.Services().ByName("DatabaseService").Methods().ByName("CreateDatabaseUser"),
+			Procedure:  DatabaseServiceCreateDatabaseUserProcedure,
+		}
+	})
+	databaseServiceRenewDatabaseUserSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_database_proto.Services().ByName("DatabaseService").Methods().ByName("RenewDatabaseUser"),
+			Procedure:        DatabaseServiceRenewDatabaseUserProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	databaseServiceReleaseDatabaseUserSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_database_proto.Services().ByName("DatabaseService").Methods().ByName("ReleaseDatabaseUser"),
+			Procedure:  DatabaseServiceReleaseDatabaseUserProcedure,
+		}
+	})
+	databaseServiceListDatabaseUsersSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_database_proto.Services().ByName("DatabaseService").Methods().ByName("ListDatabaseUsers"),
+			Procedure:        DatabaseServiceListDatabaseUsersProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	databaseServiceRevokeDatabaseUsersSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_database_proto.Services().ByName("DatabaseService").Methods().ByName("RevokeDatabaseUsers"),
+			Procedure:  DatabaseServiceRevokeDatabaseUsersProcedure,
+		}
+	})
 )
 
 // DatabaseServiceClient is a client for the warder.v1.DatabaseService service.
@@ -96,201 +170,10 @@ type DatabaseServiceClient interface {
 	RevokeDatabaseUsers(context.Context, *v1.RevokeDatabaseUsersRequest) (*v1.RevokeDatabaseUsersResponse, error)
 }
 
-// NewDatabaseServiceClient constructs a client for the warder.v1.DatabaseService service. By
-// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
-// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
-// connect.WithGRPC() or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewDatabaseServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) DatabaseServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	databaseServiceMethods := v1.File_warder_v1_database_proto.Services().ByName("DatabaseService").Methods()
-	return &databaseServiceClient{
-		putDatabase: connect.NewClient[v1.PutDatabaseRequest, v1.PutDatabaseResponse](
-			httpClient,
-			baseURL+DatabaseServicePutDatabaseProcedure,
-			connect.WithSchema(databaseServiceMethods.ByName("PutDatabase")),
-			connect.WithClientOptions(opts...),
-		),
-		listDatabases: connect.NewClient[v1.ListDatabasesRequest, v1.ListDatabasesResponse](
-			httpClient,
-			baseURL+DatabaseServiceListDatabasesProcedure,
-			connect.WithSchema(databaseServiceMethods.ByName("ListDatabases")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		rotateDatabasePassword: connect.NewClient[v1.RotateDatabasePasswordRequest, v1.RotateDatabasePasswordResponse](
-			httpClient,
-			baseURL+DatabaseServiceRotateDatabasePasswordProcedure,
-			connect.WithSchema(databaseServiceMethods.ByName("RotateDatabasePassword")),
-			connect.WithClientOptions(opts...),
-		),
-		deleteDatabase: connect.NewClient[v1.DeleteDatabaseRequest, v1.DeleteDatabaseResponse](
-			httpClient,
-			baseURL+DatabaseServiceDeleteDatabaseProcedure,
-			connect.WithSchema(databaseServiceMethods.ByName("DeleteDatabase")),
-			connect.WithClientOptions(opts...),
-		),
-		putDatabaseRole: connect.NewClient[v1.PutDatabaseRoleRequest, v1.PutDatabaseRoleResponse](
-			httpClient,
-			baseURL+DatabaseServicePutDatabaseRoleProcedure,
-			connect.WithSchema(databaseServiceMethods.ByName("PutDatabaseRole")),
-			connect.WithClientOptions(opts...),
-		),
-		deleteDatabaseRole: connect.NewClient[v1.DeleteDatabaseRoleRequest, v1.DeleteDatabaseRoleResponse](
-			httpClient,
-			baseURL+DatabaseServiceDeleteDatabaseRoleProcedure,
-			connect.WithSchema(databaseServiceMethods.ByName("DeleteDatabaseRole")),
-			connect.WithClientOptions(opts...),
-		),
-		createDatabaseUser: connect.NewClient[v1.CreateDatabaseUserRequest, v1.CreateDatabaseUserResponse](
-			httpClient,
-			baseURL+DatabaseServiceCreateDatabaseUserProcedure,
-			connect.WithSchema(databaseServiceMethods.ByName("CreateDatabaseUser")),
-			connect.WithClientOptions(opts...),
-		),
-		renewDatabaseUser: connect.NewClient[v1.RenewDatabaseUserRequest, v1.RenewDatabaseUserResponse](
-			httpClient,
-			baseURL+DatabaseServiceRenewDatabaseUserProcedure,
-			connect.WithSchema(databaseServiceMethods.ByName("RenewDatabaseUser")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		releaseDatabaseUser: connect.NewClient[v1.ReleaseDatabaseUserRequest, v1.ReleaseDatabaseUserResponse](
-			httpClient,
-			baseURL+DatabaseServiceReleaseDatabaseUserProcedure,
-			connect.WithSchema(databaseServiceMethods.ByName("ReleaseDatabaseUser")),
-			connect.WithClientOptions(opts...),
-		),
-		listDatabaseUsers: connect.NewClient[v1.ListDatabaseUsersRequest, v1.ListDatabaseUsersResponse](
-			httpClient,
-			baseURL+DatabaseServiceListDatabaseUsersProcedure,
-			connect.WithSchema(databaseServiceMethods.ByName("ListDatabaseUsers")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		revokeDatabaseUsers: connect.NewClient[v1.RevokeDatabaseUsersRequest, v1.RevokeDatabaseUsersResponse](
-			httpClient,
-			baseURL+DatabaseServiceRevokeDatabaseUsersProcedure,
-			connect.WithSchema(databaseServiceMethods.ByName("RevokeDatabaseUsers")),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// databaseServiceClient implements DatabaseServiceClient.
-type databaseServiceClient struct {
-	putDatabase            *connect.Client[v1.PutDatabaseRequest, v1.PutDatabaseResponse]
-	listDatabases          *connect.Client[v1.ListDatabasesRequest, v1.ListDatabasesResponse]
-	rotateDatabasePassword *connect.Client[v1.RotateDatabasePasswordRequest, v1.RotateDatabasePasswordResponse]
-	deleteDatabase         *connect.Client[v1.DeleteDatabaseRequest, v1.DeleteDatabaseResponse]
-	putDatabaseRole        *connect.Client[v1.PutDatabaseRoleRequest, v1.PutDatabaseRoleResponse]
-	deleteDatabaseRole     *connect.Client[v1.DeleteDatabaseRoleRequest, v1.DeleteDatabaseRoleResponse]
-	createDatabaseUser     *connect.Client[v1.CreateDatabaseUserRequest, v1.CreateDatabaseUserResponse]
-	renewDatabaseUser      *connect.Client[v1.RenewDatabaseUserRequest, v1.RenewDatabaseUserResponse]
-	releaseDatabaseUser    *connect.Client[v1.ReleaseDatabaseUserRequest, v1.ReleaseDatabaseUserResponse]
-	listDatabaseUsers      *connect.Client[v1.ListDatabaseUsersRequest, v1.ListDatabaseUsersResponse]
-	revokeDatabaseUsers    *connect.Client[v1.RevokeDatabaseUsersRequest, v1.RevokeDatabaseUsersResponse]
-}
-
-// PutDatabase calls warder.v1.DatabaseService.PutDatabase.
-func (c *databaseServiceClient) PutDatabase(ctx context.Context, req *v1.PutDatabaseRequest) (*v1.PutDatabaseResponse, error) {
-	response, err := c.putDatabase.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ListDatabases calls warder.v1.DatabaseService.ListDatabases.
-func (c *databaseServiceClient) ListDatabases(ctx context.Context, req *v1.ListDatabasesRequest) (*v1.ListDatabasesResponse, error) {
-	response, err := c.listDatabases.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// RotateDatabasePassword calls warder.v1.DatabaseService.RotateDatabasePassword.
-func (c *databaseServiceClient) RotateDatabasePassword(ctx context.Context, req *v1.RotateDatabasePasswordRequest) (*v1.RotateDatabasePasswordResponse, error) {
-	response, err := c.rotateDatabasePassword.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// DeleteDatabase calls warder.v1.DatabaseService.DeleteDatabase.
-func (c *databaseServiceClient) DeleteDatabase(ctx context.Context, req *v1.DeleteDatabaseRequest) (*v1.DeleteDatabaseResponse, error) {
-	response, err := c.deleteDatabase.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// PutDatabaseRole calls warder.v1.DatabaseService.PutDatabaseRole.
-func (c *databaseServiceClient) PutDatabaseRole(ctx context.Context, req *v1.PutDatabaseRoleRequest) (*v1.PutDatabaseRoleResponse, error) {
-	response, err := c.putDatabaseRole.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// DeleteDatabaseRole calls warder.v1.DatabaseService.DeleteDatabaseRole.
-func (c *databaseServiceClient) DeleteDatabaseRole(ctx context.Context, req *v1.DeleteDatabaseRoleRequest) (*v1.DeleteDatabaseRoleResponse, error) {
-	response, err := c.deleteDatabaseRole.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// CreateDatabaseUser calls warder.v1.DatabaseService.CreateDatabaseUser.
-func (c *databaseServiceClient) CreateDatabaseUser(ctx context.Context, req *v1.CreateDatabaseUserRequest) (*v1.CreateDatabaseUserResponse, error) {
-	response, err := c.createDatabaseUser.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// RenewDatabaseUser calls warder.v1.DatabaseService.RenewDatabaseUser.
-func (c *databaseServiceClient) RenewDatabaseUser(ctx context.Context, req *v1.RenewDatabaseUserRequest) (*v1.RenewDatabaseUserResponse, error) {
-	response, err := c.renewDatabaseUser.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ReleaseDatabaseUser calls warder.v1.DatabaseService.ReleaseDatabaseUser.
-func (c *databaseServiceClient) ReleaseDatabaseUser(ctx context.Context, req *v1.ReleaseDatabaseUserRequest) (*v1.ReleaseDatabaseUserResponse, error) {
-	response, err := c.releaseDatabaseUser.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ListDatabaseUsers calls warder.v1.DatabaseService.ListDatabaseUsers.
-func (c *databaseServiceClient) ListDatabaseUsers(ctx context.Context, req *v1.ListDatabaseUsersRequest) (*v1.ListDatabaseUsersResponse, error) {
-	response, err := c.listDatabaseUsers.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// RevokeDatabaseUsers calls warder.v1.DatabaseService.RevokeDatabaseUsers.
-func (c *databaseServiceClient) RevokeDatabaseUsers(ctx context.Context, req *v1.RevokeDatabaseUsersRequest) (*v1.RevokeDatabaseUsersResponse, error) {
-	response, err := c.revokeDatabaseUsers.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewDatabaseServiceClient constructs a client for the warder.v1.DatabaseService service. Multiple
+// service clients may share a single connect.Client.
+func NewDatabaseServiceClient(client *connect.Client) DatabaseServiceClient {
+	return &databaseServiceClient{client: client}
 }
 
 // DatabaseServiceHandler is an implementation of the warder.v1.DatabaseService service.
@@ -319,155 +202,294 @@ type DatabaseServiceHandler interface {
 	RevokeDatabaseUsers(context.Context, *v1.RevokeDatabaseUsersRequest) (*v1.RevokeDatabaseUsersResponse, error)
 }
 
-// NewDatabaseServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewDatabaseServiceHandler(svc DatabaseServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	databaseServiceMethods := v1.File_warder_v1_database_proto.Services().ByName("DatabaseService").Methods()
-	databaseServicePutDatabaseHandler := connect.NewUnaryHandlerSimple(
-		DatabaseServicePutDatabaseProcedure,
-		svc.PutDatabase,
-		connect.WithSchema(databaseServiceMethods.ByName("PutDatabase")),
-		connect.WithHandlerOptions(opts...),
+// RegisterDatabaseServiceHandler registers svc as the warder.v1.DatabaseService implementation on
+// server.
+func RegisterDatabaseServiceHandler(server *connect.Server, svc DatabaseServiceHandler) {
+	adapter := databaseServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: databaseServicePutDatabaseSpec(), Handler: adapter.putDatabase},
+		connect.Method{Spec: databaseServiceListDatabasesSpec(), Handler: adapter.listDatabases},
+		connect.Method{Spec: databaseServiceRotateDatabasePasswordSpec(), Handler: adapter.rotateDatabasePassword},
+		connect.Method{Spec: databaseServiceDeleteDatabaseSpec(), Handler: adapter.deleteDatabase},
+		connect.Method{Spec: databaseServicePutDatabaseRoleSpec(), Handler: adapter.putDatabaseRole},
+		connect.Method{Spec: databaseServiceDeleteDatabaseRoleSpec(), Handler: adapter.deleteDatabaseRole},
+		connect.Method{Spec: databaseServiceCreateDatabaseUserSpec(), Handler: adapter.createDatabaseUser},
+		connect.Method{Spec: databaseServiceRenewDatabaseUserSpec(), Handler: adapter.renewDatabaseUser},
+		connect.Method{Spec: databaseServiceReleaseDatabaseUserSpec(), Handler: adapter.releaseDatabaseUser},
+		connect.Method{Spec: databaseServiceListDatabaseUsersSpec(), Handler: adapter.listDatabaseUsers},
+		connect.Method{Spec: databaseServiceRevokeDatabaseUsersSpec(), Handler: adapter.revokeDatabaseUsers},
 	)
-	databaseServiceListDatabasesHandler := connect.NewUnaryHandlerSimple(
-		DatabaseServiceListDatabasesProcedure,
-		svc.ListDatabases,
-		connect.WithSchema(databaseServiceMethods.ByName("ListDatabases")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	databaseServiceRotateDatabasePasswordHandler := connect.NewUnaryHandlerSimple(
-		DatabaseServiceRotateDatabasePasswordProcedure,
-		svc.RotateDatabasePassword,
-		connect.WithSchema(databaseServiceMethods.ByName("RotateDatabasePassword")),
-		connect.WithHandlerOptions(opts...),
-	)
-	databaseServiceDeleteDatabaseHandler := connect.NewUnaryHandlerSimple(
-		DatabaseServiceDeleteDatabaseProcedure,
-		svc.DeleteDatabase,
-		connect.WithSchema(databaseServiceMethods.ByName("DeleteDatabase")),
-		connect.WithHandlerOptions(opts...),
-	)
-	databaseServicePutDatabaseRoleHandler := connect.NewUnaryHandlerSimple(
-		DatabaseServicePutDatabaseRoleProcedure,
-		svc.PutDatabaseRole,
-		connect.WithSchema(databaseServiceMethods.ByName("PutDatabaseRole")),
-		connect.WithHandlerOptions(opts...),
-	)
-	databaseServiceDeleteDatabaseRoleHandler := connect.NewUnaryHandlerSimple(
-		DatabaseServiceDeleteDatabaseRoleProcedure,
-		svc.DeleteDatabaseRole,
-		connect.WithSchema(databaseServiceMethods.ByName("DeleteDatabaseRole")),
-		connect.WithHandlerOptions(opts...),
-	)
-	databaseServiceCreateDatabaseUserHandler := connect.NewUnaryHandlerSimple(
-		DatabaseServiceCreateDatabaseUserProcedure,
-		svc.CreateDatabaseUser,
-		connect.WithSchema(databaseServiceMethods.ByName("CreateDatabaseUser")),
-		connect.WithHandlerOptions(opts...),
-	)
-	databaseServiceRenewDatabaseUserHandler := connect.NewUnaryHandlerSimple(
-		DatabaseServiceRenewDatabaseUserProcedure,
-		svc.RenewDatabaseUser,
-		connect.WithSchema(databaseServiceMethods.ByName("RenewDatabaseUser")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	databaseServiceReleaseDatabaseUserHandler := connect.NewUnaryHandlerSimple(
-		DatabaseServiceReleaseDatabaseUserProcedure,
-		svc.ReleaseDatabaseUser,
-		connect.WithSchema(databaseServiceMethods.ByName("ReleaseDatabaseUser")),
-		connect.WithHandlerOptions(opts...),
-	)
-	databaseServiceListDatabaseUsersHandler := connect.NewUnaryHandlerSimple(
-		DatabaseServiceListDatabaseUsersProcedure,
-		svc.ListDatabaseUsers,
-		connect.WithSchema(databaseServiceMethods.ByName("ListDatabaseUsers")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	databaseServiceRevokeDatabaseUsersHandler := connect.NewUnaryHandlerSimple(
-		DatabaseServiceRevokeDatabaseUsersProcedure,
-		svc.RevokeDatabaseUsers,
-		connect.WithSchema(databaseServiceMethods.ByName("RevokeDatabaseUsers")),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.DatabaseService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case DatabaseServicePutDatabaseProcedure:
-			databaseServicePutDatabaseHandler.ServeHTTP(w, r)
-		case DatabaseServiceListDatabasesProcedure:
-			databaseServiceListDatabasesHandler.ServeHTTP(w, r)
-		case DatabaseServiceRotateDatabasePasswordProcedure:
-			databaseServiceRotateDatabasePasswordHandler.ServeHTTP(w, r)
-		case DatabaseServiceDeleteDatabaseProcedure:
-			databaseServiceDeleteDatabaseHandler.ServeHTTP(w, r)
-		case DatabaseServicePutDatabaseRoleProcedure:
-			databaseServicePutDatabaseRoleHandler.ServeHTTP(w, r)
-		case DatabaseServiceDeleteDatabaseRoleProcedure:
-			databaseServiceDeleteDatabaseRoleHandler.ServeHTTP(w, r)
-		case DatabaseServiceCreateDatabaseUserProcedure:
-			databaseServiceCreateDatabaseUserHandler.ServeHTTP(w, r)
-		case DatabaseServiceRenewDatabaseUserProcedure:
-			databaseServiceRenewDatabaseUserHandler.ServeHTTP(w, r)
-		case DatabaseServiceReleaseDatabaseUserProcedure:
-			databaseServiceReleaseDatabaseUserHandler.ServeHTTP(w, r)
-		case DatabaseServiceListDatabaseUsersProcedure:
-			databaseServiceListDatabaseUsersHandler.ServeHTTP(w, r)
-		case DatabaseServiceRevokeDatabaseUsersProcedure:
-			databaseServiceRevokeDatabaseUsersHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedDatabaseServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedDatabaseServiceHandler struct{}
 
 func (UnimplementedDatabaseServiceHandler) PutDatabase(context.Context, *v1.PutDatabaseRequest) (*v1.PutDatabaseResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.DatabaseService.PutDatabase is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.DatabaseService.PutDatabase is not implemented")
 }
 
 func (UnimplementedDatabaseServiceHandler) ListDatabases(context.Context, *v1.ListDatabasesRequest) (*v1.ListDatabasesResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.DatabaseService.ListDatabases is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.DatabaseService.ListDatabases is not implemented")
 }
 
 func (UnimplementedDatabaseServiceHandler) RotateDatabasePassword(context.Context, *v1.RotateDatabasePasswordRequest) (*v1.RotateDatabasePasswordResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.DatabaseService.RotateDatabasePassword is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.DatabaseService.RotateDatabasePassword is not implemented")
 }
 
 func (UnimplementedDatabaseServiceHandler) DeleteDatabase(context.Context, *v1.DeleteDatabaseRequest) (*v1.DeleteDatabaseResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.DatabaseService.DeleteDatabase is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.DatabaseService.DeleteDatabase is not implemented")
 }
 
 func (UnimplementedDatabaseServiceHandler) PutDatabaseRole(context.Context, *v1.PutDatabaseRoleRequest) (*v1.PutDatabaseRoleResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.DatabaseService.PutDatabaseRole is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.DatabaseService.PutDatabaseRole is not implemented")
 }
 
 func (UnimplementedDatabaseServiceHandler) DeleteDatabaseRole(context.Context, *v1.DeleteDatabaseRoleRequest) (*v1.DeleteDatabaseRoleResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.DatabaseService.DeleteDatabaseRole is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.DatabaseService.DeleteDatabaseRole is not implemented")
 }
 
 func (UnimplementedDatabaseServiceHandler) CreateDatabaseUser(context.Context, *v1.CreateDatabaseUserRequest) (*v1.CreateDatabaseUserResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.DatabaseService.CreateDatabaseUser is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.DatabaseService.CreateDatabaseUser is not implemented")
 }
 
 func (UnimplementedDatabaseServiceHandler) RenewDatabaseUser(context.Context, *v1.RenewDatabaseUserRequest) (*v1.RenewDatabaseUserResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.DatabaseService.RenewDatabaseUser is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.DatabaseService.RenewDatabaseUser is not implemented")
 }
 
 func (UnimplementedDatabaseServiceHandler) ReleaseDatabaseUser(context.Context, *v1.ReleaseDatabaseUserRequest) (*v1.ReleaseDatabaseUserResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.DatabaseService.ReleaseDatabaseUser is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.DatabaseService.ReleaseDatabaseUser is not implemented")
 }
 
 func (UnimplementedDatabaseServiceHandler) ListDatabaseUsers(context.Context, *v1.ListDatabaseUsersRequest) (*v1.ListDatabaseUsersResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.DatabaseService.ListDatabaseUsers is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.DatabaseService.ListDatabaseUsers is not implemented")
 }
 
 func (UnimplementedDatabaseServiceHandler) RevokeDatabaseUsers(context.Context, *v1.RevokeDatabaseUsersRequest) (*v1.RevokeDatabaseUsersResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.DatabaseService.RevokeDatabaseUsers is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.DatabaseService.RevokeDatabaseUsers is not implemented")
+}
+
+type databaseServiceClient struct {
+	client *connect.Client
+}
+
+func (c *databaseServiceClient) PutDatabase(ctx context.Context, req *v1.PutDatabaseRequest) (*v1.PutDatabaseResponse, error) {
+	var res v1.PutDatabaseResponse
+	if err := c.client.CallUnary(ctx, databaseServicePutDatabaseSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *databaseServiceClient) ListDatabases(ctx context.Context, req *v1.ListDatabasesRequest) (*v1.ListDatabasesResponse, error) {
+	var res v1.ListDatabasesResponse
+	if err := c.client.CallUnary(ctx, databaseServiceListDatabasesSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *databaseServiceClient) RotateDatabasePassword(ctx context.Context, req *v1.RotateDatabasePasswordRequest) (*v1.RotateDatabasePasswordResponse, error) {
+	var res v1.RotateDatabasePasswordResponse
+	if err := c.client.CallUnary(ctx, databaseServiceRotateDatabasePasswordSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *databaseServiceClient) DeleteDatabase(ctx context.Context, req *v1.DeleteDatabaseRequest) (*v1.DeleteDatabaseResponse, error) {
+	var res v1.DeleteDatabaseResponse
+	if err := c.client.CallUnary(ctx, databaseServiceDeleteDatabaseSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *databaseServiceClient) PutDatabaseRole(ctx context.Context, req *v1.PutDatabaseRoleRequest) (*v1.PutDatabaseRoleResponse, error) {
+	var res v1.PutDatabaseRoleResponse
+	if err := c.client.CallUnary(ctx, databaseServicePutDatabaseRoleSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *databaseServiceClient) DeleteDatabaseRole(ctx context.Context, req *v1.DeleteDatabaseRoleRequest) (*v1.DeleteDatabaseRoleResponse, error) {
+	var res v1.DeleteDatabaseRoleResponse
+	if err := c.client.CallUnary(ctx, databaseServiceDeleteDatabaseRoleSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *databaseServiceClient) CreateDatabaseUser(ctx context.Context, req *v1.CreateDatabaseUserRequest) (*v1.CreateDatabaseUserResponse, error) {
+	var res v1.CreateDatabaseUserResponse
+	if err := c.client.CallUnary(ctx, databaseServiceCreateDatabaseUserSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *databaseServiceClient) RenewDatabaseUser(ctx context.Context, req *v1.RenewDatabaseUserRequest) (*v1.RenewDatabaseUserResponse, error) {
+	var res v1.RenewDatabaseUserResponse
+	if err := c.client.CallUnary(ctx, databaseServiceRenewDatabaseUserSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *databaseServiceClient) ReleaseDatabaseUser(ctx context.Context, req *v1.ReleaseDatabaseUserRequest) (*v1.ReleaseDatabaseUserResponse, error) {
+	var res v1.ReleaseDatabaseUserResponse
+	if err := c.client.CallUnary(ctx, databaseServiceReleaseDatabaseUserSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *databaseServiceClient) ListDatabaseUsers(ctx context.Context, req *v1.ListDatabaseUsersRequest) (*v1.ListDatabaseUsersResponse, error) {
+	var res v1.ListDatabaseUsersResponse
+	if err := c.client.CallUnary(ctx, databaseServiceListDatabaseUsersSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *databaseServiceClient) RevokeDatabaseUsers(ctx context.Context, req *v1.RevokeDatabaseUsersRequest) (*v1.RevokeDatabaseUsersResponse, error) {
+	var res v1.RevokeDatabaseUsersResponse
+	if err := c.client.CallUnary(ctx, databaseServiceRevokeDatabaseUsersSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type databaseServiceHandler struct{ svc DatabaseServiceHandler }
+
+func (h databaseServiceHandler) putDatabase(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.PutDatabaseRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.PutDatabase(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h databaseServiceHandler) listDatabases(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListDatabasesRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListDatabases(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h databaseServiceHandler) rotateDatabasePassword(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.RotateDatabasePasswordRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.RotateDatabasePassword(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h databaseServiceHandler) deleteDatabase(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.DeleteDatabaseRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.DeleteDatabase(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h databaseServiceHandler) putDatabaseRole(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.PutDatabaseRoleRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.PutDatabaseRole(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h databaseServiceHandler) deleteDatabaseRole(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.DeleteDatabaseRoleRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.DeleteDatabaseRole(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h databaseServiceHandler) createDatabaseUser(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CreateDatabaseUserRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.CreateDatabaseUser(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h databaseServiceHandler) renewDatabaseUser(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.RenewDatabaseUserRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.RenewDatabaseUser(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h databaseServiceHandler) releaseDatabaseUser(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ReleaseDatabaseUserRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ReleaseDatabaseUser(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h databaseServiceHandler) listDatabaseUsers(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListDatabaseUsersRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListDatabaseUsers(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h databaseServiceHandler) revokeDatabaseUsers(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.RevokeDatabaseUsersRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.RevokeDatabaseUsers(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

@@ -7,40 +7,49 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// DelegationServiceName is the fully-qualified name of the DelegationService service.
 	DelegationServiceName = "warder.v1.DelegationService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// DelegationServiceIssueDelegatedTokenProcedure is the fully-qualified name of the
-	// DelegationService's IssueDelegatedToken RPC.
+	// DelegationServiceIssueDelegatedTokenProcedure is the procedure name of the DelegationService's
+	// IssueDelegatedToken RPC.
 	DelegationServiceIssueDelegatedTokenProcedure = "/warder.v1.DelegationService/IssueDelegatedToken"
-	// DelegationServiceRotateDelegationKeyProcedure is the fully-qualified name of the
-	// DelegationService's RotateDelegationKey RPC.
+	// DelegationServiceRotateDelegationKeyProcedure is the procedure name of the DelegationService's
+	// RotateDelegationKey RPC.
 	DelegationServiceRotateDelegationKeyProcedure = "/warder.v1.DelegationService/RotateDelegationKey"
+)
+
+var (
+	delegationServiceIssueDelegatedTokenSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_delegation_proto.Services().ByName("DelegationService").Methods().ByName("IssueDelegatedToken"),
+			Procedure:        DelegationServiceIssueDelegatedTokenProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	delegationServiceRotateDelegationKeySpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_delegation_proto.Services().ByName("DelegationService").Methods().ByName("RotateDelegationKey"),
+			Procedure:  DelegationServiceRotateDelegationKeyProcedure,
+		}
+	})
 )
 
 // DelegationServiceClient is a client for the warder.v1.DelegationService service.
@@ -51,55 +60,10 @@ type DelegationServiceClient interface {
 	RotateDelegationKey(context.Context, *v1.RotateDelegationKeyRequest) (*v1.RotateDelegationKeyResponse, error)
 }
 
-// NewDelegationServiceClient constructs a client for the warder.v1.DelegationService service. By
-// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
-// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
-// connect.WithGRPC() or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewDelegationServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) DelegationServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	delegationServiceMethods := v1.File_warder_v1_delegation_proto.Services().ByName("DelegationService").Methods()
-	return &delegationServiceClient{
-		issueDelegatedToken: connect.NewClient[v1.IssueDelegatedTokenRequest, v1.IssueDelegatedTokenResponse](
-			httpClient,
-			baseURL+DelegationServiceIssueDelegatedTokenProcedure,
-			connect.WithSchema(delegationServiceMethods.ByName("IssueDelegatedToken")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		rotateDelegationKey: connect.NewClient[v1.RotateDelegationKeyRequest, v1.RotateDelegationKeyResponse](
-			httpClient,
-			baseURL+DelegationServiceRotateDelegationKeyProcedure,
-			connect.WithSchema(delegationServiceMethods.ByName("RotateDelegationKey")),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// delegationServiceClient implements DelegationServiceClient.
-type delegationServiceClient struct {
-	issueDelegatedToken *connect.Client[v1.IssueDelegatedTokenRequest, v1.IssueDelegatedTokenResponse]
-	rotateDelegationKey *connect.Client[v1.RotateDelegationKeyRequest, v1.RotateDelegationKeyResponse]
-}
-
-// IssueDelegatedToken calls warder.v1.DelegationService.IssueDelegatedToken.
-func (c *delegationServiceClient) IssueDelegatedToken(ctx context.Context, req *v1.IssueDelegatedTokenRequest) (*v1.IssueDelegatedTokenResponse, error) {
-	response, err := c.issueDelegatedToken.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// RotateDelegationKey calls warder.v1.DelegationService.RotateDelegationKey.
-func (c *delegationServiceClient) RotateDelegationKey(ctx context.Context, req *v1.RotateDelegationKeyRequest) (*v1.RotateDelegationKeyResponse, error) {
-	response, err := c.rotateDelegationKey.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewDelegationServiceClient constructs a client for the warder.v1.DelegationService service.
+// Multiple service clients may share a single connect.Client.
+func NewDelegationServiceClient(client *connect.Client) DelegationServiceClient {
+	return &delegationServiceClient{client: client}
 }
 
 // DelegationServiceHandler is an implementation of the warder.v1.DelegationService service.
@@ -110,45 +74,69 @@ type DelegationServiceHandler interface {
 	RotateDelegationKey(context.Context, *v1.RotateDelegationKeyRequest) (*v1.RotateDelegationKeyResponse, error)
 }
 
-// NewDelegationServiceHandler builds an HTTP handler from the service implementation. It returns
-// the path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewDelegationServiceHandler(svc DelegationServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	delegationServiceMethods := v1.File_warder_v1_delegation_proto.Services().ByName("DelegationService").Methods()
-	delegationServiceIssueDelegatedTokenHandler := connect.NewUnaryHandlerSimple(
-		DelegationServiceIssueDelegatedTokenProcedure,
-		svc.IssueDelegatedToken,
-		connect.WithSchema(delegationServiceMethods.ByName("IssueDelegatedToken")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
+// RegisterDelegationServiceHandler registers svc as the warder.v1.DelegationService implementation
+// on server.
+func RegisterDelegationServiceHandler(server *connect.Server, svc DelegationServiceHandler) {
+	adapter := delegationServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: delegationServiceIssueDelegatedTokenSpec(), Handler: adapter.issueDelegatedToken},
+		connect.Method{Spec: delegationServiceRotateDelegationKeySpec(), Handler: adapter.rotateDelegationKey},
 	)
-	delegationServiceRotateDelegationKeyHandler := connect.NewUnaryHandlerSimple(
-		DelegationServiceRotateDelegationKeyProcedure,
-		svc.RotateDelegationKey,
-		connect.WithSchema(delegationServiceMethods.ByName("RotateDelegationKey")),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.DelegationService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case DelegationServiceIssueDelegatedTokenProcedure:
-			delegationServiceIssueDelegatedTokenHandler.ServeHTTP(w, r)
-		case DelegationServiceRotateDelegationKeyProcedure:
-			delegationServiceRotateDelegationKeyHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedDelegationServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedDelegationServiceHandler struct{}
 
 func (UnimplementedDelegationServiceHandler) IssueDelegatedToken(context.Context, *v1.IssueDelegatedTokenRequest) (*v1.IssueDelegatedTokenResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.DelegationService.IssueDelegatedToken is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.DelegationService.IssueDelegatedToken is not implemented")
 }
 
 func (UnimplementedDelegationServiceHandler) RotateDelegationKey(context.Context, *v1.RotateDelegationKeyRequest) (*v1.RotateDelegationKeyResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.DelegationService.RotateDelegationKey is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.DelegationService.RotateDelegationKey is not implemented")
+}
+
+type delegationServiceClient struct {
+	client *connect.Client
+}
+
+func (c *delegationServiceClient) IssueDelegatedToken(ctx context.Context, req *v1.IssueDelegatedTokenRequest) (*v1.IssueDelegatedTokenResponse, error) {
+	var res v1.IssueDelegatedTokenResponse
+	if err := c.client.CallUnary(ctx, delegationServiceIssueDelegatedTokenSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *delegationServiceClient) RotateDelegationKey(ctx context.Context, req *v1.RotateDelegationKeyRequest) (*v1.RotateDelegationKeyResponse, error) {
+	var res v1.RotateDelegationKeyResponse
+	if err := c.client.CallUnary(ctx, delegationServiceRotateDelegationKeySpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type delegationServiceHandler struct{ svc DelegationServiceHandler }
+
+func (h delegationServiceHandler) issueDelegatedToken(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.IssueDelegatedTokenRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.IssueDelegatedToken(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h delegationServiceHandler) rotateDelegationKey(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.RotateDelegationKeyRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.RotateDelegationKey(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

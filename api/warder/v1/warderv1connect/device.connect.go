@@ -7,46 +7,67 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// DeviceServiceName is the fully-qualified name of the DeviceService service.
 	DeviceServiceName = "warder.v1.DeviceService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// DeviceServiceCreateEnrolmentTokenProcedure is the fully-qualified name of the DeviceService's
+	// DeviceServiceCreateEnrolmentTokenProcedure is the procedure name of the DeviceService's
 	// CreateEnrolmentToken RPC.
 	DeviceServiceCreateEnrolmentTokenProcedure = "/warder.v1.DeviceService/CreateEnrolmentToken"
-	// DeviceServiceRevokeEnrolmentTokensProcedure is the fully-qualified name of the DeviceService's
+	// DeviceServiceRevokeEnrolmentTokensProcedure is the procedure name of the DeviceService's
 	// RevokeEnrolmentTokens RPC.
 	DeviceServiceRevokeEnrolmentTokensProcedure = "/warder.v1.DeviceService/RevokeEnrolmentTokens"
-	// DeviceServiceEnrolDeviceProcedure is the fully-qualified name of the DeviceService's EnrolDevice
-	// RPC.
+	// DeviceServiceEnrolDeviceProcedure is the procedure name of the DeviceService's EnrolDevice RPC.
 	DeviceServiceEnrolDeviceProcedure = "/warder.v1.DeviceService/EnrolDevice"
-	// DeviceServiceChallengeTPMProcedure is the fully-qualified name of the DeviceService's
-	// ChallengeTPM RPC.
+	// DeviceServiceChallengeTPMProcedure is the procedure name of the DeviceService's ChallengeTPM RPC.
 	DeviceServiceChallengeTPMProcedure = "/warder.v1.DeviceService/ChallengeTPM"
+)
+
+var (
+	deviceServiceCreateEnrolmentTokenSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_device_proto.Services().ByName("DeviceService").Methods().ByName("CreateEnrolmentToken"),
+			Procedure:  DeviceServiceCreateEnrolmentTokenProcedure,
+		}
+	})
+	deviceServiceRevokeEnrolmentTokensSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_device_proto.Services().ByName("DeviceService").Methods().ByName("RevokeEnrolmentTokens"),
+			Procedure:  DeviceServiceRevokeEnrolmentTokensProcedure,
+		}
+	})
+	deviceServiceEnrolDeviceSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_device_proto.Services().ByName("DeviceService").Methods().ByName("EnrolDevice"),
+			Procedure:  DeviceServiceEnrolDeviceProcedure,
+		}
+	})
+	deviceServiceChallengeTPMSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_device_proto.Services().ByName("DeviceService").Methods().ByName("ChallengeTPM"),
+			Procedure:        DeviceServiceChallengeTPMProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
 )
 
 // DeviceServiceClient is a client for the warder.v1.DeviceService service.
@@ -63,87 +84,10 @@ type DeviceServiceClient interface {
 	ChallengeTPM(context.Context, *v1.ChallengeTPMRequest) (*v1.ChallengeTPMResponse, error)
 }
 
-// NewDeviceServiceClient constructs a client for the warder.v1.DeviceService service. By default,
-// it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and
-// sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC()
-// or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewDeviceServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) DeviceServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	deviceServiceMethods := v1.File_warder_v1_device_proto.Services().ByName("DeviceService").Methods()
-	return &deviceServiceClient{
-		createEnrolmentToken: connect.NewClient[v1.CreateEnrolmentTokenRequest, v1.CreateEnrolmentTokenResponse](
-			httpClient,
-			baseURL+DeviceServiceCreateEnrolmentTokenProcedure,
-			connect.WithSchema(deviceServiceMethods.ByName("CreateEnrolmentToken")),
-			connect.WithClientOptions(opts...),
-		),
-		revokeEnrolmentTokens: connect.NewClient[v1.RevokeEnrolmentTokensRequest, v1.RevokeEnrolmentTokensResponse](
-			httpClient,
-			baseURL+DeviceServiceRevokeEnrolmentTokensProcedure,
-			connect.WithSchema(deviceServiceMethods.ByName("RevokeEnrolmentTokens")),
-			connect.WithClientOptions(opts...),
-		),
-		enrolDevice: connect.NewClient[v1.EnrolDeviceRequest, v1.EnrolDeviceResponse](
-			httpClient,
-			baseURL+DeviceServiceEnrolDeviceProcedure,
-			connect.WithSchema(deviceServiceMethods.ByName("EnrolDevice")),
-			connect.WithClientOptions(opts...),
-		),
-		challengeTPM: connect.NewClient[v1.ChallengeTPMRequest, v1.ChallengeTPMResponse](
-			httpClient,
-			baseURL+DeviceServiceChallengeTPMProcedure,
-			connect.WithSchema(deviceServiceMethods.ByName("ChallengeTPM")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// deviceServiceClient implements DeviceServiceClient.
-type deviceServiceClient struct {
-	createEnrolmentToken  *connect.Client[v1.CreateEnrolmentTokenRequest, v1.CreateEnrolmentTokenResponse]
-	revokeEnrolmentTokens *connect.Client[v1.RevokeEnrolmentTokensRequest, v1.RevokeEnrolmentTokensResponse]
-	enrolDevice           *connect.Client[v1.EnrolDeviceRequest, v1.EnrolDeviceResponse]
-	challengeTPM          *connect.Client[v1.ChallengeTPMRequest, v1.ChallengeTPMResponse]
-}
-
-// CreateEnrolmentToken calls warder.v1.DeviceService.CreateEnrolmentToken.
-func (c *deviceServiceClient) CreateEnrolmentToken(ctx context.Context, req *v1.CreateEnrolmentTokenRequest) (*v1.CreateEnrolmentTokenResponse, error) {
-	response, err := c.createEnrolmentToken.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// RevokeEnrolmentTokens calls warder.v1.DeviceService.RevokeEnrolmentTokens.
-func (c *deviceServiceClient) RevokeEnrolmentTokens(ctx context.Context, req *v1.RevokeEnrolmentTokensRequest) (*v1.RevokeEnrolmentTokensResponse, error) {
-	response, err := c.revokeEnrolmentTokens.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// EnrolDevice calls warder.v1.DeviceService.EnrolDevice.
-func (c *deviceServiceClient) EnrolDevice(ctx context.Context, req *v1.EnrolDeviceRequest) (*v1.EnrolDeviceResponse, error) {
-	response, err := c.enrolDevice.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ChallengeTPM calls warder.v1.DeviceService.ChallengeTPM.
-func (c *deviceServiceClient) ChallengeTPM(ctx context.Context, req *v1.ChallengeTPMRequest) (*v1.ChallengeTPMResponse, error) {
-	response, err := c.challengeTPM.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewDeviceServiceClient constructs a client for the warder.v1.DeviceService service. Multiple
+// service clients may share a single connect.Client.
+func NewDeviceServiceClient(client *connect.Client) DeviceServiceClient {
+	return &deviceServiceClient{client: client}
 }
 
 // DeviceServiceHandler is an implementation of the warder.v1.DeviceService service.
@@ -160,69 +104,119 @@ type DeviceServiceHandler interface {
 	ChallengeTPM(context.Context, *v1.ChallengeTPMRequest) (*v1.ChallengeTPMResponse, error)
 }
 
-// NewDeviceServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewDeviceServiceHandler(svc DeviceServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	deviceServiceMethods := v1.File_warder_v1_device_proto.Services().ByName("DeviceService").Methods()
-	deviceServiceCreateEnrolmentTokenHandler := connect.NewUnaryHandlerSimple(
-		DeviceServiceCreateEnrolmentTokenProcedure,
-		svc.CreateEnrolmentToken,
-		connect.WithSchema(deviceServiceMethods.ByName("CreateEnrolmentToken")),
-		connect.WithHandlerOptions(opts...),
+// RegisterDeviceServiceHandler registers svc as the warder.v1.DeviceService implementation on
+// server.
+func RegisterDeviceServiceHandler(server *connect.Server, svc DeviceServiceHandler) {
+	adapter := deviceServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: deviceServiceCreateEnrolmentTokenSpec(), Handler: adapter.createEnrolmentToken},
+		connect.Method{Spec: deviceServiceRevokeEnrolmentTokensSpec(), Handler: adapter.revokeEnrolmentTokens},
+		connect.Method{Spec: deviceServiceEnrolDeviceSpec(), Handler: adapter.enrolDevice},
+		connect.Method{Spec: deviceServiceChallengeTPMSpec(), Handler: adapter.challengeTPM},
 	)
-	deviceServiceRevokeEnrolmentTokensHandler := connect.NewUnaryHandlerSimple(
-		DeviceServiceRevokeEnrolmentTokensProcedure,
-		svc.RevokeEnrolmentTokens,
-		connect.WithSchema(deviceServiceMethods.ByName("RevokeEnrolmentTokens")),
-		connect.WithHandlerOptions(opts...),
-	)
-	deviceServiceEnrolDeviceHandler := connect.NewUnaryHandlerSimple(
-		DeviceServiceEnrolDeviceProcedure,
-		svc.EnrolDevice,
-		connect.WithSchema(deviceServiceMethods.ByName("EnrolDevice")),
-		connect.WithHandlerOptions(opts...),
-	)
-	deviceServiceChallengeTPMHandler := connect.NewUnaryHandlerSimple(
-		DeviceServiceChallengeTPMProcedure,
-		svc.ChallengeTPM,
-		connect.WithSchema(deviceServiceMethods.ByName("ChallengeTPM")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.DeviceService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case DeviceServiceCreateEnrolmentTokenProcedure:
-			deviceServiceCreateEnrolmentTokenHandler.ServeHTTP(w, r)
-		case DeviceServiceRevokeEnrolmentTokensProcedure:
-			deviceServiceRevokeEnrolmentTokensHandler.ServeHTTP(w, r)
-		case DeviceServiceEnrolDeviceProcedure:
-			deviceServiceEnrolDeviceHandler.ServeHTTP(w, r)
-		case DeviceServiceChallengeTPMProcedure:
-			deviceServiceChallengeTPMHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedDeviceServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedDeviceServiceHandler struct{}
 
 func (UnimplementedDeviceServiceHandler) CreateEnrolmentToken(context.Context, *v1.CreateEnrolmentTokenRequest) (*v1.CreateEnrolmentTokenResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.DeviceService.CreateEnrolmentToken is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.DeviceService.CreateEnrolmentToken is not implemented")
 }
 
 func (UnimplementedDeviceServiceHandler) RevokeEnrolmentTokens(context.Context, *v1.RevokeEnrolmentTokensRequest) (*v1.RevokeEnrolmentTokensResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.DeviceService.RevokeEnrolmentTokens is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.DeviceService.RevokeEnrolmentTokens is not implemented")
 }
 
 func (UnimplementedDeviceServiceHandler) EnrolDevice(context.Context, *v1.EnrolDeviceRequest) (*v1.EnrolDeviceResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.DeviceService.EnrolDevice is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.DeviceService.EnrolDevice is not implemented")
 }
 
 func (UnimplementedDeviceServiceHandler) ChallengeTPM(context.Context, *v1.ChallengeTPMRequest) (*v1.ChallengeTPMResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.DeviceService.ChallengeTPM is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.DeviceService.ChallengeTPM is not implemented")
+}
+
+type deviceServiceClient struct {
+	client *connect.Client
+}
+
+func (c *deviceServiceClient) CreateEnrolmentToken(ctx context.Context, req *v1.CreateEnrolmentTokenRequest) (*v1.CreateEnrolmentTokenResponse, error) {
+	var res v1.CreateEnrolmentTokenResponse
+	if err := c.client.CallUnary(ctx, deviceServiceCreateEnrolmentTokenSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *deviceServiceClient) RevokeEnrolmentTokens(ctx context.Context, req *v1.RevokeEnrolmentTokensRequest) (*v1.RevokeEnrolmentTokensResponse, error) {
+	var res v1.RevokeEnrolmentTokensResponse
+	if err := c.client.CallUnary(ctx, deviceServiceRevokeEnrolmentTokensSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *deviceServiceClient) EnrolDevice(ctx context.Context, req *v1.EnrolDeviceRequest) (*v1.EnrolDeviceResponse, error) {
+	var res v1.EnrolDeviceResponse
+	if err := c.client.CallUnary(ctx, deviceServiceEnrolDeviceSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *deviceServiceClient) ChallengeTPM(ctx context.Context, req *v1.ChallengeTPMRequest) (*v1.ChallengeTPMResponse, error) {
+	var res v1.ChallengeTPMResponse
+	if err := c.client.CallUnary(ctx, deviceServiceChallengeTPMSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type deviceServiceHandler struct{ svc DeviceServiceHandler }
+
+func (h deviceServiceHandler) createEnrolmentToken(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CreateEnrolmentTokenRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.CreateEnrolmentToken(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h deviceServiceHandler) revokeEnrolmentTokens(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.RevokeEnrolmentTokensRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.RevokeEnrolmentTokens(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h deviceServiceHandler) enrolDevice(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.EnrolDeviceRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.EnrolDevice(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h deviceServiceHandler) challengeTPM(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ChallengeTPMRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ChallengeTPM(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

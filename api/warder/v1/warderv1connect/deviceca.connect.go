@@ -7,55 +7,102 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// DeviceCAServiceName is the fully-qualified name of the DeviceCAService service.
 	DeviceCAServiceName = "warder.v1.DeviceCAService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// DeviceCAServiceCreateDeviceCAProcedure is the fully-qualified name of the DeviceCAService's
+	// DeviceCAServiceCreateDeviceCAProcedure is the procedure name of the DeviceCAService's
 	// CreateDeviceCA RPC.
 	DeviceCAServiceCreateDeviceCAProcedure = "/warder.v1.DeviceCAService/CreateDeviceCA"
-	// DeviceCAServiceInstallDeviceCAProcedure is the fully-qualified name of the DeviceCAService's
+	// DeviceCAServiceInstallDeviceCAProcedure is the procedure name of the DeviceCAService's
 	// InstallDeviceCA RPC.
 	DeviceCAServiceInstallDeviceCAProcedure = "/warder.v1.DeviceCAService/InstallDeviceCA"
-	// DeviceCAServiceListDeviceCAsProcedure is the fully-qualified name of the DeviceCAService's
+	// DeviceCAServiceListDeviceCAsProcedure is the procedure name of the DeviceCAService's
 	// ListDeviceCAs RPC.
 	DeviceCAServiceListDeviceCAsProcedure = "/warder.v1.DeviceCAService/ListDeviceCAs"
-	// DeviceCAServiceDeleteDeviceCAProcedure is the fully-qualified name of the DeviceCAService's
+	// DeviceCAServiceDeleteDeviceCAProcedure is the procedure name of the DeviceCAService's
 	// DeleteDeviceCA RPC.
 	DeviceCAServiceDeleteDeviceCAProcedure = "/warder.v1.DeviceCAService/DeleteDeviceCA"
-	// DeviceCAServicePutDeviceProfileProcedure is the fully-qualified name of the DeviceCAService's
+	// DeviceCAServicePutDeviceProfileProcedure is the procedure name of the DeviceCAService's
 	// PutDeviceProfile RPC.
 	DeviceCAServicePutDeviceProfileProcedure = "/warder.v1.DeviceCAService/PutDeviceProfile"
-	// DeviceCAServiceDeleteDeviceProfileProcedure is the fully-qualified name of the DeviceCAService's
+	// DeviceCAServiceDeleteDeviceProfileProcedure is the procedure name of the DeviceCAService's
 	// DeleteDeviceProfile RPC.
 	DeviceCAServiceDeleteDeviceProfileProcedure = "/warder.v1.DeviceCAService/DeleteDeviceProfile"
-	// DeviceCAServiceCountDependentDevicesProcedure is the fully-qualified name of the
-	// DeviceCAService's CountDependentDevices RPC.
+	// DeviceCAServiceCountDependentDevicesProcedure is the procedure name of the DeviceCAService's
+	// CountDependentDevices RPC.
 	DeviceCAServiceCountDependentDevicesProcedure = "/warder.v1.DeviceCAService/CountDependentDevices"
+)
+
+var (
+	deviceCAServiceCreateDeviceCASpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_deviceca_proto.Services().ByName("DeviceCAService").Methods().ByName("CreateDeviceCA"),
+			Procedure:  DeviceCAServiceCreateDeviceCAProcedure,
+		}
+	})
+	deviceCAServiceInstallDeviceCASpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_deviceca_proto.Services().ByName("DeviceCAService").Methods().ByName("InstallDeviceCA"),
+			Procedure:        DeviceCAServiceInstallDeviceCAProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	deviceCAServiceListDeviceCAsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_deviceca_proto.Services().ByName("DeviceCAService").Methods().ByName("ListDeviceCAs"),
+			Procedure:        DeviceCAServiceListDeviceCAsProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	deviceCAServiceDeleteDeviceCASpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_deviceca_proto.Services().ByName("DeviceCAService").Methods().ByName("DeleteDeviceCA"),
+			Procedure:  DeviceCAServiceDeleteDeviceCAProcedure,
+		}
+	})
+	deviceCAServicePutDeviceProfileSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_deviceca_proto.Services().ByName("DeviceCAService").Methods().ByName("PutDeviceProfile"),
+			Procedure:        DeviceCAServicePutDeviceProfileProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	deviceCAServiceDeleteDeviceProfileSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_deviceca_proto.Services().ByName("DeviceCAService").Methods().ByName("DeleteDeviceProfile"),
+			Procedure:  DeviceCAServiceDeleteDeviceProfileProcedure,
+		}
+	})
+	deviceCAServiceCountDependentDevicesSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_deviceca_proto.Services().ByName("DeviceCAService").Methods().ByName("CountDependentDevices"),
+			Procedure:        DeviceCAServiceCountDependentDevicesProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
 )
 
 // DeviceCAServiceClient is a client for the warder.v1.DeviceCAService service.
@@ -77,138 +124,10 @@ type DeviceCAServiceClient interface {
 	CountDependentDevices(context.Context, *v1.CountDependentDevicesRequest) (*v1.CountDependentDevicesResponse, error)
 }
 
-// NewDeviceCAServiceClient constructs a client for the warder.v1.DeviceCAService service. By
-// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
-// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
-// connect.WithGRPC() or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewDeviceCAServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) DeviceCAServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	deviceCAServiceMethods := v1.File_warder_v1_deviceca_proto.Services().ByName("DeviceCAService").Methods()
-	return &deviceCAServiceClient{
-		createDeviceCA: connect.NewClient[v1.CreateDeviceCARequest, v1.CreateDeviceCAResponse](
-			httpClient,
-			baseURL+DeviceCAServiceCreateDeviceCAProcedure,
-			connect.WithSchema(deviceCAServiceMethods.ByName("CreateDeviceCA")),
-			connect.WithClientOptions(opts...),
-		),
-		installDeviceCA: connect.NewClient[v1.InstallDeviceCARequest, v1.InstallDeviceCAResponse](
-			httpClient,
-			baseURL+DeviceCAServiceInstallDeviceCAProcedure,
-			connect.WithSchema(deviceCAServiceMethods.ByName("InstallDeviceCA")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		listDeviceCAs: connect.NewClient[v1.ListDeviceCAsRequest, v1.ListDeviceCAsResponse](
-			httpClient,
-			baseURL+DeviceCAServiceListDeviceCAsProcedure,
-			connect.WithSchema(deviceCAServiceMethods.ByName("ListDeviceCAs")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		deleteDeviceCA: connect.NewClient[v1.DeleteDeviceCARequest, v1.DeleteDeviceCAResponse](
-			httpClient,
-			baseURL+DeviceCAServiceDeleteDeviceCAProcedure,
-			connect.WithSchema(deviceCAServiceMethods.ByName("DeleteDeviceCA")),
-			connect.WithClientOptions(opts...),
-		),
-		putDeviceProfile: connect.NewClient[v1.PutDeviceProfileRequest, v1.PutDeviceProfileResponse](
-			httpClient,
-			baseURL+DeviceCAServicePutDeviceProfileProcedure,
-			connect.WithSchema(deviceCAServiceMethods.ByName("PutDeviceProfile")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		deleteDeviceProfile: connect.NewClient[v1.DeleteDeviceProfileRequest, v1.DeleteDeviceProfileResponse](
-			httpClient,
-			baseURL+DeviceCAServiceDeleteDeviceProfileProcedure,
-			connect.WithSchema(deviceCAServiceMethods.ByName("DeleteDeviceProfile")),
-			connect.WithClientOptions(opts...),
-		),
-		countDependentDevices: connect.NewClient[v1.CountDependentDevicesRequest, v1.CountDependentDevicesResponse](
-			httpClient,
-			baseURL+DeviceCAServiceCountDependentDevicesProcedure,
-			connect.WithSchema(deviceCAServiceMethods.ByName("CountDependentDevices")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// deviceCAServiceClient implements DeviceCAServiceClient.
-type deviceCAServiceClient struct {
-	createDeviceCA        *connect.Client[v1.CreateDeviceCARequest, v1.CreateDeviceCAResponse]
-	installDeviceCA       *connect.Client[v1.InstallDeviceCARequest, v1.InstallDeviceCAResponse]
-	listDeviceCAs         *connect.Client[v1.ListDeviceCAsRequest, v1.ListDeviceCAsResponse]
-	deleteDeviceCA        *connect.Client[v1.DeleteDeviceCARequest, v1.DeleteDeviceCAResponse]
-	putDeviceProfile      *connect.Client[v1.PutDeviceProfileRequest, v1.PutDeviceProfileResponse]
-	deleteDeviceProfile   *connect.Client[v1.DeleteDeviceProfileRequest, v1.DeleteDeviceProfileResponse]
-	countDependentDevices *connect.Client[v1.CountDependentDevicesRequest, v1.CountDependentDevicesResponse]
-}
-
-// CreateDeviceCA calls warder.v1.DeviceCAService.CreateDeviceCA.
-func (c *deviceCAServiceClient) CreateDeviceCA(ctx context.Context, req *v1.CreateDeviceCARequest) (*v1.CreateDeviceCAResponse, error) {
-	response, err := c.createDeviceCA.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// InstallDeviceCA calls warder.v1.DeviceCAService.InstallDeviceCA.
-func (c *deviceCAServiceClient) InstallDeviceCA(ctx context.Context, req *v1.InstallDeviceCARequest) (*v1.InstallDeviceCAResponse, error) {
-	response, err := c.installDeviceCA.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ListDeviceCAs calls warder.v1.DeviceCAService.ListDeviceCAs.
-func (c *deviceCAServiceClient) ListDeviceCAs(ctx context.Context, req *v1.ListDeviceCAsRequest) (*v1.ListDeviceCAsResponse, error) {
-	response, err := c.listDeviceCAs.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// DeleteDeviceCA calls warder.v1.DeviceCAService.DeleteDeviceCA.
-func (c *deviceCAServiceClient) DeleteDeviceCA(ctx context.Context, req *v1.DeleteDeviceCARequest) (*v1.DeleteDeviceCAResponse, error) {
-	response, err := c.deleteDeviceCA.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// PutDeviceProfile calls warder.v1.DeviceCAService.PutDeviceProfile.
-func (c *deviceCAServiceClient) PutDeviceProfile(ctx context.Context, req *v1.PutDeviceProfileRequest) (*v1.PutDeviceProfileResponse, error) {
-	response, err := c.putDeviceProfile.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// DeleteDeviceProfile calls warder.v1.DeviceCAService.DeleteDeviceProfile.
-func (c *deviceCAServiceClient) DeleteDeviceProfile(ctx context.Context, req *v1.DeleteDeviceProfileRequest) (*v1.DeleteDeviceProfileResponse, error) {
-	response, err := c.deleteDeviceProfile.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// CountDependentDevices calls warder.v1.DeviceCAService.CountDependentDevices.
-func (c *deviceCAServiceClient) CountDependentDevices(ctx context.Context, req *v1.CountDependentDevicesRequest) (*v1.CountDependentDevicesResponse, error) {
-	response, err := c.countDependentDevices.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewDeviceCAServiceClient constructs a client for the warder.v1.DeviceCAService service. Multiple
+// service clients may share a single connect.Client.
+func NewDeviceCAServiceClient(client *connect.Client) DeviceCAServiceClient {
+	return &deviceCAServiceClient{client: client}
 }
 
 // DeviceCAServiceHandler is an implementation of the warder.v1.DeviceCAService service.
@@ -230,108 +149,194 @@ type DeviceCAServiceHandler interface {
 	CountDependentDevices(context.Context, *v1.CountDependentDevicesRequest) (*v1.CountDependentDevicesResponse, error)
 }
 
-// NewDeviceCAServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewDeviceCAServiceHandler(svc DeviceCAServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	deviceCAServiceMethods := v1.File_warder_v1_deviceca_proto.Services().ByName("DeviceCAService").Methods()
-	deviceCAServiceCreateDeviceCAHandler := connect.NewUnaryHandlerSimple(
-		DeviceCAServiceCreateDeviceCAProcedure,
-		svc.CreateDeviceCA,
-		connect.WithSchema(deviceCAServiceMethods.ByName("CreateDeviceCA")),
-		connect.WithHandlerOptions(opts...),
+// RegisterDeviceCAServiceHandler registers svc as the warder.v1.DeviceCAService implementation on
+// server.
+func RegisterDeviceCAServiceHandler(server *connect.Server, svc DeviceCAServiceHandler) {
+	adapter := deviceCAServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: deviceCAServiceCreateDeviceCASpec(), Handler: adapter.createDeviceCA},
+		connect.Method{Spec: deviceCAServiceInstallDeviceCASpec(), Handler: adapter.installDeviceCA},
+		connect.Method{Spec: deviceCAServiceListDeviceCAsSpec(), Handler: adapter.listDeviceCAs},
+		connect.Method{Spec: deviceCAServiceDeleteDeviceCASpec(), Handler: adapter.deleteDeviceCA},
+		connect.Method{Spec: deviceCAServicePutDeviceProfileSpec(), Handler: adapter.putDeviceProfile},
+		connect.Method{Spec: deviceCAServiceDeleteDeviceProfileSpec(), Handler: adapter.deleteDeviceProfile},
+		connect.Method{Spec: deviceCAServiceCountDependentDevicesSpec(), Handler: adapter.countDependentDevices},
 	)
-	deviceCAServiceInstallDeviceCAHandler := connect.NewUnaryHandlerSimple(
-		DeviceCAServiceInstallDeviceCAProcedure,
-		svc.InstallDeviceCA,
-		connect.WithSchema(deviceCAServiceMethods.ByName("InstallDeviceCA")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	deviceCAServiceListDeviceCAsHandler := connect.NewUnaryHandlerSimple(
-		DeviceCAServiceListDeviceCAsProcedure,
-		svc.ListDeviceCAs,
-		connect.WithSchema(deviceCAServiceMethods.ByName("ListDeviceCAs")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	deviceCAServiceDeleteDeviceCAHandler := connect.NewUnaryHandlerSimple(
-		DeviceCAServiceDeleteDeviceCAProcedure,
-		svc.DeleteDeviceCA,
-		connect.WithSchema(deviceCAServiceMethods.ByName("DeleteDeviceCA")),
-		connect.WithHandlerOptions(opts...),
-	)
-	deviceCAServicePutDeviceProfileHandler := connect.NewUnaryHandlerSimple(
-		DeviceCAServicePutDeviceProfileProcedure,
-		svc.PutDeviceProfile,
-		connect.WithSchema(deviceCAServiceMethods.ByName("PutDeviceProfile")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	deviceCAServiceDeleteDeviceProfileHandler := connect.NewUnaryHandlerSimple(
-		DeviceCAServiceDeleteDeviceProfileProcedure,
-		svc.DeleteDeviceProfile,
-		connect.WithSchema(deviceCAServiceMethods.ByName("DeleteDeviceProfile")),
-		connect.WithHandlerOptions(opts...),
-	)
-	deviceCAServiceCountDependentDevicesHandler := connect.NewUnaryHandlerSimple(
-		DeviceCAServiceCountDependentDevicesProcedure,
-		svc.CountDependentDevices,
-		connect.WithSchema(deviceCAServiceMethods.ByName("CountDependentDevices")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.DeviceCAService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case DeviceCAServiceCreateDeviceCAProcedure:
-			deviceCAServiceCreateDeviceCAHandler.ServeHTTP(w, r)
-		case DeviceCAServiceInstallDeviceCAProcedure:
-			deviceCAServiceInstallDeviceCAHandler.ServeHTTP(w, r)
-		case DeviceCAServiceListDeviceCAsProcedure:
-			deviceCAServiceListDeviceCAsHandler.ServeHTTP(w, r)
-		case DeviceCAServiceDeleteDeviceCAProcedure:
-			deviceCAServiceDeleteDeviceCAHandler.ServeHTTP(w, r)
-		case DeviceCAServicePutDeviceProfileProcedure:
-			deviceCAServicePutDeviceProfileHandler.ServeHTTP(w, r)
-		case DeviceCAServiceDeleteDeviceProfileProcedure:
-			deviceCAServiceDeleteDeviceProfileHandler.ServeHTTP(w, r)
-		case DeviceCAServiceCountDependentDevicesProcedure:
-			deviceCAServiceCountDependentDevicesHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedDeviceCAServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedDeviceCAServiceHandler struct{}
 
 func (UnimplementedDeviceCAServiceHandler) CreateDeviceCA(context.Context, *v1.CreateDeviceCARequest) (*v1.CreateDeviceCAResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.DeviceCAService.CreateDeviceCA is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.DeviceCAService.CreateDeviceCA is not implemented")
 }
 
 func (UnimplementedDeviceCAServiceHandler) InstallDeviceCA(context.Context, *v1.InstallDeviceCARequest) (*v1.InstallDeviceCAResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.DeviceCAService.InstallDeviceCA is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.DeviceCAService.InstallDeviceCA is not implemented")
 }
 
 func (UnimplementedDeviceCAServiceHandler) ListDeviceCAs(context.Context, *v1.ListDeviceCAsRequest) (*v1.ListDeviceCAsResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.DeviceCAService.ListDeviceCAs is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.DeviceCAService.ListDeviceCAs is not implemented")
 }
 
 func (UnimplementedDeviceCAServiceHandler) DeleteDeviceCA(context.Context, *v1.DeleteDeviceCARequest) (*v1.DeleteDeviceCAResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.DeviceCAService.DeleteDeviceCA is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.DeviceCAService.DeleteDeviceCA is not implemented")
 }
 
 func (UnimplementedDeviceCAServiceHandler) PutDeviceProfile(context.Context, *v1.PutDeviceProfileRequest) (*v1.PutDeviceProfileResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.DeviceCAService.PutDeviceProfile is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.DeviceCAService.PutDeviceProfile is not implemented")
 }
 
 func (UnimplementedDeviceCAServiceHandler) DeleteDeviceProfile(context.Context, *v1.DeleteDeviceProfileRequest) (*v1.DeleteDeviceProfileResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.DeviceCAService.DeleteDeviceProfile is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.DeviceCAService.DeleteDeviceProfile is not implemented")
 }
 
 func (UnimplementedDeviceCAServiceHandler) CountDependentDevices(context.Context, *v1.CountDependentDevicesRequest) (*v1.CountDependentDevicesResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.DeviceCAService.CountDependentDevices is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.DeviceCAService.CountDependentDevices is not implemented")
+}
+
+type deviceCAServiceClient struct {
+	client *connect.Client
+}
+
+func (c *deviceCAServiceClient) CreateDeviceCA(ctx context.Context, req *v1.CreateDeviceCARequest) (*v1.CreateDeviceCAResponse, error) {
+	var res v1.CreateDeviceCAResponse
+	if err := c.client.CallUnary(ctx, deviceCAServiceCreateDeviceCASpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *deviceCAServiceClient) InstallDeviceCA(ctx context.Context, req *v1.InstallDeviceCARequest) (*v1.InstallDeviceCAResponse, error) {
+	var res v1.InstallDeviceCAResponse
+	if err := c.client.CallUnary(ctx, deviceCAServiceInstallDeviceCASpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *deviceCAServiceClient) ListDeviceCAs(ctx context.Context, req *v1.ListDeviceCAsRequest) (*v1.ListDeviceCAsResponse, error) {
+	var res v1.ListDeviceCAsResponse
+	if err := c.client.CallUnary(ctx, deviceCAServiceListDeviceCAsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *deviceCAServiceClient) DeleteDeviceCA(ctx context.Context, req *v1.DeleteDeviceCARequest) (*v1.DeleteDeviceCAResponse, error) {
+	var res v1.DeleteDeviceCAResponse
+	if err := c.client.CallUnary(ctx, deviceCAServiceDeleteDeviceCASpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *deviceCAServiceClient) PutDeviceProfile(ctx context.Context, req *v1.PutDeviceProfileRequest) (*v1.PutDeviceProfileResponse, error) {
+	var res v1.PutDeviceProfileResponse
+	if err := c.client.CallUnary(ctx, deviceCAServicePutDeviceProfileSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *deviceCAServiceClient) DeleteDeviceProfile(ctx context.Context, req *v1.DeleteDeviceProfileRequest) (*v1.DeleteDeviceProfileResponse, error) {
+	var res v1.DeleteDeviceProfileResponse
+	if err := c.client.CallUnary(ctx, deviceCAServiceDeleteDeviceProfileSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *deviceCAServiceClient) CountDependentDevices(ctx context.Context, req *v1.CountDependentDevicesRequest) (*v1.CountDependentDevicesResponse, error) {
+	var res v1.CountDependentDevicesResponse
+	if err := c.client.CallUnary(ctx, deviceCAServiceCountDependentDevicesSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type deviceCAServiceHandler struct{ svc DeviceCAServiceHandler }
+
+func (h deviceCAServiceHandler) createDeviceCA(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CreateDeviceCARequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.CreateDeviceCA(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h deviceCAServiceHandler) installDeviceCA(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.InstallDeviceCARequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.InstallDeviceCA(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h deviceCAServiceHandler) listDeviceCAs(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListDeviceCAsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListDeviceCAs(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h deviceCAServiceHandler) deleteDeviceCA(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.DeleteDeviceCARequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.DeleteDeviceCA(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h deviceCAServiceHandler) putDeviceProfile(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.PutDeviceProfileRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.PutDeviceProfile(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h deviceCAServiceHandler) deleteDeviceProfile(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.DeleteDeviceProfileRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.DeleteDeviceProfile(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h deviceCAServiceHandler) countDependentDevices(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CountDependentDevicesRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.CountDependentDevices(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

@@ -7,40 +7,49 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// DiagnosisServiceName is the fully-qualified name of the DiagnosisService service.
 	DiagnosisServiceName = "warder.v1.DiagnosisService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// DiagnosisServiceDiagnoseProcedure is the fully-qualified name of the DiagnosisService's Diagnose
-	// RPC.
+	// DiagnosisServiceDiagnoseProcedure is the procedure name of the DiagnosisService's Diagnose RPC.
 	DiagnosisServiceDiagnoseProcedure = "/warder.v1.DiagnosisService/Diagnose"
-	// DiagnosisServiceGetDebugDataProcedure is the fully-qualified name of the DiagnosisService's
+	// DiagnosisServiceGetDebugDataProcedure is the procedure name of the DiagnosisService's
 	// GetDebugData RPC.
 	DiagnosisServiceGetDebugDataProcedure = "/warder.v1.DiagnosisService/GetDebugData"
+)
+
+var (
+	diagnosisServiceDiagnoseSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_diagnosis_proto.Services().ByName("DiagnosisService").Methods().ByName("Diagnose"),
+			Procedure:        DiagnosisServiceDiagnoseProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	diagnosisServiceGetDebugDataSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_diagnosis_proto.Services().ByName("DiagnosisService").Methods().ByName("GetDebugData"),
+			Procedure:        DiagnosisServiceGetDebugDataProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
 )
 
 // DiagnosisServiceClient is a client for the warder.v1.DiagnosisService service.
@@ -51,56 +60,10 @@ type DiagnosisServiceClient interface {
 	GetDebugData(context.Context, *v1.GetDebugDataRequest) (*v1.GetDebugDataResponse, error)
 }
 
-// NewDiagnosisServiceClient constructs a client for the warder.v1.DiagnosisService service. By
-// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
-// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
-// connect.WithGRPC() or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewDiagnosisServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) DiagnosisServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	diagnosisServiceMethods := v1.File_warder_v1_diagnosis_proto.Services().ByName("DiagnosisService").Methods()
-	return &diagnosisServiceClient{
-		diagnose: connect.NewClient[v1.DiagnoseRequest, v1.DiagnoseResponse](
-			httpClient,
-			baseURL+DiagnosisServiceDiagnoseProcedure,
-			connect.WithSchema(diagnosisServiceMethods.ByName("Diagnose")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		getDebugData: connect.NewClient[v1.GetDebugDataRequest, v1.GetDebugDataResponse](
-			httpClient,
-			baseURL+DiagnosisServiceGetDebugDataProcedure,
-			connect.WithSchema(diagnosisServiceMethods.ByName("GetDebugData")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// diagnosisServiceClient implements DiagnosisServiceClient.
-type diagnosisServiceClient struct {
-	diagnose     *connect.Client[v1.DiagnoseRequest, v1.DiagnoseResponse]
-	getDebugData *connect.Client[v1.GetDebugDataRequest, v1.GetDebugDataResponse]
-}
-
-// Diagnose calls warder.v1.DiagnosisService.Diagnose.
-func (c *diagnosisServiceClient) Diagnose(ctx context.Context, req *v1.DiagnoseRequest) (*v1.DiagnoseResponse, error) {
-	response, err := c.diagnose.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// GetDebugData calls warder.v1.DiagnosisService.GetDebugData.
-func (c *diagnosisServiceClient) GetDebugData(ctx context.Context, req *v1.GetDebugDataRequest) (*v1.GetDebugDataResponse, error) {
-	response, err := c.getDebugData.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewDiagnosisServiceClient constructs a client for the warder.v1.DiagnosisService service.
+// Multiple service clients may share a single connect.Client.
+func NewDiagnosisServiceClient(client *connect.Client) DiagnosisServiceClient {
+	return &diagnosisServiceClient{client: client}
 }
 
 // DiagnosisServiceHandler is an implementation of the warder.v1.DiagnosisService service.
@@ -111,46 +74,69 @@ type DiagnosisServiceHandler interface {
 	GetDebugData(context.Context, *v1.GetDebugDataRequest) (*v1.GetDebugDataResponse, error)
 }
 
-// NewDiagnosisServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewDiagnosisServiceHandler(svc DiagnosisServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	diagnosisServiceMethods := v1.File_warder_v1_diagnosis_proto.Services().ByName("DiagnosisService").Methods()
-	diagnosisServiceDiagnoseHandler := connect.NewUnaryHandlerSimple(
-		DiagnosisServiceDiagnoseProcedure,
-		svc.Diagnose,
-		connect.WithSchema(diagnosisServiceMethods.ByName("Diagnose")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
+// RegisterDiagnosisServiceHandler registers svc as the warder.v1.DiagnosisService implementation on
+// server.
+func RegisterDiagnosisServiceHandler(server *connect.Server, svc DiagnosisServiceHandler) {
+	adapter := diagnosisServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: diagnosisServiceDiagnoseSpec(), Handler: adapter.diagnose},
+		connect.Method{Spec: diagnosisServiceGetDebugDataSpec(), Handler: adapter.getDebugData},
 	)
-	diagnosisServiceGetDebugDataHandler := connect.NewUnaryHandlerSimple(
-		DiagnosisServiceGetDebugDataProcedure,
-		svc.GetDebugData,
-		connect.WithSchema(diagnosisServiceMethods.ByName("GetDebugData")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.DiagnosisService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case DiagnosisServiceDiagnoseProcedure:
-			diagnosisServiceDiagnoseHandler.ServeHTTP(w, r)
-		case DiagnosisServiceGetDebugDataProcedure:
-			diagnosisServiceGetDebugDataHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedDiagnosisServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedDiagnosisServiceHandler struct{}
 
 func (UnimplementedDiagnosisServiceHandler) Diagnose(context.Context, *v1.DiagnoseRequest) (*v1.DiagnoseResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.DiagnosisService.Diagnose is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.DiagnosisService.Diagnose is not implemented")
 }
 
 func (UnimplementedDiagnosisServiceHandler) GetDebugData(context.Context, *v1.GetDebugDataRequest) (*v1.GetDebugDataResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.DiagnosisService.GetDebugData is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.DiagnosisService.GetDebugData is not implemented")
+}
+
+type diagnosisServiceClient struct {
+	client *connect.Client
+}
+
+func (c *diagnosisServiceClient) Diagnose(ctx context.Context, req *v1.DiagnoseRequest) (*v1.DiagnoseResponse, error) {
+	var res v1.DiagnoseResponse
+	if err := c.client.CallUnary(ctx, diagnosisServiceDiagnoseSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *diagnosisServiceClient) GetDebugData(ctx context.Context, req *v1.GetDebugDataRequest) (*v1.GetDebugDataResponse, error) {
+	var res v1.GetDebugDataResponse
+	if err := c.client.CallUnary(ctx, diagnosisServiceGetDebugDataSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type diagnosisServiceHandler struct{ svc DiagnosisServiceHandler }
+
+func (h diagnosisServiceHandler) diagnose(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.DiagnoseRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.Diagnose(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h diagnosisServiceHandler) getDebugData(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetDebugDataRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetDebugData(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

@@ -7,52 +7,90 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// EncryptionServiceName is the fully-qualified name of the EncryptionService service.
 	EncryptionServiceName = "warder.v1.EncryptionService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// EncryptionServiceCreateEncryptionKeyProcedure is the fully-qualified name of the
-	// EncryptionService's CreateEncryptionKey RPC.
+	// EncryptionServiceCreateEncryptionKeyProcedure is the procedure name of the EncryptionService's
+	// CreateEncryptionKey RPC.
 	EncryptionServiceCreateEncryptionKeyProcedure = "/warder.v1.EncryptionService/CreateEncryptionKey"
-	// EncryptionServiceSetMinKeyVersionProcedure is the fully-qualified name of the EncryptionService's
+	// EncryptionServiceSetMinKeyVersionProcedure is the procedure name of the EncryptionService's
 	// SetMinKeyVersion RPC.
 	EncryptionServiceSetMinKeyVersionProcedure = "/warder.v1.EncryptionService/SetMinKeyVersion"
-	// EncryptionServiceEncryptProcedure is the fully-qualified name of the EncryptionService's Encrypt
-	// RPC.
+	// EncryptionServiceEncryptProcedure is the procedure name of the EncryptionService's Encrypt RPC.
 	EncryptionServiceEncryptProcedure = "/warder.v1.EncryptionService/Encrypt"
-	// EncryptionServiceGenerateDataKeyProcedure is the fully-qualified name of the EncryptionService's
+	// EncryptionServiceGenerateDataKeyProcedure is the procedure name of the EncryptionService's
 	// GenerateDataKey RPC.
 	EncryptionServiceGenerateDataKeyProcedure = "/warder.v1.EncryptionService/GenerateDataKey"
-	// EncryptionServiceDecryptProcedure is the fully-qualified name of the EncryptionService's Decrypt
-	// RPC.
+	// EncryptionServiceDecryptProcedure is the procedure name of the EncryptionService's Decrypt RPC.
 	EncryptionServiceDecryptProcedure = "/warder.v1.EncryptionService/Decrypt"
-	// EncryptionServiceRewrapProcedure is the fully-qualified name of the EncryptionService's Rewrap
-	// RPC.
+	// EncryptionServiceRewrapProcedure is the procedure name of the EncryptionService's Rewrap RPC.
 	EncryptionServiceRewrapProcedure = "/warder.v1.EncryptionService/Rewrap"
+)
+
+var (
+	encryptionServiceCreateEncryptionKeySpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_encryption_proto.Services().ByName("EncryptionService").Methods().ByName("CreateEncryptionKey"),
+			Procedure:  EncryptionServiceCreateEncryptionKeyProcedure,
+		}
+	})
+	encryptionServiceSetMinKeyVersionSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_encryption_proto.Services().ByName("EncryptionService").Methods().ByName("SetMinKeyVersion"),
+			Procedure:        EncryptionServiceSetMinKeyVersionProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	encryptionServiceEncryptSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_encryption_proto.Services().ByName("EncryptionService").Methods().ByName("Encrypt"),
+			Procedure:        EncryptionServiceEncryptProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	encryptionServiceGenerateDataKeySpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_encryption_proto.Services().ByName("EncryptionService").Methods().ByName("GenerateDataKey"),
+			Procedure:        EncryptionServiceGenerateDataKeyProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	encryptionServiceDecryptSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_encryption_proto.Services().ByName("EncryptionService").Methods().ByName("Decrypt"),
+			Procedure:        EncryptionServiceDecryptProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	encryptionServiceRewrapSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_encryption_proto.Services().ByName("EncryptionService").Methods().ByName("Rewrap"),
+			Procedure:        EncryptionServiceRewrapProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
 )
 
 // EncryptionServiceClient is a client for the warder.v1.EncryptionService service.
@@ -72,123 +110,10 @@ type EncryptionServiceClient interface {
 	Rewrap(context.Context, *v1.RewrapRequest) (*v1.RewrapResponse, error)
 }
 
-// NewEncryptionServiceClient constructs a client for the warder.v1.EncryptionService service. By
-// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
-// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
-// connect.WithGRPC() or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewEncryptionServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) EncryptionServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	encryptionServiceMethods := v1.File_warder_v1_encryption_proto.Services().ByName("EncryptionService").Methods()
-	return &encryptionServiceClient{
-		createEncryptionKey: connect.NewClient[v1.CreateEncryptionKeyRequest, v1.CreateEncryptionKeyResponse](
-			httpClient,
-			baseURL+EncryptionServiceCreateEncryptionKeyProcedure,
-			connect.WithSchema(encryptionServiceMethods.ByName("CreateEncryptionKey")),
-			connect.WithClientOptions(opts...),
-		),
-		setMinKeyVersion: connect.NewClient[v1.SetMinKeyVersionRequest, v1.SetMinKeyVersionResponse](
-			httpClient,
-			baseURL+EncryptionServiceSetMinKeyVersionProcedure,
-			connect.WithSchema(encryptionServiceMethods.ByName("SetMinKeyVersion")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		encrypt: connect.NewClient[v1.EncryptRequest, v1.EncryptResponse](
-			httpClient,
-			baseURL+EncryptionServiceEncryptProcedure,
-			connect.WithSchema(encryptionServiceMethods.ByName("Encrypt")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		generateDataKey: connect.NewClient[v1.GenerateDataKeyRequest, v1.GenerateDataKeyResponse](
-			httpClient,
-			baseURL+EncryptionServiceGenerateDataKeyProcedure,
-			connect.WithSchema(encryptionServiceMethods.ByName("GenerateDataKey")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		decrypt: connect.NewClient[v1.DecryptRequest, v1.DecryptResponse](
-			httpClient,
-			baseURL+EncryptionServiceDecryptProcedure,
-			connect.WithSchema(encryptionServiceMethods.ByName("Decrypt")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		rewrap: connect.NewClient[v1.RewrapRequest, v1.RewrapResponse](
-			httpClient,
-			baseURL+EncryptionServiceRewrapProcedure,
-			connect.WithSchema(encryptionServiceMethods.ByName("Rewrap")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// encryptionServiceClient implements EncryptionServiceClient.
-type encryptionServiceClient struct {
-	createEncryptionKey *connect.Client[v1.CreateEncryptionKeyRequest, v1.CreateEncryptionKeyResponse]
-	setMinKeyVersion    *connect.Client[v1.SetMinKeyVersionRequest, v1.SetMinKeyVersionResponse]
-	encrypt             *connect.Client[v1.EncryptRequest, v1.EncryptResponse]
-	generateDataKey     *connect.Client[v1.GenerateDataKeyRequest, v1.GenerateDataKeyResponse]
-	decrypt             *connect.Client[v1.DecryptRequest, v1.DecryptResponse]
-	rewrap              *connect.Client[v1.RewrapRequest, v1.RewrapResponse]
-}
-
-// CreateEncryptionKey calls warder.v1.EncryptionService.CreateEncryptionKey.
-func (c *encryptionServiceClient) CreateEncryptionKey(ctx context.Context, req *v1.CreateEncryptionKeyRequest) (*v1.CreateEncryptionKeyResponse, error) {
-	response, err := c.createEncryptionKey.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// SetMinKeyVersion calls warder.v1.EncryptionService.SetMinKeyVersion.
-func (c *encryptionServiceClient) SetMinKeyVersion(ctx context.Context, req *v1.SetMinKeyVersionRequest) (*v1.SetMinKeyVersionResponse, error) {
-	response, err := c.setMinKeyVersion.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// Encrypt calls warder.v1.EncryptionService.Encrypt.
-func (c *encryptionServiceClient) Encrypt(ctx context.Context, req *v1.EncryptRequest) (*v1.EncryptResponse, error) {
-	response, err := c.encrypt.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// GenerateDataKey calls warder.v1.EncryptionService.GenerateDataKey.
-func (c *encryptionServiceClient) GenerateDataKey(ctx context.Context, req *v1.GenerateDataKeyRequest) (*v1.GenerateDataKeyResponse, error) {
-	response, err := c.generateDataKey.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// Decrypt calls warder.v1.EncryptionService.Decrypt.
-func (c *encryptionServiceClient) Decrypt(ctx context.Context, req *v1.DecryptRequest) (*v1.DecryptResponse, error) {
-	response, err := c.decrypt.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// Rewrap calls warder.v1.EncryptionService.Rewrap.
-func (c *encryptionServiceClient) Rewrap(ctx context.Context, req *v1.RewrapRequest) (*v1.RewrapResponse, error) {
-	response, err := c.rewrap.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewEncryptionServiceClient constructs a client for the warder.v1.EncryptionService service.
+// Multiple service clients may share a single connect.Client.
+func NewEncryptionServiceClient(client *connect.Client) EncryptionServiceClient {
+	return &encryptionServiceClient{client: client}
 }
 
 // EncryptionServiceHandler is an implementation of the warder.v1.EncryptionService service.
@@ -208,97 +133,169 @@ type EncryptionServiceHandler interface {
 	Rewrap(context.Context, *v1.RewrapRequest) (*v1.RewrapResponse, error)
 }
 
-// NewEncryptionServiceHandler builds an HTTP handler from the service implementation. It returns
-// the path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewEncryptionServiceHandler(svc EncryptionServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	encryptionServiceMethods := v1.File_warder_v1_encryption_proto.Services().ByName("EncryptionService").Methods()
-	encryptionServiceCreateEncryptionKeyHandler := connect.NewUnaryHandlerSimple(
-		EncryptionServiceCreateEncryptionKeyProcedure,
-		svc.CreateEncryptionKey,
-		connect.WithSchema(encryptionServiceMethods.ByName("CreateEncryptionKey")),
-		connect.WithHandlerOptions(opts...),
+// RegisterEncryptionServiceHandler registers svc as the warder.v1.EncryptionService implementation
+// on server.
+func RegisterEncryptionServiceHandler(server *connect.Server, svc EncryptionServiceHandler) {
+	adapter := encryptionServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: encryptionServiceCreateEncryptionKeySpec(), Handler: adapter.createEncryptionKey},
+		connect.Method{Spec: encryptionServiceSetMinKeyVersionSpec(), Handler: adapter.setMinKeyVersion},
+		connect.Method{Spec: encryptionServiceEncryptSpec(), Handler: adapter.encrypt},
+		connect.Method{Spec: encryptionServiceGenerateDataKeySpec(), Handler: adapter.generateDataKey},
+		connect.Method{Spec: encryptionServiceDecryptSpec(), Handler: adapter.decrypt},
+		connect.Method{Spec: encryptionServiceRewrapSpec(), Handler: adapter.rewrap},
 	)
-	encryptionServiceSetMinKeyVersionHandler := connect.NewUnaryHandlerSimple(
-		EncryptionServiceSetMinKeyVersionProcedure,
-		svc.SetMinKeyVersion,
-		connect.WithSchema(encryptionServiceMethods.ByName("SetMinKeyVersion")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	encryptionServiceEncryptHandler := connect.NewUnaryHandlerSimple(
-		EncryptionServiceEncryptProcedure,
-		svc.Encrypt,
-		connect.WithSchema(encryptionServiceMethods.ByName("Encrypt")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	encryptionServiceGenerateDataKeyHandler := connect.NewUnaryHandlerSimple(
-		EncryptionServiceGenerateDataKeyProcedure,
-		svc.GenerateDataKey,
-		connect.WithSchema(encryptionServiceMethods.ByName("GenerateDataKey")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	encryptionServiceDecryptHandler := connect.NewUnaryHandlerSimple(
-		EncryptionServiceDecryptProcedure,
-		svc.Decrypt,
-		connect.WithSchema(encryptionServiceMethods.ByName("Decrypt")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	encryptionServiceRewrapHandler := connect.NewUnaryHandlerSimple(
-		EncryptionServiceRewrapProcedure,
-		svc.Rewrap,
-		connect.WithSchema(encryptionServiceMethods.ByName("Rewrap")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.EncryptionService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case EncryptionServiceCreateEncryptionKeyProcedure:
-			encryptionServiceCreateEncryptionKeyHandler.ServeHTTP(w, r)
-		case EncryptionServiceSetMinKeyVersionProcedure:
-			encryptionServiceSetMinKeyVersionHandler.ServeHTTP(w, r)
-		case EncryptionServiceEncryptProcedure:
-			encryptionServiceEncryptHandler.ServeHTTP(w, r)
-		case EncryptionServiceGenerateDataKeyProcedure:
-			encryptionServiceGenerateDataKeyHandler.ServeHTTP(w, r)
-		case EncryptionServiceDecryptProcedure:
-			encryptionServiceDecryptHandler.ServeHTTP(w, r)
-		case EncryptionServiceRewrapProcedure:
-			encryptionServiceRewrapHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedEncryptionServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedEncryptionServiceHandler struct{}
 
 func (UnimplementedEncryptionServiceHandler) CreateEncryptionKey(context.Context, *v1.CreateEncryptionKeyRequest) (*v1.CreateEncryptionKeyResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.EncryptionService.CreateEncryptionKey is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.EncryptionService.CreateEncryptionKey is not implemented")
 }
 
 func (UnimplementedEncryptionServiceHandler) SetMinKeyVersion(context.Context, *v1.SetMinKeyVersionRequest) (*v1.SetMinKeyVersionResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.EncryptionService.SetMinKeyVersion is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.EncryptionService.SetMinKeyVersion is not implemented")
 }
 
 func (UnimplementedEncryptionServiceHandler) Encrypt(context.Context, *v1.EncryptRequest) (*v1.EncryptResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.EncryptionService.Encrypt is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.EncryptionService.Encrypt is not implemented")
 }
 
 func (UnimplementedEncryptionServiceHandler) GenerateDataKey(context.Context, *v1.GenerateDataKeyRequest) (*v1.GenerateDataKeyResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.EncryptionService.GenerateDataKey is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.EncryptionService.GenerateDataKey is not implemented")
 }
 
 func (UnimplementedEncryptionServiceHandler) Decrypt(context.Context, *v1.DecryptRequest) (*v1.DecryptResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.EncryptionService.Decrypt is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.EncryptionService.Decrypt is not implemented")
 }
 
 func (UnimplementedEncryptionServiceHandler) Rewrap(context.Context, *v1.RewrapRequest) (*v1.RewrapResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.EncryptionService.Rewrap is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.EncryptionService.Rewrap is not implemented")
+}
+
+type encryptionServiceClient struct {
+	client *connect.Client
+}
+
+func (c *encryptionServiceClient) CreateEncryptionKey(ctx context.Context, req *v1.CreateEncryptionKeyRequest) (*v1.CreateEncryptionKeyResponse, error) {
+	var res v1.CreateEncryptionKeyResponse
+	if err := c.client.CallUnary(ctx, encryptionServiceCreateEncryptionKeySpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *encryptionServiceClient) SetMinKeyVersion(ctx context.Context, req *v1.SetMinKeyVersionRequest) (*v1.SetMinKeyVersionResponse, error) {
+	var res v1.SetMinKeyVersionResponse
+	if err := c.client.CallUnary(ctx, encryptionServiceSetMinKeyVersionSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *encryptionServiceClient) Encrypt(ctx context.Context, req *v1.EncryptRequest) (*v1.EncryptResponse, error) {
+	var res v1.EncryptResponse
+	if err := c.client.CallUnary(ctx, encryptionServiceEncryptSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *encryptionServiceClient) GenerateDataKey(ctx context.Context, req *v1.GenerateDataKeyRequest) (*v1.GenerateDataKeyResponse, error) {
+	var res v1.GenerateDataKeyResponse
+	if err := c.client.CallUnary(ctx, encryptionServiceGenerateDataKeySpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *encryptionServiceClient) Decrypt(ctx context.Context, req *v1.DecryptRequest) (*v1.DecryptResponse, error) {
+	var res v1.DecryptResponse
+	if err := c.client.CallUnary(ctx, encryptionServiceDecryptSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *encryptionServiceClient) Rewrap(ctx context.Context, req *v1.RewrapRequest) (*v1.RewrapResponse, error) {
+	var res v1.RewrapResponse
+	if err := c.client.CallUnary(ctx, encryptionServiceRewrapSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type encryptionServiceHandler struct{ svc EncryptionServiceHandler }
+
+func (h encryptionServiceHandler) createEncryptionKey(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CreateEncryptionKeyRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.CreateEncryptionKey(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h encryptionServiceHandler) setMinKeyVersion(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.SetMinKeyVersionRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.SetMinKeyVersion(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h encryptionServiceHandler) encrypt(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.EncryptRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.Encrypt(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h encryptionServiceHandler) generateDataKey(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GenerateDataKeyRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GenerateDataKey(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h encryptionServiceHandler) decrypt(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.DecryptRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.Decrypt(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h encryptionServiceHandler) rewrap(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.RewrapRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.Rewrap(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

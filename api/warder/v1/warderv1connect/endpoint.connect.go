@@ -7,20 +7,11 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// EndpointServiceName is the fully-qualified name of the EndpointService service.
@@ -29,32 +20,59 @@ const (
 	SecretIDServiceName = "warder.v1.SecretIDService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// EndpointServiceGetEndpointKeyProcedure is the fully-qualified name of the EndpointService's
+	// EndpointServiceGetEndpointKeyProcedure is the procedure name of the EndpointService's
 	// GetEndpointKey RPC.
 	EndpointServiceGetEndpointKeyProcedure = "/warder.v1.EndpointService/GetEndpointKey"
-	// EndpointServiceSignInThroughEndpointProcedure is the fully-qualified name of the
-	// EndpointService's SignInThroughEndpoint RPC.
+	// EndpointServiceSignInThroughEndpointProcedure is the procedure name of the EndpointService's
+	// SignInThroughEndpoint RPC.
 	EndpointServiceSignInThroughEndpointProcedure = "/warder.v1.EndpointService/SignInThroughEndpoint"
-	// EndpointServiceCheckSessionProcedure is the fully-qualified name of the EndpointService's
-	// CheckSession RPC.
+	// EndpointServiceCheckSessionProcedure is the procedure name of the EndpointService's CheckSession
+	// RPC.
 	EndpointServiceCheckSessionProcedure = "/warder.v1.EndpointService/CheckSession"
-	// SecretIDServiceAddSecretIDProcedure is the fully-qualified name of the SecretIDService's
-	// AddSecretID RPC.
+	// SecretIDServiceAddSecretIDProcedure is the procedure name of the SecretIDService's AddSecretID
+	// RPC.
 	SecretIDServiceAddSecretIDProcedure = "/warder.v1.SecretIDService/AddSecretID"
-	// SecretIDServiceListSecretIDsProcedure is the fully-qualified name of the SecretIDService's
+	// SecretIDServiceListSecretIDsProcedure is the procedure name of the SecretIDService's
 	// ListSecretIDs RPC.
 	SecretIDServiceListSecretIDsProcedure = "/warder.v1.SecretIDService/ListSecretIDs"
-	// SecretIDServiceRevokeSecretIDProcedure is the fully-qualified name of the SecretIDService's
+	// SecretIDServiceRevokeSecretIDProcedure is the procedure name of the SecretIDService's
 	// RevokeSecretID RPC.
 	SecretIDServiceRevokeSecretIDProcedure = "/warder.v1.SecretIDService/RevokeSecretID"
+)
+
+var (
+	endpointServiceGetEndpointKeySpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_endpoint_proto.Services().ByName("EndpointService").Methods().ByName("GetEndpointKey"),
+			Procedure:        EndpointServiceGetEndpointKeyProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	endpointServiceSignInThroughEndpointSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_endpoint_proto.Services().ByName("EndpointService").Methods().ByName("SignInThroughEndpoint"),
+			Procedure:        EndpointServiceSignInThroughEndpointProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	endpointServiceCheckSessionSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_endpoint_proto.Services().ByName("EndpointService").Methods().ByName("CheckSession"),
+			Procedure:        EndpointServiceCheckSessionProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
 )
 
 // EndpointServiceClient is a client for the warder.v1.EndpointService service.
@@ -69,73 +87,10 @@ type EndpointServiceClient interface {
 	CheckSession(context.Context, *v1.CheckSessionRequest) (*v1.CheckSessionResponse, error)
 }
 
-// NewEndpointServiceClient constructs a client for the warder.v1.EndpointService service. By
-// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
-// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
-// connect.WithGRPC() or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewEndpointServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) EndpointServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	endpointServiceMethods := v1.File_warder_v1_endpoint_proto.Services().ByName("EndpointService").Methods()
-	return &endpointServiceClient{
-		getEndpointKey: connect.NewClient[v1.GetEndpointKeyRequest, v1.GetEndpointKeyResponse](
-			httpClient,
-			baseURL+EndpointServiceGetEndpointKeyProcedure,
-			connect.WithSchema(endpointServiceMethods.ByName("GetEndpointKey")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		signInThroughEndpoint: connect.NewClient[v1.SignInThroughEndpointRequest, v1.SignInThroughEndpointResponse](
-			httpClient,
-			baseURL+EndpointServiceSignInThroughEndpointProcedure,
-			connect.WithSchema(endpointServiceMethods.ByName("SignInThroughEndpoint")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		checkSession: connect.NewClient[v1.CheckSessionRequest, v1.CheckSessionResponse](
-			httpClient,
-			baseURL+EndpointServiceCheckSessionProcedure,
-			connect.WithSchema(endpointServiceMethods.ByName("CheckSession")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// endpointServiceClient implements EndpointServiceClient.
-type endpointServiceClient struct {
-	getEndpointKey        *connect.Client[v1.GetEndpointKeyRequest, v1.GetEndpointKeyResponse]
-	signInThroughEndpoint *connect.Client[v1.SignInThroughEndpointRequest, v1.SignInThroughEndpointResponse]
-	checkSession          *connect.Client[v1.CheckSessionRequest, v1.CheckSessionResponse]
-}
-
-// GetEndpointKey calls warder.v1.EndpointService.GetEndpointKey.
-func (c *endpointServiceClient) GetEndpointKey(ctx context.Context, req *v1.GetEndpointKeyRequest) (*v1.GetEndpointKeyResponse, error) {
-	response, err := c.getEndpointKey.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// SignInThroughEndpoint calls warder.v1.EndpointService.SignInThroughEndpoint.
-func (c *endpointServiceClient) SignInThroughEndpoint(ctx context.Context, req *v1.SignInThroughEndpointRequest) (*v1.SignInThroughEndpointResponse, error) {
-	response, err := c.signInThroughEndpoint.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// CheckSession calls warder.v1.EndpointService.CheckSession.
-func (c *endpointServiceClient) CheckSession(ctx context.Context, req *v1.CheckSessionRequest) (*v1.CheckSessionResponse, error) {
-	response, err := c.checkSession.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewEndpointServiceClient constructs a client for the warder.v1.EndpointService service. Multiple
+// service clients may share a single connect.Client.
+func NewEndpointServiceClient(client *connect.Client) EndpointServiceClient {
+	return &endpointServiceClient{client: client}
 }
 
 // EndpointServiceHandler is an implementation of the warder.v1.EndpointService service.
@@ -150,62 +105,122 @@ type EndpointServiceHandler interface {
 	CheckSession(context.Context, *v1.CheckSessionRequest) (*v1.CheckSessionResponse, error)
 }
 
-// NewEndpointServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewEndpointServiceHandler(svc EndpointServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	endpointServiceMethods := v1.File_warder_v1_endpoint_proto.Services().ByName("EndpointService").Methods()
-	endpointServiceGetEndpointKeyHandler := connect.NewUnaryHandlerSimple(
-		EndpointServiceGetEndpointKeyProcedure,
-		svc.GetEndpointKey,
-		connect.WithSchema(endpointServiceMethods.ByName("GetEndpointKey")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
+// RegisterEndpointServiceHandler registers svc as the warder.v1.EndpointService implementation on
+// server.
+func RegisterEndpointServiceHandler(server *connect.Server, svc EndpointServiceHandler) {
+	adapter := endpointServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: endpointServiceGetEndpointKeySpec(), Handler: adapter.getEndpointKey},
+		connect.Method{Spec: endpointServiceSignInThroughEndpointSpec(), Handler: adapter.signInThroughEndpoint},
+		connect.Method{Spec: endpointServiceCheckSessionSpec(), Handler: adapter.checkSession},
 	)
-	endpointServiceSignInThroughEndpointHandler := connect.NewUnaryHandlerSimple(
-		EndpointServiceSignInThroughEndpointProcedure,
-		svc.SignInThroughEndpoint,
-		connect.WithSchema(endpointServiceMethods.ByName("SignInThroughEndpoint")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	endpointServiceCheckSessionHandler := connect.NewUnaryHandlerSimple(
-		EndpointServiceCheckSessionProcedure,
-		svc.CheckSession,
-		connect.WithSchema(endpointServiceMethods.ByName("CheckSession")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.EndpointService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case EndpointServiceGetEndpointKeyProcedure:
-			endpointServiceGetEndpointKeyHandler.ServeHTTP(w, r)
-		case EndpointServiceSignInThroughEndpointProcedure:
-			endpointServiceSignInThroughEndpointHandler.ServeHTTP(w, r)
-		case EndpointServiceCheckSessionProcedure:
-			endpointServiceCheckSessionHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedEndpointServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedEndpointServiceHandler struct{}
 
 func (UnimplementedEndpointServiceHandler) GetEndpointKey(context.Context, *v1.GetEndpointKeyRequest) (*v1.GetEndpointKeyResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.EndpointService.GetEndpointKey is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.EndpointService.GetEndpointKey is not implemented")
 }
 
 func (UnimplementedEndpointServiceHandler) SignInThroughEndpoint(context.Context, *v1.SignInThroughEndpointRequest) (*v1.SignInThroughEndpointResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.EndpointService.SignInThroughEndpoint is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.EndpointService.SignInThroughEndpoint is not implemented")
 }
 
 func (UnimplementedEndpointServiceHandler) CheckSession(context.Context, *v1.CheckSessionRequest) (*v1.CheckSessionResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.EndpointService.CheckSession is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.EndpointService.CheckSession is not implemented")
 }
+
+type endpointServiceClient struct {
+	client *connect.Client
+}
+
+func (c *endpointServiceClient) GetEndpointKey(ctx context.Context, req *v1.GetEndpointKeyRequest) (*v1.GetEndpointKeyResponse, error) {
+	var res v1.GetEndpointKeyResponse
+	if err := c.client.CallUnary(ctx, endpointServiceGetEndpointKeySpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *endpointServiceClient) SignInThroughEndpoint(ctx context.Context, req *v1.SignInThroughEndpointRequest) (*v1.SignInThroughEndpointResponse, error) {
+	var res v1.SignInThroughEndpointResponse
+	if err := c.client.CallUnary(ctx, endpointServiceSignInThroughEndpointSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *endpointServiceClient) CheckSession(ctx context.Context, req *v1.CheckSessionRequest) (*v1.CheckSessionResponse, error) {
+	var res v1.CheckSessionResponse
+	if err := c.client.CallUnary(ctx, endpointServiceCheckSessionSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type endpointServiceHandler struct{ svc EndpointServiceHandler }
+
+func (h endpointServiceHandler) getEndpointKey(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetEndpointKeyRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetEndpointKey(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h endpointServiceHandler) signInThroughEndpoint(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.SignInThroughEndpointRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.SignInThroughEndpoint(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h endpointServiceHandler) checkSession(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CheckSessionRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.CheckSession(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+var (
+	secretIDServiceAddSecretIDSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_endpoint_proto.Services().ByName("SecretIDService").Methods().ByName("AddSecretID"),
+			Procedure:  SecretIDServiceAddSecretIDProcedure,
+		}
+	})
+	secretIDServiceListSecretIDsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_endpoint_proto.Services().ByName("SecretIDService").Methods().ByName("ListSecretIDs"),
+			Procedure:        SecretIDServiceListSecretIDsProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	secretIDServiceRevokeSecretIDSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_endpoint_proto.Services().ByName("SecretIDService").Methods().ByName("RevokeSecretID"),
+			Procedure:  SecretIDServiceRevokeSecretIDProcedure,
+		}
+	})
+)
 
 // SecretIDServiceClient is a client for the warder.v1.SecretIDService service.
 type SecretIDServiceClient interface {
@@ -217,71 +232,10 @@ type SecretIDServiceClient interface {
 	RevokeSecretID(context.Context, *v1.RevokeSecretIDRequest) (*v1.RevokeSecretIDResponse, error)
 }
 
-// NewSecretIDServiceClient constructs a client for the warder.v1.SecretIDService service. By
-// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
-// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
-// connect.WithGRPC() or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewSecretIDServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) SecretIDServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	secretIDServiceMethods := v1.File_warder_v1_endpoint_proto.Services().ByName("SecretIDService").Methods()
-	return &secretIDServiceClient{
-		addSecretID: connect.NewClient[v1.AddSecretIDRequest, v1.AddSecretIDResponse](
-			httpClient,
-			baseURL+SecretIDServiceAddSecretIDProcedure,
-			connect.WithSchema(secretIDServiceMethods.ByName("AddSecretID")),
-			connect.WithClientOptions(opts...),
-		),
-		listSecretIDs: connect.NewClient[v1.ListSecretIDsRequest, v1.ListSecretIDsResponse](
-			httpClient,
-			baseURL+SecretIDServiceListSecretIDsProcedure,
-			connect.WithSchema(secretIDServiceMethods.ByName("ListSecretIDs")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		revokeSecretID: connect.NewClient[v1.RevokeSecretIDRequest, v1.RevokeSecretIDResponse](
-			httpClient,
-			baseURL+SecretIDServiceRevokeSecretIDProcedure,
-			connect.WithSchema(secretIDServiceMethods.ByName("RevokeSecretID")),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// secretIDServiceClient implements SecretIDServiceClient.
-type secretIDServiceClient struct {
-	addSecretID    *connect.Client[v1.AddSecretIDRequest, v1.AddSecretIDResponse]
-	listSecretIDs  *connect.Client[v1.ListSecretIDsRequest, v1.ListSecretIDsResponse]
-	revokeSecretID *connect.Client[v1.RevokeSecretIDRequest, v1.RevokeSecretIDResponse]
-}
-
-// AddSecretID calls warder.v1.SecretIDService.AddSecretID.
-func (c *secretIDServiceClient) AddSecretID(ctx context.Context, req *v1.AddSecretIDRequest) (*v1.AddSecretIDResponse, error) {
-	response, err := c.addSecretID.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ListSecretIDs calls warder.v1.SecretIDService.ListSecretIDs.
-func (c *secretIDServiceClient) ListSecretIDs(ctx context.Context, req *v1.ListSecretIDsRequest) (*v1.ListSecretIDsResponse, error) {
-	response, err := c.listSecretIDs.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// RevokeSecretID calls warder.v1.SecretIDService.RevokeSecretID.
-func (c *secretIDServiceClient) RevokeSecretID(ctx context.Context, req *v1.RevokeSecretIDRequest) (*v1.RevokeSecretIDResponse, error) {
-	response, err := c.revokeSecretID.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewSecretIDServiceClient constructs a client for the warder.v1.SecretIDService service. Multiple
+// service clients may share a single connect.Client.
+func NewSecretIDServiceClient(client *connect.Client) SecretIDServiceClient {
+	return &secretIDServiceClient{client: client}
 }
 
 // SecretIDServiceHandler is an implementation of the warder.v1.SecretIDService service.
@@ -294,57 +248,94 @@ type SecretIDServiceHandler interface {
 	RevokeSecretID(context.Context, *v1.RevokeSecretIDRequest) (*v1.RevokeSecretIDResponse, error)
 }
 
-// NewSecretIDServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewSecretIDServiceHandler(svc SecretIDServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	secretIDServiceMethods := v1.File_warder_v1_endpoint_proto.Services().ByName("SecretIDService").Methods()
-	secretIDServiceAddSecretIDHandler := connect.NewUnaryHandlerSimple(
-		SecretIDServiceAddSecretIDProcedure,
-		svc.AddSecretID,
-		connect.WithSchema(secretIDServiceMethods.ByName("AddSecretID")),
-		connect.WithHandlerOptions(opts...),
+// RegisterSecretIDServiceHandler registers svc as the warder.v1.SecretIDService implementation on
+// server.
+func RegisterSecretIDServiceHandler(server *connect.Server, svc SecretIDServiceHandler) {
+	adapter := secretIDServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: secretIDServiceAddSecretIDSpec(), Handler: adapter.addSecretID},
+		connect.Method{Spec: secretIDServiceListSecretIDsSpec(), Handler: adapter.listSecretIDs},
+		connect.Method{Spec: secretIDServiceRevokeSecretIDSpec(), Handler: adapter.revokeSecretID},
 	)
-	secretIDServiceListSecretIDsHandler := connect.NewUnaryHandlerSimple(
-		SecretIDServiceListSecretIDsProcedure,
-		svc.ListSecretIDs,
-		connect.WithSchema(secretIDServiceMethods.ByName("ListSecretIDs")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	secretIDServiceRevokeSecretIDHandler := connect.NewUnaryHandlerSimple(
-		SecretIDServiceRevokeSecretIDProcedure,
-		svc.RevokeSecretID,
-		connect.WithSchema(secretIDServiceMethods.ByName("RevokeSecretID")),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.SecretIDService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case SecretIDServiceAddSecretIDProcedure:
-			secretIDServiceAddSecretIDHandler.ServeHTTP(w, r)
-		case SecretIDServiceListSecretIDsProcedure:
-			secretIDServiceListSecretIDsHandler.ServeHTTP(w, r)
-		case SecretIDServiceRevokeSecretIDProcedure:
-			secretIDServiceRevokeSecretIDHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedSecretIDServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedSecretIDServiceHandler struct{}
 
 func (UnimplementedSecretIDServiceHandler) AddSecretID(context.Context, *v1.AddSecretIDRequest) (*v1.AddSecretIDResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.SecretIDService.AddSecretID is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.SecretIDService.AddSecretID is not implemented")
 }
 
 func (UnimplementedSecretIDServiceHandler) ListSecretIDs(context.Context, *v1.ListSecretIDsRequest) (*v1.ListSecretIDsResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.SecretIDService.ListSecretIDs is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.SecretIDService.ListSecretIDs is not implemented")
 }
 
 func (UnimplementedSecretIDServiceHandler) RevokeSecretID(context.Context, *v1.RevokeSecretIDRequest) (*v1.RevokeSecretIDResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.SecretIDService.RevokeSecretID is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.SecretIDService.RevokeSecretID is not implemented")
+}
+
+type secretIDServiceClient struct {
+	client *connect.Client
+}
+
+func (c *secretIDServiceClient) AddSecretID(ctx context.Context, req *v1.AddSecretIDRequest) (*v1.AddSecretIDResponse, error) {
+	var res v1.AddSecretIDResponse
+	if err := c.client.CallUnary(ctx, secretIDServiceAddSecretIDSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *secretIDServiceClient) ListSecretIDs(ctx context.Context, req *v1.ListSecretIDsRequest) (*v1.ListSecretIDsResponse, error) {
+	var res v1.ListSecretIDsResponse
+	if err := c.client.CallUnary(ctx, secretIDServiceListSecretIDsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *secretIDServiceClient) RevokeSecretID(ctx context.Context, req *v1.RevokeSecretIDRequest) (*v1.RevokeSecretIDResponse, error) {
+	var res v1.RevokeSecretIDResponse
+	if err := c.client.CallUnary(ctx, secretIDServiceRevokeSecretIDSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type secretIDServiceHandler struct{ svc SecretIDServiceHandler }
+
+func (h secretIDServiceHandler) addSecretID(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.AddSecretIDRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.AddSecretID(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h secretIDServiceHandler) listSecretIDs(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListSecretIDsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListSecretIDs(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h secretIDServiceHandler) revokeSecretID(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.RevokeSecretIDRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.RevokeSecretID(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

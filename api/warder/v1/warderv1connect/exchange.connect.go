@@ -7,49 +7,80 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// ExchangeServiceName is the fully-qualified name of the ExchangeService service.
 	ExchangeServiceName = "warder.v1.ExchangeService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// ExchangeServicePutExchangeProfileProcedure is the fully-qualified name of the ExchangeService's
+	// ExchangeServicePutExchangeProfileProcedure is the procedure name of the ExchangeService's
 	// PutExchangeProfile RPC.
 	ExchangeServicePutExchangeProfileProcedure = "/warder.v1.ExchangeService/PutExchangeProfile"
-	// ExchangeServiceListExchangeProfilesProcedure is the fully-qualified name of the ExchangeService's
+	// ExchangeServiceListExchangeProfilesProcedure is the procedure name of the ExchangeService's
 	// ListExchangeProfiles RPC.
 	ExchangeServiceListExchangeProfilesProcedure = "/warder.v1.ExchangeService/ListExchangeProfiles"
-	// ExchangeServiceGetExchangeProfileProcedure is the fully-qualified name of the ExchangeService's
+	// ExchangeServiceGetExchangeProfileProcedure is the procedure name of the ExchangeService's
 	// GetExchangeProfile RPC.
 	ExchangeServiceGetExchangeProfileProcedure = "/warder.v1.ExchangeService/GetExchangeProfile"
-	// ExchangeServiceSetCredentialProfileProcedure is the fully-qualified name of the ExchangeService's
+	// ExchangeServiceSetCredentialProfileProcedure is the procedure name of the ExchangeService's
 	// SetCredentialProfile RPC.
 	ExchangeServiceSetCredentialProfileProcedure = "/warder.v1.ExchangeService/SetCredentialProfile"
-	// ExchangeServiceDeleteExchangeProfileProcedure is the fully-qualified name of the
-	// ExchangeService's DeleteExchangeProfile RPC.
+	// ExchangeServiceDeleteExchangeProfileProcedure is the procedure name of the ExchangeService's
+	// DeleteExchangeProfile RPC.
 	ExchangeServiceDeleteExchangeProfileProcedure = "/warder.v1.ExchangeService/DeleteExchangeProfile"
+)
+
+var (
+	exchangeServicePutExchangeProfileSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_exchange_proto.Services().ByName("ExchangeService").Methods().ByName("PutExchangeProfile"),
+			Procedure:  ExchangeServicePutExchangeProfileProcedure,
+		}
+	})
+	exchangeServiceListExchangeProfilesSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_exchange_proto.Services().ByName("ExchangeService").Methods().ByName("ListExchangeProfiles"),
+			Procedure:        ExchangeServiceListExchangeProfilesProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	exchangeServiceGetExchangeProfileSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_exchange_proto.Services().ByName("ExchangeService").Methods().ByName("GetExchangeProfile"),
+			Procedure:        ExchangeServiceGetExchangeProfileProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	exchangeServiceSetCredentialProfileSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_exchange_proto.Services().ByName("ExchangeService").Methods().ByName("SetCredentialProfile"),
+			Procedure:  ExchangeServiceSetCredentialProfileProcedure,
+		}
+	})
+	exchangeServiceDeleteExchangeProfileSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_exchange_proto.Services().ByName("ExchangeService").Methods().ByName("DeleteExchangeProfile"),
+			Procedure:  ExchangeServiceDeleteExchangeProfileProcedure,
+		}
+	})
 )
 
 // ExchangeServiceClient is a client for the warder.v1.ExchangeService service.
@@ -68,104 +99,10 @@ type ExchangeServiceClient interface {
 	DeleteExchangeProfile(context.Context, *v1.DeleteExchangeProfileRequest) (*v1.DeleteExchangeProfileResponse, error)
 }
 
-// NewExchangeServiceClient constructs a client for the warder.v1.ExchangeService service. By
-// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
-// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
-// connect.WithGRPC() or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewExchangeServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) ExchangeServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	exchangeServiceMethods := v1.File_warder_v1_exchange_proto.Services().ByName("ExchangeService").Methods()
-	return &exchangeServiceClient{
-		putExchangeProfile: connect.NewClient[v1.PutExchangeProfileRequest, v1.PutExchangeProfileResponse](
-			httpClient,
-			baseURL+ExchangeServicePutExchangeProfileProcedure,
-			connect.WithSchema(exchangeServiceMethods.ByName("PutExchangeProfile")),
-			connect.WithClientOptions(opts...),
-		),
-		listExchangeProfiles: connect.NewClient[v1.ListExchangeProfilesRequest, v1.ListExchangeProfilesResponse](
-			httpClient,
-			baseURL+ExchangeServiceListExchangeProfilesProcedure,
-			connect.WithSchema(exchangeServiceMethods.ByName("ListExchangeProfiles")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		getExchangeProfile: connect.NewClient[v1.GetExchangeProfileRequest, v1.GetExchangeProfileResponse](
-			httpClient,
-			baseURL+ExchangeServiceGetExchangeProfileProcedure,
-			connect.WithSchema(exchangeServiceMethods.ByName("GetExchangeProfile")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		setCredentialProfile: connect.NewClient[v1.SetCredentialProfileRequest, v1.SetCredentialProfileResponse](
-			httpClient,
-			baseURL+ExchangeServiceSetCredentialProfileProcedure,
-			connect.WithSchema(exchangeServiceMethods.ByName("SetCredentialProfile")),
-			connect.WithClientOptions(opts...),
-		),
-		deleteExchangeProfile: connect.NewClient[v1.DeleteExchangeProfileRequest, v1.DeleteExchangeProfileResponse](
-			httpClient,
-			baseURL+ExchangeServiceDeleteExchangeProfileProcedure,
-			connect.WithSchema(exchangeServiceMethods.ByName("DeleteExchangeProfile")),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// exchangeServiceClient implements ExchangeServiceClient.
-type exchangeServiceClient struct {
-	putExchangeProfile    *connect.Client[v1.PutExchangeProfileRequest, v1.PutExchangeProfileResponse]
-	listExchangeProfiles  *connect.Client[v1.ListExchangeProfilesRequest, v1.ListExchangeProfilesResponse]
-	getExchangeProfile    *connect.Client[v1.GetExchangeProfileRequest, v1.GetExchangeProfileResponse]
-	setCredentialProfile  *connect.Client[v1.SetCredentialProfileRequest, v1.SetCredentialProfileResponse]
-	deleteExchangeProfile *connect.Client[v1.DeleteExchangeProfileRequest, v1.DeleteExchangeProfileResponse]
-}
-
-// PutExchangeProfile calls warder.v1.ExchangeService.PutExchangeProfile.
-func (c *exchangeServiceClient) PutExchangeProfile(ctx context.Context, req *v1.PutExchangeProfileRequest) (*v1.PutExchangeProfileResponse, error) {
-	response, err := c.putExchangeProfile.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ListExchangeProfiles calls warder.v1.ExchangeService.ListExchangeProfiles.
-func (c *exchangeServiceClient) ListExchangeProfiles(ctx context.Context, req *v1.ListExchangeProfilesRequest) (*v1.ListExchangeProfilesResponse, error) {
-	response, err := c.listExchangeProfiles.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// GetExchangeProfile calls warder.v1.ExchangeService.GetExchangeProfile.
-func (c *exchangeServiceClient) GetExchangeProfile(ctx context.Context, req *v1.GetExchangeProfileRequest) (*v1.GetExchangeProfileResponse, error) {
-	response, err := c.getExchangeProfile.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// SetCredentialProfile calls warder.v1.ExchangeService.SetCredentialProfile.
-func (c *exchangeServiceClient) SetCredentialProfile(ctx context.Context, req *v1.SetCredentialProfileRequest) (*v1.SetCredentialProfileResponse, error) {
-	response, err := c.setCredentialProfile.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// DeleteExchangeProfile calls warder.v1.ExchangeService.DeleteExchangeProfile.
-func (c *exchangeServiceClient) DeleteExchangeProfile(ctx context.Context, req *v1.DeleteExchangeProfileRequest) (*v1.DeleteExchangeProfileResponse, error) {
-	response, err := c.deleteExchangeProfile.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewExchangeServiceClient constructs a client for the warder.v1.ExchangeService service. Multiple
+// service clients may share a single connect.Client.
+func NewExchangeServiceClient(client *connect.Client) ExchangeServiceClient {
+	return &exchangeServiceClient{client: client}
 }
 
 // ExchangeServiceHandler is an implementation of the warder.v1.ExchangeService service.
@@ -184,82 +121,144 @@ type ExchangeServiceHandler interface {
 	DeleteExchangeProfile(context.Context, *v1.DeleteExchangeProfileRequest) (*v1.DeleteExchangeProfileResponse, error)
 }
 
-// NewExchangeServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewExchangeServiceHandler(svc ExchangeServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	exchangeServiceMethods := v1.File_warder_v1_exchange_proto.Services().ByName("ExchangeService").Methods()
-	exchangeServicePutExchangeProfileHandler := connect.NewUnaryHandlerSimple(
-		ExchangeServicePutExchangeProfileProcedure,
-		svc.PutExchangeProfile,
-		connect.WithSchema(exchangeServiceMethods.ByName("PutExchangeProfile")),
-		connect.WithHandlerOptions(opts...),
+// RegisterExchangeServiceHandler registers svc as the warder.v1.ExchangeService implementation on
+// server.
+func RegisterExchangeServiceHandler(server *connect.Server, svc ExchangeServiceHandler) {
+	adapter := exchangeServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: exchangeServicePutExchangeProfileSpec(), Handler: adapter.putExchangeProfile},
+		connect.Method{Spec: exchangeServiceListExchangeProfilesSpec(), Handler: adapter.listExchangeProfiles},
+		connect.Method{Spec: exchangeServiceGetExchangeProfileSpec(), Handler: adapter.getExchangeProfile},
+		connect.Method{Spec: exchangeServiceSetCredentialProfileSpec(), Handler: adapter.setCredentialProfile},
+		connect.Method{Spec: exchangeServiceDeleteExchangeProfileSpec(), Handler: adapter.deleteExchangeProfile},
 	)
-	exchangeServiceListExchangeProfilesHandler := connect.NewUnaryHandlerSimple(
-		ExchangeServiceListExchangeProfilesProcedure,
-		svc.ListExchangeProfiles,
-		connect.WithSchema(exchangeServiceMethods.ByName("ListExchangeProfiles")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	exchangeServiceGetExchangeProfileHandler := connect.NewUnaryHandlerSimple(
-		ExchangeServiceGetExchangeProfileProcedure,
-		svc.GetExchangeProfile,
-		connect.WithSchema(exchangeServiceMethods.ByName("GetExchangeProfile")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	exchangeServiceSetCredentialProfileHandler := connect.NewUnaryHandlerSimple(
-		ExchangeServiceSetCredentialProfileProcedure,
-		svc.SetCredentialProfile,
-		connect.WithSchema(exchangeServiceMethods.ByName("SetCredentialProfile")),
-		connect.WithHandlerOptions(opts...),
-	)
-	exchangeServiceDeleteExchangeProfileHandler := connect.NewUnaryHandlerSimple(
-		ExchangeServiceDeleteExchangeProfileProcedure,
-		svc.DeleteExchangeProfile,
-		connect.WithSchema(exchangeServiceMethods.ByName("DeleteExchangeProfile")),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.ExchangeService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case ExchangeServicePutExchangeProfileProcedure:
-			exchangeServicePutExchangeProfileHandler.ServeHTTP(w, r)
-		case ExchangeServiceListExchangeProfilesProcedure:
-			exchangeServiceListExchangeProfilesHandler.ServeHTTP(w, r)
-		case ExchangeServiceGetExchangeProfileProcedure:
-			exchangeServiceGetExchangeProfileHandler.ServeHTTP(w, r)
-		case ExchangeServiceSetCredentialProfileProcedure:
-			exchangeServiceSetCredentialProfileHandler.ServeHTTP(w, r)
-		case ExchangeServiceDeleteExchangeProfileProcedure:
-			exchangeServiceDeleteExchangeProfileHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedExchangeServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedExchangeServiceHandler struct{}
 
 func (UnimplementedExchangeServiceHandler) PutExchangeProfile(context.Context, *v1.PutExchangeProfileRequest) (*v1.PutExchangeProfileResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ExchangeService.PutExchangeProfile is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.ExchangeService.PutExchangeProfile is not implemented")
 }
 
 func (UnimplementedExchangeServiceHandler) ListExchangeProfiles(context.Context, *v1.ListExchangeProfilesRequest) (*v1.ListExchangeProfilesResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ExchangeService.ListExchangeProfiles is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.ExchangeService.ListExchangeProfiles is not implemented")
 }
 
 func (UnimplementedExchangeServiceHandler) GetExchangeProfile(context.Context, *v1.GetExchangeProfileRequest) (*v1.GetExchangeProfileResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ExchangeService.GetExchangeProfile is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.ExchangeService.GetExchangeProfile is not implemented")
 }
 
 func (UnimplementedExchangeServiceHandler) SetCredentialProfile(context.Context, *v1.SetCredentialProfileRequest) (*v1.SetCredentialProfileResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ExchangeService.SetCredentialProfile is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.ExchangeService.SetCredentialProfile is not implemented")
 }
 
 func (UnimplementedExchangeServiceHandler) DeleteExchangeProfile(context.Context, *v1.DeleteExchangeProfileRequest) (*v1.DeleteExchangeProfileResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ExchangeService.DeleteExchangeProfile is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.ExchangeService.DeleteExchangeProfile is not implemented")
+}
+
+type exchangeServiceClient struct {
+	client *connect.Client
+}
+
+func (c *exchangeServiceClient) PutExchangeProfile(ctx context.Context, req *v1.PutExchangeProfileRequest) (*v1.PutExchangeProfileResponse, error) {
+	var res v1.PutExchangeProfileResponse
+	if err := c.client.CallUnary(ctx, exchangeServicePutExchangeProfileSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *exchangeServiceClient) ListExchangeProfiles(ctx context.Context, req *v1.ListExchangeProfilesRequest) (*v1.ListExchangeProfilesResponse, error) {
+	var res v1.ListExchangeProfilesResponse
+	if err := c.client.CallUnary(ctx, exchangeServiceListExchangeProfilesSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *exchangeServiceClient) GetExchangeProfile(ctx context.Context, req *v1.GetExchangeProfileRequest) (*v1.GetExchangeProfileResponse, error) {
+	var res v1.GetExchangeProfileResponse
+	if err := c.client.CallUnary(ctx, exchangeServiceGetExchangeProfileSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *exchangeServiceClient) SetCredentialProfile(ctx context.Context, req *v1.SetCredentialProfileRequest) (*v1.SetCredentialProfileResponse, error) {
+	var res v1.SetCredentialProfileResponse
+	if err := c.client.CallUnary(ctx, exchangeServiceSetCredentialProfileSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *exchangeServiceClient) DeleteExchangeProfile(ctx context.Context, req *v1.DeleteExchangeProfileRequest) (*v1.DeleteExchangeProfileResponse, error) {
+	var res v1.DeleteExchangeProfileResponse
+	if err := c.client.CallUnary(ctx, exchangeServiceDeleteExchangeProfileSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type exchangeServiceHandler struct{ svc ExchangeServiceHandler }
+
+func (h exchangeServiceHandler) putExchangeProfile(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.PutExchangeProfileRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.PutExchangeProfile(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h exchangeServiceHandler) listExchangeProfiles(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListExchangeProfilesRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListExchangeProfiles(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h exchangeServiceHandler) getExchangeProfile(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetExchangeProfileRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetExchangeProfile(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h exchangeServiceHandler) setCredentialProfile(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.SetCredentialProfileRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.SetCredentialProfile(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h exchangeServiceHandler) deleteExchangeProfile(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.DeleteExchangeProfileRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.DeleteExchangeProfile(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

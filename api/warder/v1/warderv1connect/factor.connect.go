@@ -7,63 +7,126 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// FactorServiceName is the fully-qualified name of the FactorService service.
 	FactorServiceName = "warder.v1.FactorService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// FactorServiceCreateInvitationProcedure is the fully-qualified name of the FactorService's
+	// FactorServiceCreateInvitationProcedure is the procedure name of the FactorService's
 	// CreateInvitation RPC.
 	FactorServiceCreateInvitationProcedure = "/warder.v1.FactorService/CreateInvitation"
-	// FactorServiceConfirmInvitationProcedure is the fully-qualified name of the FactorService's
+	// FactorServiceConfirmInvitationProcedure is the procedure name of the FactorService's
 	// ConfirmInvitation RPC.
 	FactorServiceConfirmInvitationProcedure = "/warder.v1.FactorService/ConfirmInvitation"
-	// FactorServiceGetInvitationProcedure is the fully-qualified name of the FactorService's
-	// GetInvitation RPC.
-	FactorServiceGetInvitationProcedure = "/warder.v1.FactorService/GetInvitation"
-	// FactorServiceAddFactorProcedure is the fully-qualified name of the FactorService's AddFactor RPC.
-	FactorServiceAddFactorProcedure = "/warder.v1.FactorService/AddFactor"
-	// FactorServiceListFactorsProcedure is the fully-qualified name of the FactorService's ListFactors
+	// FactorServiceGetInvitationProcedure is the procedure name of the FactorService's GetInvitation
 	// RPC.
+	FactorServiceGetInvitationProcedure = "/warder.v1.FactorService/GetInvitation"
+	// FactorServiceAddFactorProcedure is the procedure name of the FactorService's AddFactor RPC.
+	FactorServiceAddFactorProcedure = "/warder.v1.FactorService/AddFactor"
+	// FactorServiceListFactorsProcedure is the procedure name of the FactorService's ListFactors RPC.
 	FactorServiceListFactorsProcedure = "/warder.v1.FactorService/ListFactors"
-	// FactorServiceListOwnFactorsProcedure is the fully-qualified name of the FactorService's
-	// ListOwnFactors RPC.
+	// FactorServiceListOwnFactorsProcedure is the procedure name of the FactorService's ListOwnFactors
+	// RPC.
 	FactorServiceListOwnFactorsProcedure = "/warder.v1.FactorService/ListOwnFactors"
-	// FactorServiceRemoveFactorProcedure is the fully-qualified name of the FactorService's
-	// RemoveFactor RPC.
+	// FactorServiceRemoveFactorProcedure is the procedure name of the FactorService's RemoveFactor RPC.
 	FactorServiceRemoveFactorProcedure = "/warder.v1.FactorService/RemoveFactor"
-	// FactorServiceResetFactorsProcedure is the fully-qualified name of the FactorService's
-	// ResetFactors RPC.
+	// FactorServiceResetFactorsProcedure is the procedure name of the FactorService's ResetFactors RPC.
 	FactorServiceResetFactorsProcedure = "/warder.v1.FactorService/ResetFactors"
-	// FactorServiceSignInWithFactorProcedure is the fully-qualified name of the FactorService's
+	// FactorServiceSignInWithFactorProcedure is the procedure name of the FactorService's
 	// SignInWithFactor RPC.
 	FactorServiceSignInWithFactorProcedure = "/warder.v1.FactorService/SignInWithFactor"
-	// FactorServiceProveFactorProcedure is the fully-qualified name of the FactorService's ProveFactor
-	// RPC.
+	// FactorServiceProveFactorProcedure is the procedure name of the FactorService's ProveFactor RPC.
 	FactorServiceProveFactorProcedure = "/warder.v1.FactorService/ProveFactor"
+)
+
+var (
+	factorServiceCreateInvitationSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_factor_proto.Services().ByName("FactorService").Methods().ByName("CreateInvitation"),
+			Procedure:  FactorServiceCreateInvitationProcedure,
+		}
+	})
+	factorServiceConfirmInvitationSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_factor_proto.Services().ByName("FactorService").Methods().ByName("ConfirmInvitation"),
+			Procedure:  FactorServiceConfirmInvitationProcedure,
+		}
+	})
+	factorServiceGetInvitationSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_factor_proto.Services().ByName("FactorService").Methods().ByName("GetInvitation"),
+			Procedure:        FactorServiceGetInvitationProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	factorServiceAddFactorSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_factor_proto.Services().ByName("FactorService").Methods().ByName("AddFactor"),
+			Procedure:  FactorServiceAddFactorProcedure,
+		}
+	})
+	factorServiceListFactorsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_factor_proto.Services().ByName("FactorService").Methods().ByName("ListFactors"),
+			Procedure:        FactorServiceListFactorsProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	factorServiceListOwnFactorsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_factor_proto.Services().ByName("FactorService").Methods().ByName("ListOwnFactors"),
+			Procedure:        FactorServiceListOwnFactorsProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	factorServiceRemoveFactorSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_factor_proto.Services().ByName("FactorService").Methods().ByName("RemoveFactor"),
+			Procedure:  FactorServiceRemoveFactorProcedure,
+		}
+	})
+	factorServiceResetFactorsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_factor_proto.Services().ByName("FactorService").Methods().ByName("ResetFactors"),
+			Procedure:  FactorServiceResetFactorsProcedure,
+		}
+	})
+	factorServiceSignInWithFactorSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_factor_proto.Services().ByName("FactorService").Methods().ByName("SignInWithFactor"),
+			Procedure:  FactorServiceSignInWithFactorProcedure,
+		}
+	})
+	factorServiceProveFactorSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_factor_proto.Services().ByName("FactorService").Methods().ByName("ProveFactor"),
+			Procedure:  FactorServiceProveFactorProcedure,
+		}
+	})
 )
 
 // FactorServiceClient is a client for the warder.v1.FactorService service.
@@ -91,185 +154,10 @@ type FactorServiceClient interface {
 	ProveFactor(context.Context, *v1.ProveFactorRequest) (*v1.ProveFactorResponse, error)
 }
 
-// NewFactorServiceClient constructs a client for the warder.v1.FactorService service. By default,
-// it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and
-// sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC()
-// or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewFactorServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) FactorServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	factorServiceMethods := v1.File_warder_v1_factor_proto.Services().ByName("FactorService").Methods()
-	return &factorServiceClient{
-		createInvitation: connect.NewClient[v1.CreateInvitationRequest, v1.CreateInvitationResponse](
-			httpClient,
-			baseURL+FactorServiceCreateInvitationProcedure,
-			connect.WithSchema(factorServiceMethods.ByName("CreateInvitation")),
-			connect.WithClientOptions(opts...),
-		),
-		confirmInvitation: connect.NewClient[v1.ConfirmInvitationRequest, v1.ConfirmInvitationResponse](
-			httpClient,
-			baseURL+FactorServiceConfirmInvitationProcedure,
-			connect.WithSchema(factorServiceMethods.ByName("ConfirmInvitation")),
-			connect.WithClientOptions(opts...),
-		),
-		getInvitation: connect.NewClient[v1.GetInvitationRequest, v1.GetInvitationResponse](
-			httpClient,
-			baseURL+FactorServiceGetInvitationProcedure,
-			connect.WithSchema(factorServiceMethods.ByName("GetInvitation")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		addFactor: connect.NewClient[v1.AddFactorRequest, v1.AddFactorResponse](
-			httpClient,
-			baseURL+FactorServiceAddFactorProcedure,
-			connect.WithSchema(factorServiceMethods.ByName("AddFactor")),
-			connect.WithClientOptions(opts...),
-		),
-		listFactors: connect.NewClient[v1.ListFactorsRequest, v1.ListFactorsResponse](
-			httpClient,
-			baseURL+FactorServiceListFactorsProcedure,
-			connect.WithSchema(factorServiceMethods.ByName("ListFactors")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		listOwnFactors: connect.NewClient[v1.ListOwnFactorsRequest, v1.ListOwnFactorsResponse](
-			httpClient,
-			baseURL+FactorServiceListOwnFactorsProcedure,
-			connect.WithSchema(factorServiceMethods.ByName("ListOwnFactors")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		removeFactor: connect.NewClient[v1.RemoveFactorRequest, v1.RemoveFactorResponse](
-			httpClient,
-			baseURL+FactorServiceRemoveFactorProcedure,
-			connect.WithSchema(factorServiceMethods.ByName("RemoveFactor")),
-			connect.WithClientOptions(opts...),
-		),
-		resetFactors: connect.NewClient[v1.ResetFactorsRequest, v1.ResetFactorsResponse](
-			httpClient,
-			baseURL+FactorServiceResetFactorsProcedure,
-			connect.WithSchema(factorServiceMethods.ByName("ResetFactors")),
-			connect.WithClientOptions(opts...),
-		),
-		signInWithFactor: connect.NewClient[v1.SignInWithFactorRequest, v1.SignInWithFactorResponse](
-			httpClient,
-			baseURL+FactorServiceSignInWithFactorProcedure,
-			connect.WithSchema(factorServiceMethods.ByName("SignInWithFactor")),
-			connect.WithClientOptions(opts...),
-		),
-		proveFactor: connect.NewClient[v1.ProveFactorRequest, v1.ProveFactorResponse](
-			httpClient,
-			baseURL+FactorServiceProveFactorProcedure,
-			connect.WithSchema(factorServiceMethods.ByName("ProveFactor")),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// factorServiceClient implements FactorServiceClient.
-type factorServiceClient struct {
-	createInvitation  *connect.Client[v1.CreateInvitationRequest, v1.CreateInvitationResponse]
-	confirmInvitation *connect.Client[v1.ConfirmInvitationRequest, v1.ConfirmInvitationResponse]
-	getInvitation     *connect.Client[v1.GetInvitationRequest, v1.GetInvitationResponse]
-	addFactor         *connect.Client[v1.AddFactorRequest, v1.AddFactorResponse]
-	listFactors       *connect.Client[v1.ListFactorsRequest, v1.ListFactorsResponse]
-	listOwnFactors    *connect.Client[v1.ListOwnFactorsRequest, v1.ListOwnFactorsResponse]
-	removeFactor      *connect.Client[v1.RemoveFactorRequest, v1.RemoveFactorResponse]
-	resetFactors      *connect.Client[v1.ResetFactorsRequest, v1.ResetFactorsResponse]
-	signInWithFactor  *connect.Client[v1.SignInWithFactorRequest, v1.SignInWithFactorResponse]
-	proveFactor       *connect.Client[v1.ProveFactorRequest, v1.ProveFactorResponse]
-}
-
-// CreateInvitation calls warder.v1.FactorService.CreateInvitation.
-func (c *factorServiceClient) CreateInvitation(ctx context.Context, req *v1.CreateInvitationRequest) (*v1.CreateInvitationResponse, error) {
-	response, err := c.createInvitation.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ConfirmInvitation calls warder.v1.FactorService.ConfirmInvitation.
-func (c *factorServiceClient) ConfirmInvitation(ctx context.Context, req *v1.ConfirmInvitationRequest) (*v1.ConfirmInvitationResponse, error) {
-	response, err := c.confirmInvitation.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// GetInvitation calls warder.v1.FactorService.GetInvitation.
-func (c *factorServiceClient) GetInvitation(ctx context.Context, req *v1.GetInvitationRequest) (*v1.GetInvitationResponse, error) {
-	response, err := c.getInvitation.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// AddFactor calls warder.v1.FactorService.AddFactor.
-func (c *factorServiceClient) AddFactor(ctx context.Context, req *v1.AddFactorRequest) (*v1.AddFactorResponse, error) {
-	response, err := c.addFactor.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ListFactors calls warder.v1.FactorService.ListFactors.
-func (c *factorServiceClient) ListFactors(ctx context.Context, req *v1.ListFactorsRequest) (*v1.ListFactorsResponse, error) {
-	response, err := c.listFactors.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ListOwnFactors calls warder.v1.FactorService.ListOwnFactors.
-func (c *factorServiceClient) ListOwnFactors(ctx context.Context, req *v1.ListOwnFactorsRequest) (*v1.ListOwnFactorsResponse, error) {
-	response, err := c.listOwnFactors.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// RemoveFactor calls warder.v1.FactorService.RemoveFactor.
-func (c *factorServiceClient) RemoveFactor(ctx context.Context, req *v1.RemoveFactorRequest) (*v1.RemoveFactorResponse, error) {
-	response, err := c.removeFactor.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ResetFactors calls warder.v1.FactorService.ResetFactors.
-func (c *factorServiceClient) ResetFactors(ctx context.Context, req *v1.ResetFactorsRequest) (*v1.ResetFactorsResponse, error) {
-	response, err := c.resetFactors.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// SignInWithFactor calls warder.v1.FactorService.SignInWithFactor.
-func (c *factorServiceClient) SignInWithFactor(ctx context.Context, req *v1.SignInWithFactorRequest) (*v1.SignInWithFactorResponse, error) {
-	response, err := c.signInWithFactor.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ProveFactor calls warder.v1.FactorService.ProveFactor.
-func (c *factorServiceClient) ProveFactor(ctx context.Context, req *v1.ProveFactorRequest) (*v1.ProveFactorResponse, error) {
-	response, err := c.proveFactor.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewFactorServiceClient constructs a client for the warder.v1.FactorService service. Multiple
+// service clients may share a single connect.Client.
+func NewFactorServiceClient(client *connect.Client) FactorServiceClient {
+	return &factorServiceClient{client: client}
 }
 
 // FactorServiceHandler is an implementation of the warder.v1.FactorService service.
@@ -297,143 +185,269 @@ type FactorServiceHandler interface {
 	ProveFactor(context.Context, *v1.ProveFactorRequest) (*v1.ProveFactorResponse, error)
 }
 
-// NewFactorServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewFactorServiceHandler(svc FactorServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	factorServiceMethods := v1.File_warder_v1_factor_proto.Services().ByName("FactorService").Methods()
-	factorServiceCreateInvitationHandler := connect.NewUnaryHandlerSimple(
-		FactorServiceCreateInvitationProcedure,
-		svc.CreateInvitation,
-		connect.WithSchema(factorServiceMethods.ByName("CreateInvitation")),
-		connect.WithHandlerOptions(opts...),
+// RegisterFactorServiceHandler registers svc as the warder.v1.FactorService implementation on
+// server.
+func RegisterFactorServiceHandler(server *connect.Server, svc FactorServiceHandler) {
+	adapter := factorServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: factorServiceCreateInvitationSpec(), Handler: adapter.createInvitation},
+		connect.Method{Spec: factorServiceConfirmInvitationSpec(), Handler: adapter.confirmInvitation},
+		connect.Method{Spec: factorServiceGetInvitationSpec(), Handler: adapter.getInvitation},
+		connect.Method{Spec: factorServiceAddFactorSpec(), Handler: adapter.addFactor},
+		connect.Method{Spec: factorServiceListFactorsSpec(), Handler: adapter.listFactors},
+		connect.Method{Spec: factorServiceListOwnFactorsSpec(), Handler: adapter.listOwnFactors},
+		connect.Method{Spec: factorServiceRemoveFactorSpec(), Handler: adapter.removeFactor},
+		connect.Method{Spec: factorServiceResetFactorsSpec(), Handler: adapter.resetFactors},
+		connect.Method{Spec: factorServiceSignInWithFactorSpec(), Handler: adapter.signInWithFactor},
+		connect.Method{Spec: factorServiceProveFactorSpec(), Handler: adapter.proveFactor},
 	)
-	factorServiceConfirmInvitationHandler := connect.NewUnaryHandlerSimple(
-		FactorServiceConfirmInvitationProcedure,
-		svc.ConfirmInvitation,
-		connect.WithSchema(factorServiceMethods.ByName("ConfirmInvitation")),
-		connect.WithHandlerOptions(opts...),
-	)
-	factorServiceGetInvitationHandler := connect.NewUnaryHandlerSimple(
-		FactorServiceGetInvitationProcedure,
-		svc.GetInvitation,
-		connect.WithSchema(factorServiceMethods.ByName("GetInvitation")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	factorServiceAddFactorHandler := connect.NewUnaryHandlerSimple(
-		FactorServiceAddFactorProcedure,
-		svc.AddFactor,
-		connect.WithSchema(factorServiceMethods.ByName("AddFactor")),
-		connect.WithHandlerOptions(opts...),
-	)
-	factorServiceListFactorsHandler := connect.NewUnaryHandlerSimple(
-		FactorServiceListFactorsProcedure,
-		svc.ListFactors,
-		connect.WithSchema(factorServiceMethods.ByName("ListFactors")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	factorServiceListOwnFactorsHandler := connect.NewUnaryHandlerSimple(
-		FactorServiceListOwnFactorsProcedure,
-		svc.ListOwnFactors,
-		connect.WithSchema(factorServiceMethods.ByName("ListOwnFactors")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	factorServiceRemoveFactorHandler := connect.NewUnaryHandlerSimple(
-		FactorServiceRemoveFactorProcedure,
-		svc.RemoveFactor,
-		connect.WithSchema(factorServiceMethods.ByName("RemoveFactor")),
-		connect.WithHandlerOptions(opts...),
-	)
-	factorServiceResetFactorsHandler := connect.NewUnaryHandlerSimple(
-		FactorServiceResetFactorsProcedure,
-		svc.ResetFactors,
-		connect.WithSchema(factorServiceMethods.ByName("ResetFactors")),
-		connect.WithHandlerOptions(opts...),
-	)
-	factorServiceSignInWithFactorHandler := connect.NewUnaryHandlerSimple(
-		FactorServiceSignInWithFactorProcedure,
-		svc.SignInWithFactor,
-		connect.WithSchema(factorServiceMethods.ByName("SignInWithFactor")),
-		connect.WithHandlerOptions(opts...),
-	)
-	factorServiceProveFactorHandler := connect.NewUnaryHandlerSimple(
-		FactorServiceProveFactorProcedure,
-		svc.ProveFactor,
-		connect.WithSchema(factorServiceMethods.ByName("ProveFactor")),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.FactorService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case FactorServiceCreateInvitationProcedure:
-			factorServiceCreateInvitationHandler.ServeHTTP(w, r)
-		case FactorServiceConfirmInvitationProcedure:
-			factorServiceConfirmInvitationHandler.ServeHTTP(w, r)
-		case FactorServiceGetInvitationProcedure:
-			factorServiceGetInvitationHandler.ServeHTTP(w, r)
-		case FactorServiceAddFactorProcedure:
-			factorServiceAddFactorHandler.ServeHTTP(w, r)
-		case FactorServiceListFactorsProcedure:
-			factorServiceListFactorsHandler.ServeHTTP(w, r)
-		case FactorServiceListOwnFactorsProcedure:
-			factorServiceListOwnFactorsHandler.ServeHTTP(w, r)
-		case FactorServiceRemoveFactorProcedure:
-			factorServiceRemoveFactorHandler.ServeHTTP(w, r)
-		case FactorServiceResetFactorsProcedure:
-			factorServiceResetFactorsHandler.ServeHTTP(w, r)
-		case FactorServiceSignInWithFactorProcedure:
-			factorServiceSignInWithFactorHandler.ServeHTTP(w, r)
-		case FactorServiceProveFactorProcedure:
-			factorServiceProveFactorHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedFactorServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedFactorServiceHandler struct{}
 
 func (UnimplementedFactorServiceHandler) CreateInvitation(context.Context, *v1.CreateInvitationRequest) (*v1.CreateInvitationResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.FactorService.CreateInvitation is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.FactorService.CreateInvitation is not implemented")
 }
 
 func (UnimplementedFactorServiceHandler) ConfirmInvitation(context.Context, *v1.ConfirmInvitationRequest) (*v1.ConfirmInvitationResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.FactorService.ConfirmInvitation is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.FactorService.ConfirmInvitation is not implemented")
 }
 
 func (UnimplementedFactorServiceHandler) GetInvitation(context.Context, *v1.GetInvitationRequest) (*v1.GetInvitationResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.FactorService.GetInvitation is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.FactorService.GetInvitation is not implemented")
 }
 
 func (UnimplementedFactorServiceHandler) AddFactor(context.Context, *v1.AddFactorRequest) (*v1.AddFactorResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.FactorService.AddFactor is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.FactorService.AddFactor is not implemented")
 }
 
 func (UnimplementedFactorServiceHandler) ListFactors(context.Context, *v1.ListFactorsRequest) (*v1.ListFactorsResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.FactorService.ListFactors is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.FactorService.ListFactors is not implemented")
 }
 
 func (UnimplementedFactorServiceHandler) ListOwnFactors(context.Context, *v1.ListOwnFactorsRequest) (*v1.ListOwnFactorsResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.FactorService.ListOwnFactors is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.FactorService.ListOwnFactors is not implemented")
 }
 
 func (UnimplementedFactorServiceHandler) RemoveFactor(context.Context, *v1.RemoveFactorRequest) (*v1.RemoveFactorResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.FactorService.RemoveFactor is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.FactorService.RemoveFactor is not implemented")
 }
 
 func (UnimplementedFactorServiceHandler) ResetFactors(context.Context, *v1.ResetFactorsRequest) (*v1.ResetFactorsResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.FactorService.ResetFactors is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.FactorService.ResetFactors is not implemented")
 }
 
 func (UnimplementedFactorServiceHandler) SignInWithFactor(context.Context, *v1.SignInWithFactorRequest) (*v1.SignInWithFactorResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.FactorService.SignInWithFactor is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.FactorService.SignInWithFactor is not implemented")
 }
 
 func (UnimplementedFactorServiceHandler) ProveFactor(context.Context, *v1.ProveFactorRequest) (*v1.ProveFactorResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.FactorService.ProveFactor is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.FactorService.ProveFactor is not implemented")
+}
+
+type factorServiceClient struct {
+	client *connect.Client
+}
+
+func (c *factorServiceClient) CreateInvitation(ctx context.Context, req *v1.CreateInvitationRequest) (*v1.CreateInvitationResponse, error) {
+	var res v1.CreateInvitationResponse
+	if err := c.client.CallUnary(ctx, factorServiceCreateInvitationSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *factorServiceClient) ConfirmInvitation(ctx context.Context, req *v1.ConfirmInvitationRequest) (*v1.ConfirmInvitationResponse, error) {
+	var res v1.ConfirmInvitationResponse
+	if err := c.client.CallUnary(ctx, factorServiceConfirmInvitationSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *factorServiceClient) GetInvitation(ctx context.Context, req *v1.GetInvitationRequest) (*v1.GetInvitationResponse, error) {
+	var res v1.GetInvitationResponse
+	if err := c.client.CallUnary(ctx, factorServiceGetInvitationSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *factorServiceClient) AddFactor(ctx context.Context, req *v1.AddFactorRequest) (*v1.AddFactorResponse, error) {
+	var res v1.AddFactorResponse
+	if err := c.client.CallUnary(ctx, factorServiceAddFactorSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *factorServiceClient) ListFactors(ctx context.Context, req *v1.ListFactorsRequest) (*v1.ListFactorsResponse, error) {
+	var res v1.ListFactorsResponse
+	if err := c.client.CallUnary(ctx, factorServiceListFactorsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *factorServiceClient) ListOwnFactors(ctx context.Context, req *v1.ListOwnFactorsRequest) (*v1.ListOwnFactorsResponse, error) {
+	var res v1.ListOwnFactorsResponse
+	if err := c.client.CallUnary(ctx, factorServiceListOwnFactorsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *factorServiceClient) RemoveFactor(ctx context.Context, req *v1.RemoveFactorRequest) (*v1.RemoveFactorResponse, error) {
+	var res v1.RemoveFactorResponse
+	if err := c.client.CallUnary(ctx, factorServiceRemoveFactorSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *factorServiceClient) ResetFactors(ctx context.Context, req *v1.ResetFactorsRequest) (*v1.ResetFactorsResponse, error) {
+	var res v1.ResetFactorsResponse
+	if err := c.client.CallUnary(ctx, factorServiceResetFactorsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *factorServiceClient) SignInWithFactor(ctx context.Context, req *v1.SignInWithFactorRequest) (*v1.SignInWithFactorResponse, error) {
+	var res v1.SignInWithFactorResponse
+	if err := c.client.CallUnary(ctx, factorServiceSignInWithFactorSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *factorServiceClient) ProveFactor(ctx context.Context, req *v1.ProveFactorRequest) (*v1.ProveFactorResponse, error) {
+	var res v1.ProveFactorResponse
+	if err := c.client.CallUnary(ctx, factorServiceProveFactorSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type factorServiceHandler struct{ svc FactorServiceHandler }
+
+func (h factorServiceHandler) createInvitation(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CreateInvitationRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.CreateInvitation(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h factorServiceHandler) confirmInvitation(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ConfirmInvitationRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ConfirmInvitation(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h factorServiceHandler) getInvitation(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetInvitationRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetInvitation(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h factorServiceHandler) addFactor(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.AddFactorRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.AddFactor(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h factorServiceHandler) listFactors(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListFactorsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListFactors(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h factorServiceHandler) listOwnFactors(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListOwnFactorsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListOwnFactors(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h factorServiceHandler) removeFactor(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.RemoveFactorRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.RemoveFactor(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h factorServiceHandler) resetFactors(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ResetFactorsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ResetFactors(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h factorServiceHandler) signInWithFactor(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.SignInWithFactorRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.SignInWithFactor(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h factorServiceHandler) proveFactor(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ProveFactorRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ProveFactor(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

@@ -7,52 +7,87 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// FirmwareServiceName is the fully-qualified name of the FirmwareService service.
 	FirmwareServiceName = "warder.v1.FirmwareService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// FirmwareServiceSignImageProcedure is the fully-qualified name of the FirmwareService's SignImage
-	// RPC.
+	// FirmwareServiceSignImageProcedure is the procedure name of the FirmwareService's SignImage RPC.
 	FirmwareServiceSignImageProcedure = "/warder.v1.FirmwareService/SignImage"
-	// FirmwareServiceCreateSigningGrantProcedure is the fully-qualified name of the FirmwareService's
+	// FirmwareServiceCreateSigningGrantProcedure is the procedure name of the FirmwareService's
 	// CreateSigningGrant RPC.
 	FirmwareServiceCreateSigningGrantProcedure = "/warder.v1.FirmwareService/CreateSigningGrant"
-	// FirmwareServiceSignWithGrantProcedure is the fully-qualified name of the FirmwareService's
+	// FirmwareServiceSignWithGrantProcedure is the procedure name of the FirmwareService's
 	// SignWithGrant RPC.
 	FirmwareServiceSignWithGrantProcedure = "/warder.v1.FirmwareService/SignWithGrant"
-	// FirmwareServiceListSignaturesProcedure is the fully-qualified name of the FirmwareService's
+	// FirmwareServiceListSignaturesProcedure is the procedure name of the FirmwareService's
 	// ListSignatures RPC.
 	FirmwareServiceListSignaturesProcedure = "/warder.v1.FirmwareService/ListSignatures"
-	// FirmwareServiceResetImageVersionProcedure is the fully-qualified name of the FirmwareService's
+	// FirmwareServiceResetImageVersionProcedure is the procedure name of the FirmwareService's
 	// ResetImageVersion RPC.
 	FirmwareServiceResetImageVersionProcedure = "/warder.v1.FirmwareService/ResetImageVersion"
-	// FirmwareServiceCertifyKeyProcedure is the fully-qualified name of the FirmwareService's
-	// CertifyKey RPC.
+	// FirmwareServiceCertifyKeyProcedure is the procedure name of the FirmwareService's CertifyKey RPC.
 	FirmwareServiceCertifyKeyProcedure = "/warder.v1.FirmwareService/CertifyKey"
+)
+
+var (
+	firmwareServiceSignImageSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_firmware_proto.Services().ByName("FirmwareService").Methods().ByName("SignImage"),
+			Procedure:  FirmwareServiceSignImageProcedure,
+		}
+	})
+	firmwareServiceCreateSigningGrantSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_firmware_proto.Services().ByName("FirmwareService").Methods().ByName("CreateSigningGrant"),
+			Procedure:  FirmwareServiceCreateSigningGrantProcedure,
+		}
+	})
+	firmwareServiceSignWithGrantSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_firmware_proto.Services().ByName("FirmwareService").Methods().ByName("SignWithGrant"),
+			Procedure:  FirmwareServiceSignWithGrantProcedure,
+		}
+	})
+	firmwareServiceListSignaturesSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_firmware_proto.Services().ByName("FirmwareService").Methods().ByName("ListSignatures"),
+			Procedure:        FirmwareServiceListSignaturesProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	firmwareServiceResetImageVersionSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_firmware_proto.Services().ByName("FirmwareService").Methods().ByName("ResetImageVersion"),
+			Procedure:  FirmwareServiceResetImageVersionProcedure,
+		}
+	})
+	firmwareServiceCertifyKeySpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_firmware_proto.Services().ByName("FirmwareService").Methods().ByName("CertifyKey"),
+			Procedure:  FirmwareServiceCertifyKeyProcedure,
+		}
+	})
 )
 
 // FirmwareServiceClient is a client for the warder.v1.FirmwareService service.
@@ -71,119 +106,10 @@ type FirmwareServiceClient interface {
 	CertifyKey(context.Context, *v1.CertifyKeyRequest) (*v1.CertifyKeyResponse, error)
 }
 
-// NewFirmwareServiceClient constructs a client for the warder.v1.FirmwareService service. By
-// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
-// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
-// connect.WithGRPC() or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewFirmwareServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) FirmwareServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	firmwareServiceMethods := v1.File_warder_v1_firmware_proto.Services().ByName("FirmwareService").Methods()
-	return &firmwareServiceClient{
-		signImage: connect.NewClient[v1.SignImageRequest, v1.SignImageResponse](
-			httpClient,
-			baseURL+FirmwareServiceSignImageProcedure,
-			connect.WithSchema(firmwareServiceMethods.ByName("SignImage")),
-			connect.WithClientOptions(opts...),
-		),
-		createSigningGrant: connect.NewClient[v1.CreateSigningGrantRequest, v1.CreateSigningGrantResponse](
-			httpClient,
-			baseURL+FirmwareServiceCreateSigningGrantProcedure,
-			connect.WithSchema(firmwareServiceMethods.ByName("CreateSigningGrant")),
-			connect.WithClientOptions(opts...),
-		),
-		signWithGrant: connect.NewClient[v1.SignWithGrantRequest, v1.SignWithGrantResponse](
-			httpClient,
-			baseURL+FirmwareServiceSignWithGrantProcedure,
-			connect.WithSchema(firmwareServiceMethods.ByName("SignWithGrant")),
-			connect.WithClientOptions(opts...),
-		),
-		listSignatures: connect.NewClient[v1.ListSignaturesRequest, v1.ListSignaturesResponse](
-			httpClient,
-			baseURL+FirmwareServiceListSignaturesProcedure,
-			connect.WithSchema(firmwareServiceMethods.ByName("ListSignatures")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		resetImageVersion: connect.NewClient[v1.ResetImageVersionRequest, v1.ResetImageVersionResponse](
-			httpClient,
-			baseURL+FirmwareServiceResetImageVersionProcedure,
-			connect.WithSchema(firmwareServiceMethods.ByName("ResetImageVersion")),
-			connect.WithClientOptions(opts...),
-		),
-		certifyKey: connect.NewClient[v1.CertifyKeyRequest, v1.CertifyKeyResponse](
-			httpClient,
-			baseURL+FirmwareServiceCertifyKeyProcedure,
-			connect.WithSchema(firmwareServiceMethods.ByName("CertifyKey")),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// firmwareServiceClient implements FirmwareServiceClient.
-type firmwareServiceClient struct {
-	signImage          *connect.Client[v1.SignImageRequest, v1.SignImageResponse]
-	createSigningGrant *connect.Client[v1.CreateSigningGrantRequest, v1.CreateSigningGrantResponse]
-	signWithGrant      *connect.Client[v1.SignWithGrantRequest, v1.SignWithGrantResponse]
-	listSignatures     *connect.Client[v1.ListSignaturesRequest, v1.ListSignaturesResponse]
-	resetImageVersion  *connect.Client[v1.ResetImageVersionRequest, v1.ResetImageVersionResponse]
-	certifyKey         *connect.Client[v1.CertifyKeyRequest, v1.CertifyKeyResponse]
-}
-
-// SignImage calls warder.v1.FirmwareService.SignImage.
-func (c *firmwareServiceClient) SignImage(ctx context.Context, req *v1.SignImageRequest) (*v1.SignImageResponse, error) {
-	response, err := c.signImage.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// CreateSigningGrant calls warder.v1.FirmwareService.CreateSigningGrant.
-func (c *firmwareServiceClient) CreateSigningGrant(ctx context.Context, req *v1.CreateSigningGrantRequest) (*v1.CreateSigningGrantResponse, error) {
-	response, err := c.createSigningGrant.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// SignWithGrant calls warder.v1.FirmwareService.SignWithGrant.
-func (c *firmwareServiceClient) SignWithGrant(ctx context.Context, req *v1.SignWithGrantRequest) (*v1.SignWithGrantResponse, error) {
-	response, err := c.signWithGrant.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ListSignatures calls warder.v1.FirmwareService.ListSignatures.
-func (c *firmwareServiceClient) ListSignatures(ctx context.Context, req *v1.ListSignaturesRequest) (*v1.ListSignaturesResponse, error) {
-	response, err := c.listSignatures.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ResetImageVersion calls warder.v1.FirmwareService.ResetImageVersion.
-func (c *firmwareServiceClient) ResetImageVersion(ctx context.Context, req *v1.ResetImageVersionRequest) (*v1.ResetImageVersionResponse, error) {
-	response, err := c.resetImageVersion.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// CertifyKey calls warder.v1.FirmwareService.CertifyKey.
-func (c *firmwareServiceClient) CertifyKey(ctx context.Context, req *v1.CertifyKeyRequest) (*v1.CertifyKeyResponse, error) {
-	response, err := c.certifyKey.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewFirmwareServiceClient constructs a client for the warder.v1.FirmwareService service. Multiple
+// service clients may share a single connect.Client.
+func NewFirmwareServiceClient(client *connect.Client) FirmwareServiceClient {
+	return &firmwareServiceClient{client: client}
 }
 
 // FirmwareServiceHandler is an implementation of the warder.v1.FirmwareService service.
@@ -202,93 +128,169 @@ type FirmwareServiceHandler interface {
 	CertifyKey(context.Context, *v1.CertifyKeyRequest) (*v1.CertifyKeyResponse, error)
 }
 
-// NewFirmwareServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewFirmwareServiceHandler(svc FirmwareServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	firmwareServiceMethods := v1.File_warder_v1_firmware_proto.Services().ByName("FirmwareService").Methods()
-	firmwareServiceSignImageHandler := connect.NewUnaryHandlerSimple(
-		FirmwareServiceSignImageProcedure,
-		svc.SignImage,
-		connect.WithSchema(firmwareServiceMethods.ByName("SignImage")),
-		connect.WithHandlerOptions(opts...),
+// RegisterFirmwareServiceHandler registers svc as the warder.v1.FirmwareService implementation on
+// server.
+func RegisterFirmwareServiceHandler(server *connect.Server, svc FirmwareServiceHandler) {
+	adapter := firmwareServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: firmwareServiceSignImageSpec(), Handler: adapter.signImage},
+		connect.Method{Spec: firmwareServiceCreateSigningGrantSpec(), Handler: adapter.createSigningGrant},
+		connect.Method{Spec: firmwareServiceSignWithGrantSpec(), Handler: adapter.signWithGrant},
+		connect.Method{Spec: firmwareServiceListSignaturesSpec(), Handler: adapter.listSignatures},
+		connect.Method{Spec: firmwareServiceResetImageVersionSpec(), Handler: adapter.resetImageVersion},
+		connect.Method{Spec: firmwareServiceCertifyKeySpec(), Handler: adapter.certifyKey},
 	)
-	firmwareServiceCreateSigningGrantHandler := connect.NewUnaryHandlerSimple(
-		FirmwareServiceCreateSigningGrantProcedure,
-		svc.CreateSigningGrant,
-		connect.WithSchema(firmwareServiceMethods.ByName("CreateSigningGrant")),
-		connect.WithHandlerOptions(opts...),
-	)
-	firmwareServiceSignWithGrantHandler := connect.NewUnaryHandlerSimple(
-		FirmwareServiceSignWithGrantProcedure,
-		svc.SignWithGrant,
-		connect.WithSchema(firmwareServiceMethods.ByName("SignWithGrant")),
-		connect.WithHandlerOptions(opts...),
-	)
-	firmwareServiceListSignaturesHandler := connect.NewUnaryHandlerSimple(
-		FirmwareServiceListSignaturesProcedure,
-		svc.ListSignatures,
-		connect.WithSchema(firmwareServiceMethods.ByName("ListSignatures")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	firmwareServiceResetImageVersionHandler := connect.NewUnaryHandlerSimple(
-		FirmwareServiceResetImageVersionProcedure,
-		svc.ResetImageVersion,
-		connect.WithSchema(firmwareServiceMethods.ByName("ResetImageVersion")),
-		connect.WithHandlerOptions(opts...),
-	)
-	firmwareServiceCertifyKeyHandler := connect.NewUnaryHandlerSimple(
-		FirmwareServiceCertifyKeyProcedure,
-		svc.CertifyKey,
-		connect.WithSchema(firmwareServiceMethods.ByName("CertifyKey")),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.FirmwareService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case FirmwareServiceSignImageProcedure:
-			firmwareServiceSignImageHandler.ServeHTTP(w, r)
-		case FirmwareServiceCreateSigningGrantProcedure:
-			firmwareServiceCreateSigningGrantHandler.ServeHTTP(w, r)
-		case FirmwareServiceSignWithGrantProcedure:
-			firmwareServiceSignWithGrantHandler.ServeHTTP(w, r)
-		case FirmwareServiceListSignaturesProcedure:
-			firmwareServiceListSignaturesHandler.ServeHTTP(w, r)
-		case FirmwareServiceResetImageVersionProcedure:
-			firmwareServiceResetImageVersionHandler.ServeHTTP(w, r)
-		case FirmwareServiceCertifyKeyProcedure:
-			firmwareServiceCertifyKeyHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedFirmwareServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedFirmwareServiceHandler struct{}
 
 func (UnimplementedFirmwareServiceHandler) SignImage(context.Context, *v1.SignImageRequest) (*v1.SignImageResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.FirmwareService.SignImage is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.FirmwareService.SignImage is not implemented")
 }
 
 func (UnimplementedFirmwareServiceHandler) CreateSigningGrant(context.Context, *v1.CreateSigningGrantRequest) (*v1.CreateSigningGrantResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.FirmwareService.CreateSigningGrant is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.FirmwareService.CreateSigningGrant is not implemented")
 }
 
 func (UnimplementedFirmwareServiceHandler) SignWithGrant(context.Context, *v1.SignWithGrantRequest) (*v1.SignWithGrantResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.FirmwareService.SignWithGrant is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.FirmwareService.SignWithGrant is not implemented")
 }
 
 func (UnimplementedFirmwareServiceHandler) ListSignatures(context.Context, *v1.ListSignaturesRequest) (*v1.ListSignaturesResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.FirmwareService.ListSignatures is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.FirmwareService.ListSignatures is not implemented")
 }
 
 func (UnimplementedFirmwareServiceHandler) ResetImageVersion(context.Context, *v1.ResetImageVersionRequest) (*v1.ResetImageVersionResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.FirmwareService.ResetImageVersion is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.FirmwareService.ResetImageVersion is not implemented")
 }
 
 func (UnimplementedFirmwareServiceHandler) CertifyKey(context.Context, *v1.CertifyKeyRequest) (*v1.CertifyKeyResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.FirmwareService.CertifyKey is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.FirmwareService.CertifyKey is not implemented")
+}
+
+type firmwareServiceClient struct {
+	client *connect.Client
+}
+
+func (c *firmwareServiceClient) SignImage(ctx context.Context, req *v1.SignImageRequest) (*v1.SignImageResponse, error) {
+	var res v1.SignImageResponse
+	if err := c.client.CallUnary(ctx, firmwareServiceSignImageSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *firmwareServiceClient) CreateSigningGrant(ctx context.Context, req *v1.CreateSigningGrantRequest) (*v1.CreateSigningGrantResponse, error) {
+	var res v1.CreateSigningGrantResponse
+	if err := c.client.CallUnary(ctx, firmwareServiceCreateSigningGrantSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *firmwareServiceClient) SignWithGrant(ctx context.Context, req *v1.SignWithGrantRequest) (*v1.SignWithGrantResponse, error) {
+	var res v1.SignWithGrantResponse
+	if err := c.client.CallUnary(ctx, firmwareServiceSignWithGrantSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *firmwareServiceClient) ListSignatures(ctx context.Context, req *v1.ListSignaturesRequest) (*v1.ListSignaturesResponse, error) {
+	var res v1.ListSignaturesResponse
+	if err := c.client.CallUnary(ctx, firmwareServiceListSignaturesSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *firmwareServiceClient) ResetImageVersion(ctx context.Context, req *v1.ResetImageVersionRequest) (*v1.ResetImageVersionResponse, error) {
+	var res v1.ResetImageVersionResponse
+	if err := c.client.CallUnary(ctx, firmwareServiceResetImageVersionSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *firmwareServiceClient) CertifyKey(ctx context.Context, req *v1.CertifyKeyRequest) (*v1.CertifyKeyResponse, error) {
+	var res v1.CertifyKeyResponse
+	if err := c.client.CallUnary(ctx, firmwareServiceCertifyKeySpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type firmwareServiceHandler struct{ svc FirmwareServiceHandler }
+
+func (h firmwareServiceHandler) signImage(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.SignImageRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.SignImage(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h firmwareServiceHandler) createSigningGrant(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CreateSigningGrantRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.CreateSigningGrant(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h firmwareServiceHandler) signWithGrant(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.SignWithGrantRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.SignWithGrant(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h firmwareServiceHandler) listSignatures(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListSignaturesRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListSignatures(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h firmwareServiceHandler) resetImageVersion(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ResetImageVersionRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ResetImageVersion(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h firmwareServiceHandler) certifyKey(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CertifyKeyRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.CertifyKey(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

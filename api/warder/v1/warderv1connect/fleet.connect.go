@@ -7,48 +7,77 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// FleetServiceName is the fully-qualified name of the FleetService service.
 	FleetServiceName = "warder.v1.FleetService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// FleetServiceImportDevicesProcedure is the fully-qualified name of the FleetService's
-	// ImportDevices RPC.
+	// FleetServiceImportDevicesProcedure is the procedure name of the FleetService's ImportDevices RPC.
 	FleetServiceImportDevicesProcedure = "/warder.v1.FleetService/ImportDevices"
-	// FleetServiceGetDeviceProcedure is the fully-qualified name of the FleetService's GetDevice RPC.
+	// FleetServiceGetDeviceProcedure is the procedure name of the FleetService's GetDevice RPC.
 	FleetServiceGetDeviceProcedure = "/warder.v1.FleetService/GetDevice"
-	// FleetServiceListDevicesProcedure is the fully-qualified name of the FleetService's ListDevices
-	// RPC.
+	// FleetServiceListDevicesProcedure is the procedure name of the FleetService's ListDevices RPC.
 	FleetServiceListDevicesProcedure = "/warder.v1.FleetService/ListDevices"
-	// FleetServiceSetDeviceStateProcedure is the fully-qualified name of the FleetService's
-	// SetDeviceState RPC.
-	FleetServiceSetDeviceStateProcedure = "/warder.v1.FleetService/SetDeviceState"
-	// FleetServiceDeleteDeviceProcedure is the fully-qualified name of the FleetService's DeleteDevice
+	// FleetServiceSetDeviceStateProcedure is the procedure name of the FleetService's SetDeviceState
 	// RPC.
+	FleetServiceSetDeviceStateProcedure = "/warder.v1.FleetService/SetDeviceState"
+	// FleetServiceDeleteDeviceProcedure is the procedure name of the FleetService's DeleteDevice RPC.
 	FleetServiceDeleteDeviceProcedure = "/warder.v1.FleetService/DeleteDevice"
+)
+
+var (
+	fleetServiceImportDevicesSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_fleet_proto.Services().ByName("FleetService").Methods().ByName("ImportDevices"),
+			Procedure:        FleetServiceImportDevicesProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	fleetServiceGetDeviceSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_fleet_proto.Services().ByName("FleetService").Methods().ByName("GetDevice"),
+			Procedure:        FleetServiceGetDeviceProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	fleetServiceListDevicesSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_fleet_proto.Services().ByName("FleetService").Methods().ByName("ListDevices"),
+			Procedure:        FleetServiceListDevicesProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	fleetServiceSetDeviceStateSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_fleet_proto.Services().ByName("FleetService").Methods().ByName("SetDeviceState"),
+			Procedure:  FleetServiceSetDeviceStateProcedure,
+		}
+	})
+	fleetServiceDeleteDeviceSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_fleet_proto.Services().ByName("FleetService").Methods().ByName("DeleteDevice"),
+			Procedure:  FleetServiceDeleteDeviceProcedure,
+		}
+	})
 )
 
 // FleetServiceClient is a client for the warder.v1.FleetService service.
@@ -65,105 +94,10 @@ type FleetServiceClient interface {
 	DeleteDevice(context.Context, *v1.DeleteDeviceRequest) (*v1.DeleteDeviceResponse, error)
 }
 
-// NewFleetServiceClient constructs a client for the warder.v1.FleetService service. By default, it
-// uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and sends
-// uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC() or
-// connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewFleetServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) FleetServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	fleetServiceMethods := v1.File_warder_v1_fleet_proto.Services().ByName("FleetService").Methods()
-	return &fleetServiceClient{
-		importDevices: connect.NewClient[v1.ImportDevicesRequest, v1.ImportDevicesResponse](
-			httpClient,
-			baseURL+FleetServiceImportDevicesProcedure,
-			connect.WithSchema(fleetServiceMethods.ByName("ImportDevices")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		getDevice: connect.NewClient[v1.GetDeviceRequest, v1.GetDeviceResponse](
-			httpClient,
-			baseURL+FleetServiceGetDeviceProcedure,
-			connect.WithSchema(fleetServiceMethods.ByName("GetDevice")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		listDevices: connect.NewClient[v1.ListDevicesRequest, v1.ListDevicesResponse](
-			httpClient,
-			baseURL+FleetServiceListDevicesProcedure,
-			connect.WithSchema(fleetServiceMethods.ByName("ListDevices")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		setDeviceState: connect.NewClient[v1.SetDeviceStateRequest, v1.SetDeviceStateResponse](
-			httpClient,
-			baseURL+FleetServiceSetDeviceStateProcedure,
-			connect.WithSchema(fleetServiceMethods.ByName("SetDeviceState")),
-			connect.WithClientOptions(opts...),
-		),
-		deleteDevice: connect.NewClient[v1.DeleteDeviceRequest, v1.DeleteDeviceResponse](
-			httpClient,
-			baseURL+FleetServiceDeleteDeviceProcedure,
-			connect.WithSchema(fleetServiceMethods.ByName("DeleteDevice")),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// fleetServiceClient implements FleetServiceClient.
-type fleetServiceClient struct {
-	importDevices  *connect.Client[v1.ImportDevicesRequest, v1.ImportDevicesResponse]
-	getDevice      *connect.Client[v1.GetDeviceRequest, v1.GetDeviceResponse]
-	listDevices    *connect.Client[v1.ListDevicesRequest, v1.ListDevicesResponse]
-	setDeviceState *connect.Client[v1.SetDeviceStateRequest, v1.SetDeviceStateResponse]
-	deleteDevice   *connect.Client[v1.DeleteDeviceRequest, v1.DeleteDeviceResponse]
-}
-
-// ImportDevices calls warder.v1.FleetService.ImportDevices.
-func (c *fleetServiceClient) ImportDevices(ctx context.Context, req *v1.ImportDevicesRequest) (*v1.ImportDevicesResponse, error) {
-	response, err := c.importDevices.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// GetDevice calls warder.v1.FleetService.GetDevice.
-func (c *fleetServiceClient) GetDevice(ctx context.Context, req *v1.GetDeviceRequest) (*v1.GetDeviceResponse, error) {
-	response, err := c.getDevice.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ListDevices calls warder.v1.FleetService.ListDevices.
-func (c *fleetServiceClient) ListDevices(ctx context.Context, req *v1.ListDevicesRequest) (*v1.ListDevicesResponse, error) {
-	response, err := c.listDevices.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// SetDeviceState calls warder.v1.FleetService.SetDeviceState.
-func (c *fleetServiceClient) SetDeviceState(ctx context.Context, req *v1.SetDeviceStateRequest) (*v1.SetDeviceStateResponse, error) {
-	response, err := c.setDeviceState.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// DeleteDevice calls warder.v1.FleetService.DeleteDevice.
-func (c *fleetServiceClient) DeleteDevice(ctx context.Context, req *v1.DeleteDeviceRequest) (*v1.DeleteDeviceResponse, error) {
-	response, err := c.deleteDevice.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewFleetServiceClient constructs a client for the warder.v1.FleetService service. Multiple
+// service clients may share a single connect.Client.
+func NewFleetServiceClient(client *connect.Client) FleetServiceClient {
+	return &fleetServiceClient{client: client}
 }
 
 // FleetServiceHandler is an implementation of the warder.v1.FleetService service.
@@ -180,83 +114,143 @@ type FleetServiceHandler interface {
 	DeleteDevice(context.Context, *v1.DeleteDeviceRequest) (*v1.DeleteDeviceResponse, error)
 }
 
-// NewFleetServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewFleetServiceHandler(svc FleetServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	fleetServiceMethods := v1.File_warder_v1_fleet_proto.Services().ByName("FleetService").Methods()
-	fleetServiceImportDevicesHandler := connect.NewUnaryHandlerSimple(
-		FleetServiceImportDevicesProcedure,
-		svc.ImportDevices,
-		connect.WithSchema(fleetServiceMethods.ByName("ImportDevices")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
+// RegisterFleetServiceHandler registers svc as the warder.v1.FleetService implementation on server.
+func RegisterFleetServiceHandler(server *connect.Server, svc FleetServiceHandler) {
+	adapter := fleetServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: fleetServiceImportDevicesSpec(), Handler: adapter.importDevices},
+		connect.Method{Spec: fleetServiceGetDeviceSpec(), Handler: adapter.getDevice},
+		connect.Method{Spec: fleetServiceListDevicesSpec(), Handler: adapter.listDevices},
+		connect.Method{Spec: fleetServiceSetDeviceStateSpec(), Handler: adapter.setDeviceState},
+		connect.Method{Spec: fleetServiceDeleteDeviceSpec(), Handler: adapter.deleteDevice},
 	)
-	fleetServiceGetDeviceHandler := connect.NewUnaryHandlerSimple(
-		FleetServiceGetDeviceProcedure,
-		svc.GetDevice,
-		connect.WithSchema(fleetServiceMethods.ByName("GetDevice")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	fleetServiceListDevicesHandler := connect.NewUnaryHandlerSimple(
-		FleetServiceListDevicesProcedure,
-		svc.ListDevices,
-		connect.WithSchema(fleetServiceMethods.ByName("ListDevices")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	fleetServiceSetDeviceStateHandler := connect.NewUnaryHandlerSimple(
-		FleetServiceSetDeviceStateProcedure,
-		svc.SetDeviceState,
-		connect.WithSchema(fleetServiceMethods.ByName("SetDeviceState")),
-		connect.WithHandlerOptions(opts...),
-	)
-	fleetServiceDeleteDeviceHandler := connect.NewUnaryHandlerSimple(
-		FleetServiceDeleteDeviceProcedure,
-		svc.DeleteDevice,
-		connect.WithSchema(fleetServiceMethods.ByName("DeleteDevice")),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.FleetService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case FleetServiceImportDevicesProcedure:
-			fleetServiceImportDevicesHandler.ServeHTTP(w, r)
-		case FleetServiceGetDeviceProcedure:
-			fleetServiceGetDeviceHandler.ServeHTTP(w, r)
-		case FleetServiceListDevicesProcedure:
-			fleetServiceListDevicesHandler.ServeHTTP(w, r)
-		case FleetServiceSetDeviceStateProcedure:
-			fleetServiceSetDeviceStateHandler.ServeHTTP(w, r)
-		case FleetServiceDeleteDeviceProcedure:
-			fleetServiceDeleteDeviceHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedFleetServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedFleetServiceHandler struct{}
 
 func (UnimplementedFleetServiceHandler) ImportDevices(context.Context, *v1.ImportDevicesRequest) (*v1.ImportDevicesResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.FleetService.ImportDevices is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.FleetService.ImportDevices is not implemented")
 }
 
 func (UnimplementedFleetServiceHandler) GetDevice(context.Context, *v1.GetDeviceRequest) (*v1.GetDeviceResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.FleetService.GetDevice is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.FleetService.GetDevice is not implemented")
 }
 
 func (UnimplementedFleetServiceHandler) ListDevices(context.Context, *v1.ListDevicesRequest) (*v1.ListDevicesResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.FleetService.ListDevices is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.FleetService.ListDevices is not implemented")
 }
 
 func (UnimplementedFleetServiceHandler) SetDeviceState(context.Context, *v1.SetDeviceStateRequest) (*v1.SetDeviceStateResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.FleetService.SetDeviceState is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.FleetService.SetDeviceState is not implemented")
 }
 
 func (UnimplementedFleetServiceHandler) DeleteDevice(context.Context, *v1.DeleteDeviceRequest) (*v1.DeleteDeviceResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.FleetService.DeleteDevice is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.FleetService.DeleteDevice is not implemented")
+}
+
+type fleetServiceClient struct {
+	client *connect.Client
+}
+
+func (c *fleetServiceClient) ImportDevices(ctx context.Context, req *v1.ImportDevicesRequest) (*v1.ImportDevicesResponse, error) {
+	var res v1.ImportDevicesResponse
+	if err := c.client.CallUnary(ctx, fleetServiceImportDevicesSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *fleetServiceClient) GetDevice(ctx context.Context, req *v1.GetDeviceRequest) (*v1.GetDeviceResponse, error) {
+	var res v1.GetDeviceResponse
+	if err := c.client.CallUnary(ctx, fleetServiceGetDeviceSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *fleetServiceClient) ListDevices(ctx context.Context, req *v1.ListDevicesRequest) (*v1.ListDevicesResponse, error) {
+	var res v1.ListDevicesResponse
+	if err := c.client.CallUnary(ctx, fleetServiceListDevicesSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *fleetServiceClient) SetDeviceState(ctx context.Context, req *v1.SetDeviceStateRequest) (*v1.SetDeviceStateResponse, error) {
+	var res v1.SetDeviceStateResponse
+	if err := c.client.CallUnary(ctx, fleetServiceSetDeviceStateSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *fleetServiceClient) DeleteDevice(ctx context.Context, req *v1.DeleteDeviceRequest) (*v1.DeleteDeviceResponse, error) {
+	var res v1.DeleteDeviceResponse
+	if err := c.client.CallUnary(ctx, fleetServiceDeleteDeviceSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type fleetServiceHandler struct{ svc FleetServiceHandler }
+
+func (h fleetServiceHandler) importDevices(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ImportDevicesRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ImportDevices(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h fleetServiceHandler) getDevice(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetDeviceRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetDevice(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h fleetServiceHandler) listDevices(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListDevicesRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListDevices(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h fleetServiceHandler) setDeviceState(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.SetDeviceStateRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.SetDeviceState(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h fleetServiceHandler) deleteDevice(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.DeleteDeviceRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.DeleteDevice(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

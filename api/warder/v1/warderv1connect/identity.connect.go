@@ -7,64 +7,132 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// IdentityServiceName is the fully-qualified name of the IdentityService service.
 	IdentityServiceName = "warder.v1.IdentityService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// IdentityServiceCreateIdentityProcedure is the fully-qualified name of the IdentityService's
+	// IdentityServiceCreateIdentityProcedure is the procedure name of the IdentityService's
 	// CreateIdentity RPC.
 	IdentityServiceCreateIdentityProcedure = "/warder.v1.IdentityService/CreateIdentity"
-	// IdentityServiceGetIdentityProcedure is the fully-qualified name of the IdentityService's
-	// GetIdentity RPC.
+	// IdentityServiceGetIdentityProcedure is the procedure name of the IdentityService's GetIdentity
+	// RPC.
 	IdentityServiceGetIdentityProcedure = "/warder.v1.IdentityService/GetIdentity"
-	// IdentityServiceListIdentitiesProcedure is the fully-qualified name of the IdentityService's
+	// IdentityServiceListIdentitiesProcedure is the procedure name of the IdentityService's
 	// ListIdentities RPC.
 	IdentityServiceListIdentitiesProcedure = "/warder.v1.IdentityService/ListIdentities"
-	// IdentityServiceSetIdentityGroupsProcedure is the fully-qualified name of the IdentityService's
+	// IdentityServiceSetIdentityGroupsProcedure is the procedure name of the IdentityService's
 	// SetIdentityGroups RPC.
 	IdentityServiceSetIdentityGroupsProcedure = "/warder.v1.IdentityService/SetIdentityGroups"
-	// IdentityServiceIssueCertificateProcedure is the fully-qualified name of the IdentityService's
+	// IdentityServiceIssueCertificateProcedure is the procedure name of the IdentityService's
 	// IssueCertificate RPC.
 	IdentityServiceIssueCertificateProcedure = "/warder.v1.IdentityService/IssueCertificate"
-	// IdentityServiceRenewCertificateProcedure is the fully-qualified name of the IdentityService's
+	// IdentityServiceRenewCertificateProcedure is the procedure name of the IdentityService's
 	// RenewCertificate RPC.
 	IdentityServiceRenewCertificateProcedure = "/warder.v1.IdentityService/RenewCertificate"
-	// IdentityServiceEndSessionProcedure is the fully-qualified name of the IdentityService's
-	// EndSession RPC.
+	// IdentityServiceEndSessionProcedure is the procedure name of the IdentityService's EndSession RPC.
 	IdentityServiceEndSessionProcedure = "/warder.v1.IdentityService/EndSession"
-	// IdentityServiceDisableIdentityProcedure is the fully-qualified name of the IdentityService's
+	// IdentityServiceDisableIdentityProcedure is the procedure name of the IdentityService's
 	// DisableIdentity RPC.
 	IdentityServiceDisableIdentityProcedure = "/warder.v1.IdentityService/DisableIdentity"
-	// IdentityServiceEnableIdentityProcedure is the fully-qualified name of the IdentityService's
+	// IdentityServiceEnableIdentityProcedure is the procedure name of the IdentityService's
 	// EnableIdentity RPC.
 	IdentityServiceEnableIdentityProcedure = "/warder.v1.IdentityService/EnableIdentity"
-	// IdentityServiceRevokeIdentityProcedure is the fully-qualified name of the IdentityService's
+	// IdentityServiceRevokeIdentityProcedure is the procedure name of the IdentityService's
 	// RevokeIdentity RPC.
 	IdentityServiceRevokeIdentityProcedure = "/warder.v1.IdentityService/RevokeIdentity"
+)
+
+var (
+	identityServiceCreateIdentitySpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_identity_proto.Services().ByName("IdentityService").Methods().ByName("CreateIdentity"),
+			Procedure:  IdentityServiceCreateIdentityProcedure,
+		}
+	})
+	identityServiceGetIdentitySpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_identity_proto.Services().ByName("IdentityService").Methods().ByName("GetIdentity"),
+			Procedure:        IdentityServiceGetIdentityProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	identityServiceListIdentitiesSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_identity_proto.Services().ByName("IdentityService").Methods().ByName("ListIdentities"),
+			Procedure:        IdentityServiceListIdentitiesProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	identityServiceSetIdentityGroupsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_identity_proto.Services().ByName("IdentityService").Methods().ByName("SetIdentityGroups"),
+			Procedure:        IdentityServiceSetIdentityGroupsProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	identityServiceIssueCertificateSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_identity_proto.Services().ByName("IdentityService").Methods().ByName("IssueCertificate"),
+			Procedure:  IdentityServiceIssueCertificateProcedure,
+		}
+	})
+	identityServiceRenewCertificateSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_identity_proto.Services().ByName("IdentityService").Methods().ByName("RenewCertificate"),
+			Procedure:  IdentityServiceRenewCertificateProcedure,
+		}
+	})
+	identityServiceEndSessionSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_identity_proto.Services().ByName("IdentityService").Methods().ByName("EndSession"),
+			Procedure:  IdentityServiceEndSessionProcedure,
+		}
+	})
+	identityServiceDisableIdentitySpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_identity_proto.Services().ByName("IdentityService").Methods().ByName("DisableIdentity"),
+			Procedure:        IdentityServiceDisableIdentityProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	identityServiceEnableIdentitySpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_identity_proto.Services().ByName("IdentityService").Methods().ByName("EnableIdentity"),
+			Procedure:        IdentityServiceEnableIdentityProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	identityServiceRevokeIdentitySpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_identity_proto.Services().ByName("IdentityService").Methods().ByName("RevokeIdentity"),
+			Procedure:  IdentityServiceRevokeIdentityProcedure,
+		}
+	})
 )
 
 // IdentityServiceClient is a client for the warder.v1.IdentityService service.
@@ -93,187 +161,10 @@ type IdentityServiceClient interface {
 	RevokeIdentity(context.Context, *v1.RevokeIdentityRequest) (*v1.RevokeIdentityResponse, error)
 }
 
-// NewIdentityServiceClient constructs a client for the warder.v1.IdentityService service. By
-// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
-// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
-// connect.WithGRPC() or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewIdentityServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) IdentityServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	identityServiceMethods := v1.File_warder_v1_identity_proto.Services().ByName("IdentityService").Methods()
-	return &identityServiceClient{
-		createIdentity: connect.NewClient[v1.CreateIdentityRequest, v1.CreateIdentityResponse](
-			httpClient,
-			baseURL+IdentityServiceCreateIdentityProcedure,
-			connect.WithSchema(identityServiceMethods.ByName("CreateIdentity")),
-			connect.WithClientOptions(opts...),
-		),
-		getIdentity: connect.NewClient[v1.GetIdentityRequest, v1.GetIdentityResponse](
-			httpClient,
-			baseURL+IdentityServiceGetIdentityProcedure,
-			connect.WithSchema(identityServiceMethods.ByName("GetIdentity")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		listIdentities: connect.NewClient[v1.ListIdentitiesRequest, v1.ListIdentitiesResponse](
-			httpClient,
-			baseURL+IdentityServiceListIdentitiesProcedure,
-			connect.WithSchema(identityServiceMethods.ByName("ListIdentities")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		setIdentityGroups: connect.NewClient[v1.SetIdentityGroupsRequest, v1.SetIdentityGroupsResponse](
-			httpClient,
-			baseURL+IdentityServiceSetIdentityGroupsProcedure,
-			connect.WithSchema(identityServiceMethods.ByName("SetIdentityGroups")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		issueCertificate: connect.NewClient[v1.IssueCertificateRequest, v1.IssueCertificateResponse](
-			httpClient,
-			baseURL+IdentityServiceIssueCertificateProcedure,
-			connect.WithSchema(identityServiceMethods.ByName("IssueCertificate")),
-			connect.WithClientOptions(opts...),
-		),
-		renewCertificate: connect.NewClient[v1.RenewCertificateRequest, v1.RenewCertificateResponse](
-			httpClient,
-			baseURL+IdentityServiceRenewCertificateProcedure,
-			connect.WithSchema(identityServiceMethods.ByName("RenewCertificate")),
-			connect.WithClientOptions(opts...),
-		),
-		endSession: connect.NewClient[v1.EndSessionRequest, v1.EndSessionResponse](
-			httpClient,
-			baseURL+IdentityServiceEndSessionProcedure,
-			connect.WithSchema(identityServiceMethods.ByName("EndSession")),
-			connect.WithClientOptions(opts...),
-		),
-		disableIdentity: connect.NewClient[v1.DisableIdentityRequest, v1.DisableIdentityResponse](
-			httpClient,
-			baseURL+IdentityServiceDisableIdentityProcedure,
-			connect.WithSchema(identityServiceMethods.ByName("DisableIdentity")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		enableIdentity: connect.NewClient[v1.EnableIdentityRequest, v1.EnableIdentityResponse](
-			httpClient,
-			baseURL+IdentityServiceEnableIdentityProcedure,
-			connect.WithSchema(identityServiceMethods.ByName("EnableIdentity")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		revokeIdentity: connect.NewClient[v1.RevokeIdentityRequest, v1.RevokeIdentityResponse](
-			httpClient,
-			baseURL+IdentityServiceRevokeIdentityProcedure,
-			connect.WithSchema(identityServiceMethods.ByName("RevokeIdentity")),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// identityServiceClient implements IdentityServiceClient.
-type identityServiceClient struct {
-	createIdentity    *connect.Client[v1.CreateIdentityRequest, v1.CreateIdentityResponse]
-	getIdentity       *connect.Client[v1.GetIdentityRequest, v1.GetIdentityResponse]
-	listIdentities    *connect.Client[v1.ListIdentitiesRequest, v1.ListIdentitiesResponse]
-	setIdentityGroups *connect.Client[v1.SetIdentityGroupsRequest, v1.SetIdentityGroupsResponse]
-	issueCertificate  *connect.Client[v1.IssueCertificateRequest, v1.IssueCertificateResponse]
-	renewCertificate  *connect.Client[v1.RenewCertificateRequest, v1.RenewCertificateResponse]
-	endSession        *connect.Client[v1.EndSessionRequest, v1.EndSessionResponse]
-	disableIdentity   *connect.Client[v1.DisableIdentityRequest, v1.DisableIdentityResponse]
-	enableIdentity    *connect.Client[v1.EnableIdentityRequest, v1.EnableIdentityResponse]
-	revokeIdentity    *connect.Client[v1.RevokeIdentityRequest, v1.RevokeIdentityResponse]
-}
-
-// CreateIdentity calls warder.v1.IdentityService.CreateIdentity.
-func (c *identityServiceClient) CreateIdentity(ctx context.Context, req *v1.CreateIdentityRequest) (*v1.CreateIdentityResponse, error) {
-	response, err := c.createIdentity.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// GetIdentity calls warder.v1.IdentityService.GetIdentity.
-func (c *identityServiceClient) GetIdentity(ctx context.Context, req *v1.GetIdentityRequest) (*v1.GetIdentityResponse, error) {
-	response, err := c.getIdentity.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ListIdentities calls warder.v1.IdentityService.ListIdentities.
-func (c *identityServiceClient) ListIdentities(ctx context.Context, req *v1.ListIdentitiesRequest) (*v1.ListIdentitiesResponse, error) {
-	response, err := c.listIdentities.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// SetIdentityGroups calls warder.v1.IdentityService.SetIdentityGroups.
-func (c *identityServiceClient) SetIdentityGroups(ctx context.Context, req *v1.SetIdentityGroupsRequest) (*v1.SetIdentityGroupsResponse, error) {
-	response, err := c.setIdentityGroups.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// IssueCertificate calls warder.v1.IdentityService.IssueCertificate.
-func (c *identityServiceClient) IssueCertificate(ctx context.Context, req *v1.IssueCertificateRequest) (*v1.IssueCertificateResponse, error) {
-	response, err := c.issueCertificate.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// RenewCertificate calls warder.v1.IdentityService.RenewCertificate.
-func (c *identityServiceClient) RenewCertificate(ctx context.Context, req *v1.RenewCertificateRequest) (*v1.RenewCertificateResponse, error) {
-	response, err := c.renewCertificate.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// EndSession calls warder.v1.IdentityService.EndSession.
-func (c *identityServiceClient) EndSession(ctx context.Context, req *v1.EndSessionRequest) (*v1.EndSessionResponse, error) {
-	response, err := c.endSession.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// DisableIdentity calls warder.v1.IdentityService.DisableIdentity.
-func (c *identityServiceClient) DisableIdentity(ctx context.Context, req *v1.DisableIdentityRequest) (*v1.DisableIdentityResponse, error) {
-	response, err := c.disableIdentity.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// EnableIdentity calls warder.v1.IdentityService.EnableIdentity.
-func (c *identityServiceClient) EnableIdentity(ctx context.Context, req *v1.EnableIdentityRequest) (*v1.EnableIdentityResponse, error) {
-	response, err := c.enableIdentity.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// RevokeIdentity calls warder.v1.IdentityService.RevokeIdentity.
-func (c *identityServiceClient) RevokeIdentity(ctx context.Context, req *v1.RevokeIdentityRequest) (*v1.RevokeIdentityResponse, error) {
-	response, err := c.revokeIdentity.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewIdentityServiceClient constructs a client for the warder.v1.IdentityService service. Multiple
+// service clients may share a single connect.Client.
+func NewIdentityServiceClient(client *connect.Client) IdentityServiceClient {
+	return &identityServiceClient{client: client}
 }
 
 // IdentityServiceHandler is an implementation of the warder.v1.IdentityService service.
@@ -302,145 +193,269 @@ type IdentityServiceHandler interface {
 	RevokeIdentity(context.Context, *v1.RevokeIdentityRequest) (*v1.RevokeIdentityResponse, error)
 }
 
-// NewIdentityServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewIdentityServiceHandler(svc IdentityServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	identityServiceMethods := v1.File_warder_v1_identity_proto.Services().ByName("IdentityService").Methods()
-	identityServiceCreateIdentityHandler := connect.NewUnaryHandlerSimple(
-		IdentityServiceCreateIdentityProcedure,
-		svc.CreateIdentity,
-		connect.WithSchema(identityServiceMethods.ByName("CreateIdentity")),
-		connect.WithHandlerOptions(opts...),
+// RegisterIdentityServiceHandler registers svc as the warder.v1.IdentityService implementation on
+// server.
+func RegisterIdentityServiceHandler(server *connect.Server, svc IdentityServiceHandler) {
+	adapter := identityServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: identityServiceCreateIdentitySpec(), Handler: adapter.createIdentity},
+		connect.Method{Spec: identityServiceGetIdentitySpec(), Handler: adapter.getIdentity},
+		connect.Method{Spec: identityServiceListIdentitiesSpec(), Handler: adapter.listIdentities},
+		connect.Method{Spec: identityServiceSetIdentityGroupsSpec(), Handler: adapter.setIdentityGroups},
+		connect.Method{Spec: identityServiceIssueCertificateSpec(), Handler: adapter.issueCertificate},
+		connect.Method{Spec: identityServiceRenewCertificateSpec(), Handler: adapter.renewCertificate},
+		connect.Method{Spec: identityServiceEndSessionSpec(), Handler: adapter.endSession},
+		connect.Method{Spec: identityServiceDisableIdentitySpec(), Handler: adapter.disableIdentity},
+		connect.Method{Spec: identityServiceEnableIdentitySpec(), Handler: adapter.enableIdentity},
+		connect.Method{Spec: identityServiceRevokeIdentitySpec(), Handler: adapter.revokeIdentity},
 	)
-	identityServiceGetIdentityHandler := connect.NewUnaryHandlerSimple(
-		IdentityServiceGetIdentityProcedure,
-		svc.GetIdentity,
-		connect.WithSchema(identityServiceMethods.ByName("GetIdentity")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	identityServiceListIdentitiesHandler := connect.NewUnaryHandlerSimple(
-		IdentityServiceListIdentitiesProcedure,
-		svc.ListIdentities,
-		connect.WithSchema(identityServiceMethods.ByName("ListIdentities")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	identityServiceSetIdentityGroupsHandler := connect.NewUnaryHandlerSimple(
-		IdentityServiceSetIdentityGroupsProcedure,
-		svc.SetIdentityGroups,
-		connect.WithSchema(identityServiceMethods.ByName("SetIdentityGroups")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	identityServiceIssueCertificateHandler := connect.NewUnaryHandlerSimple(
-		IdentityServiceIssueCertificateProcedure,
-		svc.IssueCertificate,
-		connect.WithSchema(identityServiceMethods.ByName("IssueCertificate")),
-		connect.WithHandlerOptions(opts...),
-	)
-	identityServiceRenewCertificateHandler := connect.NewUnaryHandlerSimple(
-		IdentityServiceRenewCertificateProcedure,
-		svc.RenewCertificate,
-		connect.WithSchema(identityServiceMethods.ByName("RenewCertificate")),
-		connect.WithHandlerOptions(opts...),
-	)
-	identityServiceEndSessionHandler := connect.NewUnaryHandlerSimple(
-		IdentityServiceEndSessionProcedure,
-		svc.EndSession,
-		connect.WithSchema(identityServiceMethods.ByName("EndSession")),
-		connect.WithHandlerOptions(opts...),
-	)
-	identityServiceDisableIdentityHandler := connect.NewUnaryHandlerSimple(
-		IdentityServiceDisableIdentityProcedure,
-		svc.DisableIdentity,
-		connect.WithSchema(identityServiceMethods.ByName("DisableIdentity")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	identityServiceEnableIdentityHandler := connect.NewUnaryHandlerSimple(
-		IdentityServiceEnableIdentityProcedure,
-		svc.EnableIdentity,
-		connect.WithSchema(identityServiceMethods.ByName("EnableIdentity")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	identityServiceRevokeIdentityHandler := connect.NewUnaryHandlerSimple(
-		IdentityServiceRevokeIdentityProcedure,
-		svc.RevokeIdentity,
-		connect.WithSchema(identityServiceMethods.ByName("RevokeIdentity")),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.IdentityService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case IdentityServiceCreateIdentityProcedure:
-			identityServiceCreateIdentityHandler.ServeHTTP(w, r)
-		case IdentityServiceGetIdentityProcedure:
-			identityServiceGetIdentityHandler.ServeHTTP(w, r)
-		case IdentityServiceListIdentitiesProcedure:
-			identityServiceListIdentitiesHandler.ServeHTTP(w, r)
-		case IdentityServiceSetIdentityGroupsProcedure:
-			identityServiceSetIdentityGroupsHandler.ServeHTTP(w, r)
-		case IdentityServiceIssueCertificateProcedure:
-			identityServiceIssueCertificateHandler.ServeHTTP(w, r)
-		case IdentityServiceRenewCertificateProcedure:
-			identityServiceRenewCertificateHandler.ServeHTTP(w, r)
-		case IdentityServiceEndSessionProcedure:
-			identityServiceEndSessionHandler.ServeHTTP(w, r)
-		case IdentityServiceDisableIdentityProcedure:
-			identityServiceDisableIdentityHandler.ServeHTTP(w, r)
-		case IdentityServiceEnableIdentityProcedure:
-			identityServiceEnableIdentityHandler.ServeHTTP(w, r)
-		case IdentityServiceRevokeIdentityProcedure:
-			identityServiceRevokeIdentityHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedIdentityServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedIdentityServiceHandler struct{}
 
 func (UnimplementedIdentityServiceHandler) CreateIdentity(context.Context, *v1.CreateIdentityRequest) (*v1.CreateIdentityResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.IdentityService.CreateIdentity is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.IdentityService.CreateIdentity is not implemented")
 }
 
 func (UnimplementedIdentityServiceHandler) GetIdentity(context.Context, *v1.GetIdentityRequest) (*v1.GetIdentityResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.IdentityService.GetIdentity is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.IdentityService.GetIdentity is not implemented")
 }
 
 func (UnimplementedIdentityServiceHandler) ListIdentities(context.Context, *v1.ListIdentitiesRequest) (*v1.ListIdentitiesResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.IdentityService.ListIdentities is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.IdentityService.ListIdentities is not implemented")
 }
 
 func (UnimplementedIdentityServiceHandler) SetIdentityGroups(context.Context, *v1.SetIdentityGroupsRequest) (*v1.SetIdentityGroupsResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.IdentityService.SetIdentityGroups is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.IdentityService.SetIdentityGroups is not implemented")
 }
 
 func (UnimplementedIdentityServiceHandler) IssueCertificate(context.Context, *v1.IssueCertificateRequest) (*v1.IssueCertificateResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.IdentityService.IssueCertificate is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.IdentityService.IssueCertificate is not implemented")
 }
 
 func (UnimplementedIdentityServiceHandler) RenewCertificate(context.Context, *v1.RenewCertificateRequest) (*v1.RenewCertificateResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.IdentityService.RenewCertificate is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.IdentityService.RenewCertificate is not implemented")
 }
 
 func (UnimplementedIdentityServiceHandler) EndSession(context.Context, *v1.EndSessionRequest) (*v1.EndSessionResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.IdentityService.EndSession is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.IdentityService.EndSession is not implemented")
 }
 
 func (UnimplementedIdentityServiceHandler) DisableIdentity(context.Context, *v1.DisableIdentityRequest) (*v1.DisableIdentityResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.IdentityService.DisableIdentity is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.IdentityService.DisableIdentity is not implemented")
 }
 
 func (UnimplementedIdentityServiceHandler) EnableIdentity(context.Context, *v1.EnableIdentityRequest) (*v1.EnableIdentityResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.IdentityService.EnableIdentity is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.IdentityService.EnableIdentity is not implemented")
 }
 
 func (UnimplementedIdentityServiceHandler) RevokeIdentity(context.Context, *v1.RevokeIdentityRequest) (*v1.RevokeIdentityResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.IdentityService.RevokeIdentity is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.IdentityService.RevokeIdentity is not implemented")
+}
+
+type identityServiceClient struct {
+	client *connect.Client
+}
+
+func (c *identityServiceClient) CreateIdentity(ctx context.Context, req *v1.CreateIdentityRequest) (*v1.CreateIdentityResponse, error) {
+	var res v1.CreateIdentityResponse
+	if err := c.client.CallUnary(ctx, identityServiceCreateIdentitySpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *identityServiceClient) GetIdentity(ctx context.Context, req *v1.GetIdentityRequest) (*v1.GetIdentityResponse, error) {
+	var res v1.GetIdentityResponse
+	if err := c.client.CallUnary(ctx, identityServiceGetIdentitySpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *identityServiceClient) ListIdentities(ctx context.Context, req *v1.ListIdentitiesRequest) (*v1.ListIdentitiesResponse, error) {
+	var res v1.ListIdentitiesResponse
+	if err := c.client.CallUnary(ctx, identityServiceListIdentitiesSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *identityServiceClient) SetIdentityGroups(ctx context.Context, req *v1.SetIdentityGroupsRequest) (*v1.SetIdentityGroupsResponse, error) {
+	var res v1.SetIdentityGroupsResponse
+	if err := c.client.CallUnary(ctx, identityServiceSetIdentityGroupsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *identityServiceClient) IssueCertificate(ctx context.Context, req *v1.IssueCertificateRequest) (*v1.IssueCertificateResponse, error) {
+	var res v1.IssueCertificateResponse
+	if err := c.client.CallUnary(ctx, identityServiceIssueCertificateSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *identityServiceClient) RenewCertificate(ctx context.Context, req *v1.RenewCertificateRequest) (*v1.RenewCertificateResponse, error) {
+	var res v1.RenewCertificateResponse
+	if err := c.client.CallUnary(ctx, identityServiceRenewCertificateSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *identityServiceClient) EndSession(ctx context.Context, req *v1.EndSessionRequest) (*v1.EndSessionResponse, error) {
+	var res v1.EndSessionResponse
+	if err := c.client.CallUnary(ctx, identityServiceEndSessionSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *identityServiceClient) DisableIdentity(ctx context.Context, req *v1.DisableIdentityRequest) (*v1.DisableIdentityResponse, error) {
+	var res v1.DisableIdentityResponse
+	if err := c.client.CallUnary(ctx, identityServiceDisableIdentitySpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *identityServiceClient) EnableIdentity(ctx context.Context, req *v1.EnableIdentityRequest) (*v1.EnableIdentityResponse, error) {
+	var res v1.EnableIdentityResponse
+	if err := c.client.CallUnary(ctx, identityServiceEnableIdentitySpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *identityServiceClient) RevokeIdentity(ctx context.Context, req *v1.RevokeIdentityRequest) (*v1.RevokeIdentityResponse, error) {
+	var res v1.RevokeIdentityResponse
+	if err := c.client.CallUnary(ctx, identityServiceRevokeIdentitySpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type identityServiceHandler struct{ svc IdentityServiceHandler }
+
+func (h identityServiceHandler) createIdentity(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CreateIdentityRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.CreateIdentity(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h identityServiceHandler) getIdentity(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetIdentityRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetIdentity(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h identityServiceHandler) listIdentities(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListIdentitiesRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListIdentities(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h identityServiceHandler) setIdentityGroups(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.SetIdentityGroupsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.SetIdentityGroups(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h identityServiceHandler) issueCertificate(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.IssueCertificateRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.IssueCertificate(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h identityServiceHandler) renewCertificate(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.RenewCertificateRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.RenewCertificate(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h identityServiceHandler) endSession(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.EndSessionRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.EndSession(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h identityServiceHandler) disableIdentity(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.DisableIdentityRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.DisableIdentity(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h identityServiceHandler) enableIdentity(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.EnableIdentityRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.EnableIdentity(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h identityServiceHandler) revokeIdentity(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.RevokeIdentityRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.RevokeIdentity(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

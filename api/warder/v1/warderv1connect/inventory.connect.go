@@ -5,146 +5,171 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// InventoryServiceName is the fully-qualified name of the InventoryService service.
 	InventoryServiceName = "warder.v1.InventoryService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// InventoryServiceGetNodeExposureProcedure is the fully-qualified name of the InventoryService's
+	// InventoryServiceGetNodeExposureProcedure is the procedure name of the InventoryService's
 	// GetNodeExposure RPC.
 	InventoryServiceGetNodeExposureProcedure = "/warder.v1.InventoryService/GetNodeExposure"
-	// InventoryServiceRotateTokenKeysProcedure is the fully-qualified name of the InventoryService's
+	// InventoryServiceRotateTokenKeysProcedure is the procedure name of the InventoryService's
 	// RotateTokenKeys RPC.
 	InventoryServiceRotateTokenKeysProcedure = "/warder.v1.InventoryService/RotateTokenKeys"
+)
+
+var (
+	inventoryServiceGetNodeExposureSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeServer,
+			Schema:           v1.File_warder_v1_inventory_proto.Services().ByName("InventoryService").Methods().ByName("GetNodeExposure"),
+			Procedure:        InventoryServiceGetNodeExposureProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	inventoryServiceRotateTokenKeysSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_inventory_proto.Services().ByName("InventoryService").Methods().ByName("RotateTokenKeys"),
+			Procedure:  InventoryServiceRotateTokenKeysProcedure,
+		}
+	})
 )
 
 // InventoryServiceClient is a client for the warder.v1.InventoryService service.
 type InventoryServiceClient interface {
 	// GetNodeExposure lists what a removed node had, and what of it is still accepted. Each message is about one kind of key material.
 	// The kinds come in the order in which they must be replaced, and one kind can take several messages.
-	GetNodeExposure(context.Context, *v1.GetNodeExposureRequest) (*connect.ServerStreamForClient[v1.GetNodeExposureResponse], error)
+	GetNodeExposure(context.Context, *v1.GetNodeExposureRequest) (InventoryServiceGetNodeExposureClientStream, error)
 	// RotateTokenKeys replaces the key that signs access tokens.
 	RotateTokenKeys(context.Context, *v1.RotateTokenKeysRequest) (*v1.RotateTokenKeysResponse, error)
 }
 
-// NewInventoryServiceClient constructs a client for the warder.v1.InventoryService service. By
-// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
-// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
-// connect.WithGRPC() or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewInventoryServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) InventoryServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	inventoryServiceMethods := v1.File_warder_v1_inventory_proto.Services().ByName("InventoryService").Methods()
-	return &inventoryServiceClient{
-		getNodeExposure: connect.NewClient[v1.GetNodeExposureRequest, v1.GetNodeExposureResponse](
-			httpClient,
-			baseURL+InventoryServiceGetNodeExposureProcedure,
-			connect.WithSchema(inventoryServiceMethods.ByName("GetNodeExposure")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		rotateTokenKeys: connect.NewClient[v1.RotateTokenKeysRequest, v1.RotateTokenKeysResponse](
-			httpClient,
-			baseURL+InventoryServiceRotateTokenKeysProcedure,
-			connect.WithSchema(inventoryServiceMethods.ByName("RotateTokenKeys")),
-			connect.WithClientOptions(opts...),
-		),
+// NewInventoryServiceClient constructs a client for the warder.v1.InventoryService service.
+// Multiple service clients may share a single connect.Client.
+func NewInventoryServiceClient(client *connect.Client) InventoryServiceClient {
+	return &inventoryServiceClient{client: client}
+}
+
+// InventoryServiceGetNodeExposureClientStream is the client stream for the InventoryService's
+// GetNodeExposure RPC.
+type InventoryServiceGetNodeExposureClientStream struct {
+	stream connect.ClientStream
+}
+
+// Receive returns the next response message from the server.
+func (s InventoryServiceGetNodeExposureClientStream) Receive() (*v1.GetNodeExposureResponse, error) {
+	var res v1.GetNodeExposureResponse
+	if err := s.stream.Receive(&res); err != nil {
+		return nil, err
 	}
+	return &res, nil
 }
 
-// inventoryServiceClient implements InventoryServiceClient.
-type inventoryServiceClient struct {
-	getNodeExposure *connect.Client[v1.GetNodeExposureRequest, v1.GetNodeExposureResponse]
-	rotateTokenKeys *connect.Client[v1.RotateTokenKeysRequest, v1.RotateTokenKeysResponse]
-}
-
-// GetNodeExposure calls warder.v1.InventoryService.GetNodeExposure.
-func (c *inventoryServiceClient) GetNodeExposure(ctx context.Context, req *v1.GetNodeExposureRequest) (*connect.ServerStreamForClient[v1.GetNodeExposureResponse], error) {
-	return c.getNodeExposure.CallServerStream(ctx, connect.NewRequest(req))
-}
-
-// RotateTokenKeys calls warder.v1.InventoryService.RotateTokenKeys.
-func (c *inventoryServiceClient) RotateTokenKeys(ctx context.Context, req *v1.RotateTokenKeysRequest) (*v1.RotateTokenKeysResponse, error) {
-	response, err := c.rotateTokenKeys.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// Close releases the stream's resources. It is idempotent and is typically deferred to clean up a
+// stream abandoned before io.EOF.
+func (s InventoryServiceGetNodeExposureClientStream) Close() error {
+	return s.stream.Close()
 }
 
 // InventoryServiceHandler is an implementation of the warder.v1.InventoryService service.
 type InventoryServiceHandler interface {
 	// GetNodeExposure lists what a removed node had, and what of it is still accepted. Each message is about one kind of key material.
 	// The kinds come in the order in which they must be replaced, and one kind can take several messages.
-	GetNodeExposure(context.Context, *v1.GetNodeExposureRequest, *connect.ServerStream[v1.GetNodeExposureResponse]) error
+	GetNodeExposure(context.Context, *v1.GetNodeExposureRequest, InventoryServiceGetNodeExposureServerStream) error
 	// RotateTokenKeys replaces the key that signs access tokens.
 	RotateTokenKeys(context.Context, *v1.RotateTokenKeysRequest) (*v1.RotateTokenKeysResponse, error)
 }
 
-// NewInventoryServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewInventoryServiceHandler(svc InventoryServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	inventoryServiceMethods := v1.File_warder_v1_inventory_proto.Services().ByName("InventoryService").Methods()
-	inventoryServiceGetNodeExposureHandler := connect.NewServerStreamHandlerSimple(
-		InventoryServiceGetNodeExposureProcedure,
-		svc.GetNodeExposure,
-		connect.WithSchema(inventoryServiceMethods.ByName("GetNodeExposure")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
+// RegisterInventoryServiceHandler registers svc as the warder.v1.InventoryService implementation on
+// server.
+func RegisterInventoryServiceHandler(server *connect.Server, svc InventoryServiceHandler) {
+	adapter := inventoryServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: inventoryServiceGetNodeExposureSpec(), Handler: adapter.getNodeExposure},
+		connect.Method{Spec: inventoryServiceRotateTokenKeysSpec(), Handler: adapter.rotateTokenKeys},
 	)
-	inventoryServiceRotateTokenKeysHandler := connect.NewUnaryHandlerSimple(
-		InventoryServiceRotateTokenKeysProcedure,
-		svc.RotateTokenKeys,
-		connect.WithSchema(inventoryServiceMethods.ByName("RotateTokenKeys")),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.InventoryService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case InventoryServiceGetNodeExposureProcedure:
-			inventoryServiceGetNodeExposureHandler.ServeHTTP(w, r)
-		case InventoryServiceRotateTokenKeysProcedure:
-			inventoryServiceRotateTokenKeysHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
+}
+
+// InventoryServiceGetNodeExposureServerStream is the server stream for the InventoryService's
+// GetNodeExposure RPC.
+type InventoryServiceGetNodeExposureServerStream struct {
+	stream connect.ServerStream
+}
+
+// SendHeaders flushes the response headers without a message. The first Send does this implicitly.
+func (s InventoryServiceGetNodeExposureServerStream) SendHeaders() error {
+	return s.stream.SendHeaders()
+}
+
+// Send sends a response message to the client.
+func (s InventoryServiceGetNodeExposureServerStream) Send(res *v1.GetNodeExposureResponse) error {
+	return s.stream.Send(res)
 }
 
 // UnimplementedInventoryServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedInventoryServiceHandler struct{}
 
-func (UnimplementedInventoryServiceHandler) GetNodeExposure(context.Context, *v1.GetNodeExposureRequest, *connect.ServerStream[v1.GetNodeExposureResponse]) error {
-	return connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.InventoryService.GetNodeExposure is not implemented"))
+func (UnimplementedInventoryServiceHandler) GetNodeExposure(context.Context, *v1.GetNodeExposureRequest, InventoryServiceGetNodeExposureServerStream) error {
+	return connect.NewError(connect.CodeUnimplemented, "warder.v1.InventoryService.GetNodeExposure is not implemented")
 }
 
 func (UnimplementedInventoryServiceHandler) RotateTokenKeys(context.Context, *v1.RotateTokenKeysRequest) (*v1.RotateTokenKeysResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.InventoryService.RotateTokenKeys is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.InventoryService.RotateTokenKeys is not implemented")
+}
+
+type inventoryServiceClient struct {
+	client *connect.Client
+}
+
+func (c *inventoryServiceClient) GetNodeExposure(ctx context.Context, req *v1.GetNodeExposureRequest) (InventoryServiceGetNodeExposureClientStream, error) {
+	stream, err := c.client.CallServerStream(ctx, inventoryServiceGetNodeExposureSpec(), req)
+	if err != nil {
+		return InventoryServiceGetNodeExposureClientStream{}, err
+	}
+	return InventoryServiceGetNodeExposureClientStream{stream: stream}, nil
+}
+
+func (c *inventoryServiceClient) RotateTokenKeys(ctx context.Context, req *v1.RotateTokenKeysRequest) (*v1.RotateTokenKeysResponse, error) {
+	var res v1.RotateTokenKeysResponse
+	if err := c.client.CallUnary(ctx, inventoryServiceRotateTokenKeysSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type inventoryServiceHandler struct{ svc InventoryServiceHandler }
+
+func (h inventoryServiceHandler) getNodeExposure(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetNodeExposureRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	return h.svc.GetNodeExposure(ctx, &req, InventoryServiceGetNodeExposureServerStream{stream: stream})
+}
+
+func (h inventoryServiceHandler) rotateTokenKeys(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.RotateTokenKeysRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.RotateTokenKeys(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

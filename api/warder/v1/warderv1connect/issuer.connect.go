@@ -7,53 +7,96 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// IssuerServiceName is the fully-qualified name of the IssuerService service.
 	IssuerServiceName = "warder.v1.IssuerService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// IssuerServiceAddIssuerProcedure is the fully-qualified name of the IssuerService's AddIssuer RPC.
+	// IssuerServiceAddIssuerProcedure is the procedure name of the IssuerService's AddIssuer RPC.
 	IssuerServiceAddIssuerProcedure = "/warder.v1.IssuerService/AddIssuer"
-	// IssuerServiceListIssuersProcedure is the fully-qualified name of the IssuerService's ListIssuers
-	// RPC.
+	// IssuerServiceListIssuersProcedure is the procedure name of the IssuerService's ListIssuers RPC.
 	IssuerServiceListIssuersProcedure = "/warder.v1.IssuerService/ListIssuers"
-	// IssuerServiceGetIssuerProcedure is the fully-qualified name of the IssuerService's GetIssuer RPC.
+	// IssuerServiceGetIssuerProcedure is the procedure name of the IssuerService's GetIssuer RPC.
 	IssuerServiceGetIssuerProcedure = "/warder.v1.IssuerService/GetIssuer"
-	// IssuerServiceRemoveIssuerProcedure is the fully-qualified name of the IssuerService's
-	// RemoveIssuer RPC.
+	// IssuerServiceRemoveIssuerProcedure is the procedure name of the IssuerService's RemoveIssuer RPC.
 	IssuerServiceRemoveIssuerProcedure = "/warder.v1.IssuerService/RemoveIssuer"
-	// IssuerServiceLinkAccountProcedure is the fully-qualified name of the IssuerService's LinkAccount
-	// RPC.
+	// IssuerServiceLinkAccountProcedure is the procedure name of the IssuerService's LinkAccount RPC.
 	IssuerServiceLinkAccountProcedure = "/warder.v1.IssuerService/LinkAccount"
-	// IssuerServiceUnlinkAccountProcedure is the fully-qualified name of the IssuerService's
-	// UnlinkAccount RPC.
+	// IssuerServiceUnlinkAccountProcedure is the procedure name of the IssuerService's UnlinkAccount
+	// RPC.
 	IssuerServiceUnlinkAccountProcedure = "/warder.v1.IssuerService/UnlinkAccount"
-	// IssuerServiceExchangeProofProcedure is the fully-qualified name of the IssuerService's
-	// ExchangeProof RPC.
+	// IssuerServiceExchangeProofProcedure is the procedure name of the IssuerService's ExchangeProof
+	// RPC.
 	IssuerServiceExchangeProofProcedure = "/warder.v1.IssuerService/ExchangeProof"
+)
+
+var (
+	issuerServiceAddIssuerSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_issuer_proto.Services().ByName("IssuerService").Methods().ByName("AddIssuer"),
+			Procedure:  IssuerServiceAddIssuerProcedure,
+		}
+	})
+	issuerServiceListIssuersSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_issuer_proto.Services().ByName("IssuerService").Methods().ByName("ListIssuers"),
+			Procedure:        IssuerServiceListIssuersProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	issuerServiceGetIssuerSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_issuer_proto.Services().ByName("IssuerService").Methods().ByName("GetIssuer"),
+			Procedure:        IssuerServiceGetIssuerProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	issuerServiceRemoveIssuerSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_issuer_proto.Services().ByName("IssuerService").Methods().ByName("RemoveIssuer"),
+			Procedure:  IssuerServiceRemoveIssuerProcedure,
+		}
+	})
+	issuerServiceLinkAccountSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_issuer_proto.Services().ByName("IssuerService").Methods().ByName("LinkAccount"),
+			Procedure:  IssuerServiceLinkAccountProcedure,
+		}
+	})
+	issuerServiceUnlinkAccountSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_issuer_proto.Services().ByName("IssuerService").Methods().ByName("UnlinkAccount"),
+			Procedure:  IssuerServiceUnlinkAccountProcedure,
+		}
+	})
+	issuerServiceExchangeProofSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_issuer_proto.Services().ByName("IssuerService").Methods().ByName("ExchangeProof"),
+			Procedure:        IssuerServiceExchangeProofProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
 )
 
 // IssuerServiceClient is a client for the warder.v1.IssuerService service.
@@ -77,137 +120,10 @@ type IssuerServiceClient interface {
 	ExchangeProof(context.Context, *v1.ExchangeProofRequest) (*v1.ExchangeProofResponse, error)
 }
 
-// NewIssuerServiceClient constructs a client for the warder.v1.IssuerService service. By default,
-// it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and
-// sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC()
-// or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewIssuerServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) IssuerServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	issuerServiceMethods := v1.File_warder_v1_issuer_proto.Services().ByName("IssuerService").Methods()
-	return &issuerServiceClient{
-		addIssuer: connect.NewClient[v1.AddIssuerRequest, v1.AddIssuerResponse](
-			httpClient,
-			baseURL+IssuerServiceAddIssuerProcedure,
-			connect.WithSchema(issuerServiceMethods.ByName("AddIssuer")),
-			connect.WithClientOptions(opts...),
-		),
-		listIssuers: connect.NewClient[v1.ListIssuersRequest, v1.ListIssuersResponse](
-			httpClient,
-			baseURL+IssuerServiceListIssuersProcedure,
-			connect.WithSchema(issuerServiceMethods.ByName("ListIssuers")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		getIssuer: connect.NewClient[v1.GetIssuerRequest, v1.GetIssuerResponse](
-			httpClient,
-			baseURL+IssuerServiceGetIssuerProcedure,
-			connect.WithSchema(issuerServiceMethods.ByName("GetIssuer")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		removeIssuer: connect.NewClient[v1.RemoveIssuerRequest, v1.RemoveIssuerResponse](
-			httpClient,
-			baseURL+IssuerServiceRemoveIssuerProcedure,
-			connect.WithSchema(issuerServiceMethods.ByName("RemoveIssuer")),
-			connect.WithClientOptions(opts...),
-		),
-		linkAccount: connect.NewClient[v1.LinkAccountRequest, v1.LinkAccountResponse](
-			httpClient,
-			baseURL+IssuerServiceLinkAccountProcedure,
-			connect.WithSchema(issuerServiceMethods.ByName("LinkAccount")),
-			connect.WithClientOptions(opts...),
-		),
-		unlinkAccount: connect.NewClient[v1.UnlinkAccountRequest, v1.UnlinkAccountResponse](
-			httpClient,
-			baseURL+IssuerServiceUnlinkAccountProcedure,
-			connect.WithSchema(issuerServiceMethods.ByName("UnlinkAccount")),
-			connect.WithClientOptions(opts...),
-		),
-		exchangeProof: connect.NewClient[v1.ExchangeProofRequest, v1.ExchangeProofResponse](
-			httpClient,
-			baseURL+IssuerServiceExchangeProofProcedure,
-			connect.WithSchema(issuerServiceMethods.ByName("ExchangeProof")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// issuerServiceClient implements IssuerServiceClient.
-type issuerServiceClient struct {
-	addIssuer     *connect.Client[v1.AddIssuerRequest, v1.AddIssuerResponse]
-	listIssuers   *connect.Client[v1.ListIssuersRequest, v1.ListIssuersResponse]
-	getIssuer     *connect.Client[v1.GetIssuerRequest, v1.GetIssuerResponse]
-	removeIssuer  *connect.Client[v1.RemoveIssuerRequest, v1.RemoveIssuerResponse]
-	linkAccount   *connect.Client[v1.LinkAccountRequest, v1.LinkAccountResponse]
-	unlinkAccount *connect.Client[v1.UnlinkAccountRequest, v1.UnlinkAccountResponse]
-	exchangeProof *connect.Client[v1.ExchangeProofRequest, v1.ExchangeProofResponse]
-}
-
-// AddIssuer calls warder.v1.IssuerService.AddIssuer.
-func (c *issuerServiceClient) AddIssuer(ctx context.Context, req *v1.AddIssuerRequest) (*v1.AddIssuerResponse, error) {
-	response, err := c.addIssuer.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ListIssuers calls warder.v1.IssuerService.ListIssuers.
-func (c *issuerServiceClient) ListIssuers(ctx context.Context, req *v1.ListIssuersRequest) (*v1.ListIssuersResponse, error) {
-	response, err := c.listIssuers.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// GetIssuer calls warder.v1.IssuerService.GetIssuer.
-func (c *issuerServiceClient) GetIssuer(ctx context.Context, req *v1.GetIssuerRequest) (*v1.GetIssuerResponse, error) {
-	response, err := c.getIssuer.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// RemoveIssuer calls warder.v1.IssuerService.RemoveIssuer.
-func (c *issuerServiceClient) RemoveIssuer(ctx context.Context, req *v1.RemoveIssuerRequest) (*v1.RemoveIssuerResponse, error) {
-	response, err := c.removeIssuer.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// LinkAccount calls warder.v1.IssuerService.LinkAccount.
-func (c *issuerServiceClient) LinkAccount(ctx context.Context, req *v1.LinkAccountRequest) (*v1.LinkAccountResponse, error) {
-	response, err := c.linkAccount.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// UnlinkAccount calls warder.v1.IssuerService.UnlinkAccount.
-func (c *issuerServiceClient) UnlinkAccount(ctx context.Context, req *v1.UnlinkAccountRequest) (*v1.UnlinkAccountResponse, error) {
-	response, err := c.unlinkAccount.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ExchangeProof calls warder.v1.IssuerService.ExchangeProof.
-func (c *issuerServiceClient) ExchangeProof(ctx context.Context, req *v1.ExchangeProofRequest) (*v1.ExchangeProofResponse, error) {
-	response, err := c.exchangeProof.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewIssuerServiceClient constructs a client for the warder.v1.IssuerService service. Multiple
+// service clients may share a single connect.Client.
+func NewIssuerServiceClient(client *connect.Client) IssuerServiceClient {
+	return &issuerServiceClient{client: client}
 }
 
 // IssuerServiceHandler is an implementation of the warder.v1.IssuerService service.
@@ -231,107 +147,194 @@ type IssuerServiceHandler interface {
 	ExchangeProof(context.Context, *v1.ExchangeProofRequest) (*v1.ExchangeProofResponse, error)
 }
 
-// NewIssuerServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewIssuerServiceHandler(svc IssuerServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	issuerServiceMethods := v1.File_warder_v1_issuer_proto.Services().ByName("IssuerService").Methods()
-	issuerServiceAddIssuerHandler := connect.NewUnaryHandlerSimple(
-		IssuerServiceAddIssuerProcedure,
-		svc.AddIssuer,
-		connect.WithSchema(issuerServiceMethods.ByName("AddIssuer")),
-		connect.WithHandlerOptions(opts...),
+// RegisterIssuerServiceHandler registers svc as the warder.v1.IssuerService implementation on
+// server.
+func RegisterIssuerServiceHandler(server *connect.Server, svc IssuerServiceHandler) {
+	adapter := issuerServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: issuerServiceAddIssuerSpec(), Handler: adapter.addIssuer},
+		connect.Method{Spec: issuerServiceListIssuersSpec(), Handler: adapter.listIssuers},
+		connect.Method{Spec: issuerServiceGetIssuerSpec(), Handler: adapter.getIssuer},
+		connect.Method{Spec: issuerServiceRemoveIssuerSpec(), Handler: adapter.removeIssuer},
+		connect.Method{Spec: issuerServiceLinkAccountSpec(), Handler: adapter.linkAccount},
+		connect.Method{Spec: issuerServiceUnlinkAccountSpec(), Handler: adapter.unlinkAccount},
+		connect.Method{Spec: issuerServiceExchangeProofSpec(), Handler: adapter.exchangeProof},
 	)
-	issuerServiceListIssuersHandler := connect.NewUnaryHandlerSimple(
-		IssuerServiceListIssuersProcedure,
-		svc.ListIssuers,
-		connect.WithSchema(issuerServiceMethods.ByName("ListIssuers")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	issuerServiceGetIssuerHandler := connect.NewUnaryHandlerSimple(
-		IssuerServiceGetIssuerProcedure,
-		svc.GetIssuer,
-		connect.WithSchema(issuerServiceMethods.ByName("GetIssuer")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	issuerServiceRemoveIssuerHandler := connect.NewUnaryHandlerSimple(
-		IssuerServiceRemoveIssuerProcedure,
-		svc.RemoveIssuer,
-		connect.WithSchema(issuerServiceMethods.ByName("RemoveIssuer")),
-		connect.WithHandlerOptions(opts...),
-	)
-	issuerServiceLinkAccountHandler := connect.NewUnaryHandlerSimple(
-		IssuerServiceLinkAccountProcedure,
-		svc.LinkAccount,
-		connect.WithSchema(issuerServiceMethods.ByName("LinkAccount")),
-		connect.WithHandlerOptions(opts...),
-	)
-	issuerServiceUnlinkAccountHandler := connect.NewUnaryHandlerSimple(
-		IssuerServiceUnlinkAccountProcedure,
-		svc.UnlinkAccount,
-		connect.WithSchema(issuerServiceMethods.ByName("UnlinkAccount")),
-		connect.WithHandlerOptions(opts...),
-	)
-	issuerServiceExchangeProofHandler := connect.NewUnaryHandlerSimple(
-		IssuerServiceExchangeProofProcedure,
-		svc.ExchangeProof,
-		connect.WithSchema(issuerServiceMethods.ByName("ExchangeProof")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.IssuerService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case IssuerServiceAddIssuerProcedure:
-			issuerServiceAddIssuerHandler.ServeHTTP(w, r)
-		case IssuerServiceListIssuersProcedure:
-			issuerServiceListIssuersHandler.ServeHTTP(w, r)
-		case IssuerServiceGetIssuerProcedure:
-			issuerServiceGetIssuerHandler.ServeHTTP(w, r)
-		case IssuerServiceRemoveIssuerProcedure:
-			issuerServiceRemoveIssuerHandler.ServeHTTP(w, r)
-		case IssuerServiceLinkAccountProcedure:
-			issuerServiceLinkAccountHandler.ServeHTTP(w, r)
-		case IssuerServiceUnlinkAccountProcedure:
-			issuerServiceUnlinkAccountHandler.ServeHTTP(w, r)
-		case IssuerServiceExchangeProofProcedure:
-			issuerServiceExchangeProofHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedIssuerServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedIssuerServiceHandler struct{}
 
 func (UnimplementedIssuerServiceHandler) AddIssuer(context.Context, *v1.AddIssuerRequest) (*v1.AddIssuerResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.IssuerService.AddIssuer is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.IssuerService.AddIssuer is not implemented")
 }
 
 func (UnimplementedIssuerServiceHandler) ListIssuers(context.Context, *v1.ListIssuersRequest) (*v1.ListIssuersResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.IssuerService.ListIssuers is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.IssuerService.ListIssuers is not implemented")
 }
 
 func (UnimplementedIssuerServiceHandler) GetIssuer(context.Context, *v1.GetIssuerRequest) (*v1.GetIssuerResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.IssuerService.GetIssuer is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.IssuerService.GetIssuer is not implemented")
 }
 
 func (UnimplementedIssuerServiceHandler) RemoveIssuer(context.Context, *v1.RemoveIssuerRequest) (*v1.RemoveIssuerResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.IssuerService.RemoveIssuer is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.IssuerService.RemoveIssuer is not implemented")
 }
 
 func (UnimplementedIssuerServiceHandler) LinkAccount(context.Context, *v1.LinkAccountRequest) (*v1.LinkAccountResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.IssuerService.LinkAccount is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.IssuerService.LinkAccount is not implemented")
 }
 
 func (UnimplementedIssuerServiceHandler) UnlinkAccount(context.Context, *v1.UnlinkAccountRequest) (*v1.UnlinkAccountResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.IssuerService.UnlinkAccount is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.IssuerService.UnlinkAccount is not implemented")
 }
 
 func (UnimplementedIssuerServiceHandler) ExchangeProof(context.Context, *v1.ExchangeProofRequest) (*v1.ExchangeProofResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.IssuerService.ExchangeProof is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.IssuerService.ExchangeProof is not implemented")
+}
+
+type issuerServiceClient struct {
+	client *connect.Client
+}
+
+func (c *issuerServiceClient) AddIssuer(ctx context.Context, req *v1.AddIssuerRequest) (*v1.AddIssuerResponse, error) {
+	var res v1.AddIssuerResponse
+	if err := c.client.CallUnary(ctx, issuerServiceAddIssuerSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *issuerServiceClient) ListIssuers(ctx context.Context, req *v1.ListIssuersRequest) (*v1.ListIssuersResponse, error) {
+	var res v1.ListIssuersResponse
+	if err := c.client.CallUnary(ctx, issuerServiceListIssuersSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *issuerServiceClient) GetIssuer(ctx context.Context, req *v1.GetIssuerRequest) (*v1.GetIssuerResponse, error) {
+	var res v1.GetIssuerResponse
+	if err := c.client.CallUnary(ctx, issuerServiceGetIssuerSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *issuerServiceClient) RemoveIssuer(ctx context.Context, req *v1.RemoveIssuerRequest) (*v1.RemoveIssuerResponse, error) {
+	var res v1.RemoveIssuerResponse
+	if err := c.client.CallUnary(ctx, issuerServiceRemoveIssuerSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *issuerServiceClient) LinkAccount(ctx context.Context, req *v1.LinkAccountRequest) (*v1.LinkAccountResponse, error) {
+	var res v1.LinkAccountResponse
+	if err := c.client.CallUnary(ctx, issuerServiceLinkAccountSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *issuerServiceClient) UnlinkAccount(ctx context.Context, req *v1.UnlinkAccountRequest) (*v1.UnlinkAccountResponse, error) {
+	var res v1.UnlinkAccountResponse
+	if err := c.client.CallUnary(ctx, issuerServiceUnlinkAccountSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *issuerServiceClient) ExchangeProof(ctx context.Context, req *v1.ExchangeProofRequest) (*v1.ExchangeProofResponse, error) {
+	var res v1.ExchangeProofResponse
+	if err := c.client.CallUnary(ctx, issuerServiceExchangeProofSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type issuerServiceHandler struct{ svc IssuerServiceHandler }
+
+func (h issuerServiceHandler) addIssuer(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.AddIssuerRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.AddIssuer(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h issuerServiceHandler) listIssuers(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListIssuersRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListIssuers(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h issuerServiceHandler) getIssuer(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetIssuerRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetIssuer(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h issuerServiceHandler) removeIssuer(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.RemoveIssuerRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.RemoveIssuer(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h issuerServiceHandler) linkAccount(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.LinkAccountRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.LinkAccount(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h issuerServiceHandler) unlinkAccount(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.UnlinkAccountRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.UnlinkAccount(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h issuerServiceHandler) exchangeProof(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ExchangeProofRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ExchangeProof(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

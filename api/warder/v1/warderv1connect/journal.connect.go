@@ -7,40 +7,48 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// JournalServiceName is the fully-qualified name of the JournalService service.
 	JournalServiceName = "warder.v1.JournalService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// JournalServiceGetResultsProcedure is the fully-qualified name of the JournalService's GetResults
-	// RPC.
+	// JournalServiceGetResultsProcedure is the procedure name of the JournalService's GetResults RPC.
 	JournalServiceGetResultsProcedure = "/warder.v1.JournalService/GetResults"
-	// JournalServiceListFillsProcedure is the fully-qualified name of the JournalService's ListFills
-	// RPC.
+	// JournalServiceListFillsProcedure is the procedure name of the JournalService's ListFills RPC.
 	JournalServiceListFillsProcedure = "/warder.v1.JournalService/ListFills"
+)
+
+var (
+	journalServiceGetResultsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_journal_proto.Services().ByName("JournalService").Methods().ByName("GetResults"),
+			Procedure:        JournalServiceGetResultsProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	journalServiceListFillsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_journal_proto.Services().ByName("JournalService").Methods().ByName("ListFills"),
+			Procedure:        JournalServiceListFillsProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
 )
 
 // JournalServiceClient is a client for the warder.v1.JournalService service.
@@ -51,56 +59,10 @@ type JournalServiceClient interface {
 	ListFills(context.Context, *v1.ListFillsRequest) (*v1.ListFillsResponse, error)
 }
 
-// NewJournalServiceClient constructs a client for the warder.v1.JournalService service. By default,
-// it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and
-// sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC()
-// or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewJournalServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) JournalServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	journalServiceMethods := v1.File_warder_v1_journal_proto.Services().ByName("JournalService").Methods()
-	return &journalServiceClient{
-		getResults: connect.NewClient[v1.GetResultsRequest, v1.GetResultsResponse](
-			httpClient,
-			baseURL+JournalServiceGetResultsProcedure,
-			connect.WithSchema(journalServiceMethods.ByName("GetResults")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		listFills: connect.NewClient[v1.ListFillsRequest, v1.ListFillsResponse](
-			httpClient,
-			baseURL+JournalServiceListFillsProcedure,
-			connect.WithSchema(journalServiceMethods.ByName("ListFills")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// journalServiceClient implements JournalServiceClient.
-type journalServiceClient struct {
-	getResults *connect.Client[v1.GetResultsRequest, v1.GetResultsResponse]
-	listFills  *connect.Client[v1.ListFillsRequest, v1.ListFillsResponse]
-}
-
-// GetResults calls warder.v1.JournalService.GetResults.
-func (c *journalServiceClient) GetResults(ctx context.Context, req *v1.GetResultsRequest) (*v1.GetResultsResponse, error) {
-	response, err := c.getResults.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ListFills calls warder.v1.JournalService.ListFills.
-func (c *journalServiceClient) ListFills(ctx context.Context, req *v1.ListFillsRequest) (*v1.ListFillsResponse, error) {
-	response, err := c.listFills.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewJournalServiceClient constructs a client for the warder.v1.JournalService service. Multiple
+// service clients may share a single connect.Client.
+func NewJournalServiceClient(client *connect.Client) JournalServiceClient {
+	return &journalServiceClient{client: client}
 }
 
 // JournalServiceHandler is an implementation of the warder.v1.JournalService service.
@@ -111,46 +73,69 @@ type JournalServiceHandler interface {
 	ListFills(context.Context, *v1.ListFillsRequest) (*v1.ListFillsResponse, error)
 }
 
-// NewJournalServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewJournalServiceHandler(svc JournalServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	journalServiceMethods := v1.File_warder_v1_journal_proto.Services().ByName("JournalService").Methods()
-	journalServiceGetResultsHandler := connect.NewUnaryHandlerSimple(
-		JournalServiceGetResultsProcedure,
-		svc.GetResults,
-		connect.WithSchema(journalServiceMethods.ByName("GetResults")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
+// RegisterJournalServiceHandler registers svc as the warder.v1.JournalService implementation on
+// server.
+func RegisterJournalServiceHandler(server *connect.Server, svc JournalServiceHandler) {
+	adapter := journalServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: journalServiceGetResultsSpec(), Handler: adapter.getResults},
+		connect.Method{Spec: journalServiceListFillsSpec(), Handler: adapter.listFills},
 	)
-	journalServiceListFillsHandler := connect.NewUnaryHandlerSimple(
-		JournalServiceListFillsProcedure,
-		svc.ListFills,
-		connect.WithSchema(journalServiceMethods.ByName("ListFills")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.JournalService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case JournalServiceGetResultsProcedure:
-			journalServiceGetResultsHandler.ServeHTTP(w, r)
-		case JournalServiceListFillsProcedure:
-			journalServiceListFillsHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedJournalServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedJournalServiceHandler struct{}
 
 func (UnimplementedJournalServiceHandler) GetResults(context.Context, *v1.GetResultsRequest) (*v1.GetResultsResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.JournalService.GetResults is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.JournalService.GetResults is not implemented")
 }
 
 func (UnimplementedJournalServiceHandler) ListFills(context.Context, *v1.ListFillsRequest) (*v1.ListFillsResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.JournalService.ListFills is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.JournalService.ListFills is not implemented")
+}
+
+type journalServiceClient struct {
+	client *connect.Client
+}
+
+func (c *journalServiceClient) GetResults(ctx context.Context, req *v1.GetResultsRequest) (*v1.GetResultsResponse, error) {
+	var res v1.GetResultsResponse
+	if err := c.client.CallUnary(ctx, journalServiceGetResultsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *journalServiceClient) ListFills(ctx context.Context, req *v1.ListFillsRequest) (*v1.ListFillsResponse, error) {
+	var res v1.ListFillsResponse
+	if err := c.client.CallUnary(ctx, journalServiceListFillsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type journalServiceHandler struct{ svc JournalServiceHandler }
+
+func (h journalServiceHandler) getResults(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetResultsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetResults(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h journalServiceHandler) listFills(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListFillsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListFills(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

@@ -7,47 +7,86 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// KeyServiceName is the fully-qualified name of the KeyService service.
 	KeyServiceName = "warder.v1.KeyService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// KeyServiceCreateKeyProcedure is the fully-qualified name of the KeyService's CreateKey RPC.
+	// KeyServiceCreateKeyProcedure is the procedure name of the KeyService's CreateKey RPC.
 	KeyServiceCreateKeyProcedure = "/warder.v1.KeyService/CreateKey"
-	// KeyServiceListKeysProcedure is the fully-qualified name of the KeyService's ListKeys RPC.
+	// KeyServiceListKeysProcedure is the procedure name of the KeyService's ListKeys RPC.
 	KeyServiceListKeysProcedure = "/warder.v1.KeyService/ListKeys"
-	// KeyServiceGetKeyProcedure is the fully-qualified name of the KeyService's GetKey RPC.
+	// KeyServiceGetKeyProcedure is the procedure name of the KeyService's GetKey RPC.
 	KeyServiceGetKeyProcedure = "/warder.v1.KeyService/GetKey"
-	// KeyServiceRotateKeyProcedure is the fully-qualified name of the KeyService's RotateKey RPC.
+	// KeyServiceRotateKeyProcedure is the procedure name of the KeyService's RotateKey RPC.
 	KeyServiceRotateKeyProcedure = "/warder.v1.KeyService/RotateKey"
-	// KeyServiceSignWithKeyProcedure is the fully-qualified name of the KeyService's SignWithKey RPC.
+	// KeyServiceSignWithKeyProcedure is the procedure name of the KeyService's SignWithKey RPC.
 	KeyServiceSignWithKeyProcedure = "/warder.v1.KeyService/SignWithKey"
-	// KeyServiceDestroyKeyVersionProcedure is the fully-qualified name of the KeyService's
-	// DestroyKeyVersion RPC.
+	// KeyServiceDestroyKeyVersionProcedure is the procedure name of the KeyService's DestroyKeyVersion
+	// RPC.
 	KeyServiceDestroyKeyVersionProcedure = "/warder.v1.KeyService/DestroyKeyVersion"
+)
+
+var (
+	keyServiceCreateKeySpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_key_proto.Services().ByName("KeyService").Methods().ByName("CreateKey"),
+			Procedure:  KeyServiceCreateKeyProcedure,
+		}
+	})
+	keyServiceListKeysSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_key_proto.Services().ByName("KeyService").Methods().ByName("ListKeys"),
+			Procedure:        KeyServiceListKeysProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	keyServiceGetKeySpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_key_proto.Services().ByName("KeyService").Methods().ByName("GetKey"),
+			Procedure:        KeyServiceGetKeyProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	keyServiceRotateKeySpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_key_proto.Services().ByName("KeyService").Methods().ByName("RotateKey"),
+			Procedure:  KeyServiceRotateKeyProcedure,
+		}
+	})
+	keyServiceSignWithKeySpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_key_proto.Services().ByName("KeyService").Methods().ByName("SignWithKey"),
+			Procedure:        KeyServiceSignWithKeyProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	keyServiceDestroyKeyVersionSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_key_proto.Services().ByName("KeyService").Methods().ByName("DestroyKeyVersion"),
+			Procedure:  KeyServiceDestroyKeyVersionProcedure,
+		}
+	})
 )
 
 // KeyServiceClient is a client for the warder.v1.KeyService service.
@@ -68,121 +107,10 @@ type KeyServiceClient interface {
 	DestroyKeyVersion(context.Context, *v1.DestroyKeyVersionRequest) (*v1.DestroyKeyVersionResponse, error)
 }
 
-// NewKeyServiceClient constructs a client for the warder.v1.KeyService service. By default, it uses
-// the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and sends
-// uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC() or
-// connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewKeyServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) KeyServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	keyServiceMethods := v1.File_warder_v1_key_proto.Services().ByName("KeyService").Methods()
-	return &keyServiceClient{
-		createKey: connect.NewClient[v1.CreateKeyRequest, v1.CreateKeyResponse](
-			httpClient,
-			baseURL+KeyServiceCreateKeyProcedure,
-			connect.WithSchema(keyServiceMethods.ByName("CreateKey")),
-			connect.WithClientOptions(opts...),
-		),
-		listKeys: connect.NewClient[v1.ListKeysRequest, v1.ListKeysResponse](
-			httpClient,
-			baseURL+KeyServiceListKeysProcedure,
-			connect.WithSchema(keyServiceMethods.ByName("ListKeys")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		getKey: connect.NewClient[v1.GetKeyRequest, v1.GetKeyResponse](
-			httpClient,
-			baseURL+KeyServiceGetKeyProcedure,
-			connect.WithSchema(keyServiceMethods.ByName("GetKey")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		rotateKey: connect.NewClient[v1.RotateKeyRequest, v1.RotateKeyResponse](
-			httpClient,
-			baseURL+KeyServiceRotateKeyProcedure,
-			connect.WithSchema(keyServiceMethods.ByName("RotateKey")),
-			connect.WithClientOptions(opts...),
-		),
-		signWithKey: connect.NewClient[v1.SignWithKeyRequest, v1.SignWithKeyResponse](
-			httpClient,
-			baseURL+KeyServiceSignWithKeyProcedure,
-			connect.WithSchema(keyServiceMethods.ByName("SignWithKey")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		destroyKeyVersion: connect.NewClient[v1.DestroyKeyVersionRequest, v1.DestroyKeyVersionResponse](
-			httpClient,
-			baseURL+KeyServiceDestroyKeyVersionProcedure,
-			connect.WithSchema(keyServiceMethods.ByName("DestroyKeyVersion")),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// keyServiceClient implements KeyServiceClient.
-type keyServiceClient struct {
-	createKey         *connect.Client[v1.CreateKeyRequest, v1.CreateKeyResponse]
-	listKeys          *connect.Client[v1.ListKeysRequest, v1.ListKeysResponse]
-	getKey            *connect.Client[v1.GetKeyRequest, v1.GetKeyResponse]
-	rotateKey         *connect.Client[v1.RotateKeyRequest, v1.RotateKeyResponse]
-	signWithKey       *connect.Client[v1.SignWithKeyRequest, v1.SignWithKeyResponse]
-	destroyKeyVersion *connect.Client[v1.DestroyKeyVersionRequest, v1.DestroyKeyVersionResponse]
-}
-
-// CreateKey calls warder.v1.KeyService.CreateKey.
-func (c *keyServiceClient) CreateKey(ctx context.Context, req *v1.CreateKeyRequest) (*v1.CreateKeyResponse, error) {
-	response, err := c.createKey.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ListKeys calls warder.v1.KeyService.ListKeys.
-func (c *keyServiceClient) ListKeys(ctx context.Context, req *v1.ListKeysRequest) (*v1.ListKeysResponse, error) {
-	response, err := c.listKeys.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// GetKey calls warder.v1.KeyService.GetKey.
-func (c *keyServiceClient) GetKey(ctx context.Context, req *v1.GetKeyRequest) (*v1.GetKeyResponse, error) {
-	response, err := c.getKey.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// RotateKey calls warder.v1.KeyService.RotateKey.
-func (c *keyServiceClient) RotateKey(ctx context.Context, req *v1.RotateKeyRequest) (*v1.RotateKeyResponse, error) {
-	response, err := c.rotateKey.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// SignWithKey calls warder.v1.KeyService.SignWithKey.
-func (c *keyServiceClient) SignWithKey(ctx context.Context, req *v1.SignWithKeyRequest) (*v1.SignWithKeyResponse, error) {
-	response, err := c.signWithKey.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// DestroyKeyVersion calls warder.v1.KeyService.DestroyKeyVersion.
-func (c *keyServiceClient) DestroyKeyVersion(ctx context.Context, req *v1.DestroyKeyVersionRequest) (*v1.DestroyKeyVersionResponse, error) {
-	response, err := c.destroyKeyVersion.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewKeyServiceClient constructs a client for the warder.v1.KeyService service. Multiple service
+// clients may share a single connect.Client.
+func NewKeyServiceClient(client *connect.Client) KeyServiceClient {
+	return &keyServiceClient{client: client}
 }
 
 // KeyServiceHandler is an implementation of the warder.v1.KeyService service.
@@ -203,95 +131,168 @@ type KeyServiceHandler interface {
 	DestroyKeyVersion(context.Context, *v1.DestroyKeyVersionRequest) (*v1.DestroyKeyVersionResponse, error)
 }
 
-// NewKeyServiceHandler builds an HTTP handler from the service implementation. It returns the path
-// on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewKeyServiceHandler(svc KeyServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	keyServiceMethods := v1.File_warder_v1_key_proto.Services().ByName("KeyService").Methods()
-	keyServiceCreateKeyHandler := connect.NewUnaryHandlerSimple(
-		KeyServiceCreateKeyProcedure,
-		svc.CreateKey,
-		connect.WithSchema(keyServiceMethods.ByName("CreateKey")),
-		connect.WithHandlerOptions(opts...),
+// RegisterKeyServiceHandler registers svc as the warder.v1.KeyService implementation on server.
+func RegisterKeyServiceHandler(server *connect.Server, svc KeyServiceHandler) {
+	adapter := keyServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: keyServiceCreateKeySpec(), Handler: adapter.createKey},
+		connect.Method{Spec: keyServiceListKeysSpec(), Handler: adapter.listKeys},
+		connect.Method{Spec: keyServiceGetKeySpec(), Handler: adapter.getKey},
+		connect.Method{Spec: keyServiceRotateKeySpec(), Handler: adapter.rotateKey},
+		connect.Method{Spec: keyServiceSignWithKeySpec(), Handler: adapter.signWithKey},
+		connect.Method{Spec: keyServiceDestroyKeyVersionSpec(), Handler: adapter.destroyKeyVersion},
 	)
-	keyServiceListKeysHandler := connect.NewUnaryHandlerSimple(
-		KeyServiceListKeysProcedure,
-		svc.ListKeys,
-		connect.WithSchema(keyServiceMethods.ByName("ListKeys")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	keyServiceGetKeyHandler := connect.NewUnaryHandlerSimple(
-		KeyServiceGetKeyProcedure,
-		svc.GetKey,
-		connect.WithSchema(keyServiceMethods.ByName("GetKey")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	keyServiceRotateKeyHandler := connect.NewUnaryHandlerSimple(
-		KeyServiceRotateKeyProcedure,
-		svc.RotateKey,
-		connect.WithSchema(keyServiceMethods.ByName("RotateKey")),
-		connect.WithHandlerOptions(opts...),
-	)
-	keyServiceSignWithKeyHandler := connect.NewUnaryHandlerSimple(
-		KeyServiceSignWithKeyProcedure,
-		svc.SignWithKey,
-		connect.WithSchema(keyServiceMethods.ByName("SignWithKey")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	keyServiceDestroyKeyVersionHandler := connect.NewUnaryHandlerSimple(
-		KeyServiceDestroyKeyVersionProcedure,
-		svc.DestroyKeyVersion,
-		connect.WithSchema(keyServiceMethods.ByName("DestroyKeyVersion")),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.KeyService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case KeyServiceCreateKeyProcedure:
-			keyServiceCreateKeyHandler.ServeHTTP(w, r)
-		case KeyServiceListKeysProcedure:
-			keyServiceListKeysHandler.ServeHTTP(w, r)
-		case KeyServiceGetKeyProcedure:
-			keyServiceGetKeyHandler.ServeHTTP(w, r)
-		case KeyServiceRotateKeyProcedure:
-			keyServiceRotateKeyHandler.ServeHTTP(w, r)
-		case KeyServiceSignWithKeyProcedure:
-			keyServiceSignWithKeyHandler.ServeHTTP(w, r)
-		case KeyServiceDestroyKeyVersionProcedure:
-			keyServiceDestroyKeyVersionHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedKeyServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedKeyServiceHandler struct{}
 
 func (UnimplementedKeyServiceHandler) CreateKey(context.Context, *v1.CreateKeyRequest) (*v1.CreateKeyResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.KeyService.CreateKey is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.KeyService.CreateKey is not implemented")
 }
 
 func (UnimplementedKeyServiceHandler) ListKeys(context.Context, *v1.ListKeysRequest) (*v1.ListKeysResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.KeyService.ListKeys is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.KeyService.ListKeys is not implemented")
 }
 
 func (UnimplementedKeyServiceHandler) GetKey(context.Context, *v1.GetKeyRequest) (*v1.GetKeyResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.KeyService.GetKey is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.KeyService.GetKey is not implemented")
 }
 
 func (UnimplementedKeyServiceHandler) RotateKey(context.Context, *v1.RotateKeyRequest) (*v1.RotateKeyResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.KeyService.RotateKey is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.KeyService.RotateKey is not implemented")
 }
 
 func (UnimplementedKeyServiceHandler) SignWithKey(context.Context, *v1.SignWithKeyRequest) (*v1.SignWithKeyResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.KeyService.SignWithKey is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.KeyService.SignWithKey is not implemented")
 }
 
 func (UnimplementedKeyServiceHandler) DestroyKeyVersion(context.Context, *v1.DestroyKeyVersionRequest) (*v1.DestroyKeyVersionResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.KeyService.DestroyKeyVersion is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.KeyService.DestroyKeyVersion is not implemented")
+}
+
+type keyServiceClient struct {
+	client *connect.Client
+}
+
+func (c *keyServiceClient) CreateKey(ctx context.Context, req *v1.CreateKeyRequest) (*v1.CreateKeyResponse, error) {
+	var res v1.CreateKeyResponse
+	if err := c.client.CallUnary(ctx, keyServiceCreateKeySpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *keyServiceClient) ListKeys(ctx context.Context, req *v1.ListKeysRequest) (*v1.ListKeysResponse, error) {
+	var res v1.ListKeysResponse
+	if err := c.client.CallUnary(ctx, keyServiceListKeysSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *keyServiceClient) GetKey(ctx context.Context, req *v1.GetKeyRequest) (*v1.GetKeyResponse, error) {
+	var res v1.GetKeyResponse
+	if err := c.client.CallUnary(ctx, keyServiceGetKeySpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *keyServiceClient) RotateKey(ctx context.Context, req *v1.RotateKeyRequest) (*v1.RotateKeyResponse, error) {
+	var res v1.RotateKeyResponse
+	if err := c.client.CallUnary(ctx, keyServiceRotateKeySpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *keyServiceClient) SignWithKey(ctx context.Context, req *v1.SignWithKeyRequest) (*v1.SignWithKeyResponse, error) {
+	var res v1.SignWithKeyResponse
+	if err := c.client.CallUnary(ctx, keyServiceSignWithKeySpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *keyServiceClient) DestroyKeyVersion(ctx context.Context, req *v1.DestroyKeyVersionRequest) (*v1.DestroyKeyVersionResponse, error) {
+	var res v1.DestroyKeyVersionResponse
+	if err := c.client.CallUnary(ctx, keyServiceDestroyKeyVersionSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type keyServiceHandler struct{ svc KeyServiceHandler }
+
+func (h keyServiceHandler) createKey(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CreateKeyRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.CreateKey(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h keyServiceHandler) listKeys(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListKeysRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListKeys(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h keyServiceHandler) getKey(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetKeyRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetKey(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h keyServiceHandler) rotateKey(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.RotateKeyRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.RotateKey(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h keyServiceHandler) signWithKey(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.SignWithKeyRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.SignWithKey(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h keyServiceHandler) destroyKeyVersion(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.DestroyKeyVersionRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.DestroyKeyVersion(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

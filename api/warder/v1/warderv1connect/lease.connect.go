@@ -7,45 +7,68 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// LeaseServiceName is the fully-qualified name of the LeaseService service.
 	LeaseServiceName = "warder.v1.LeaseService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// LeaseServiceCreateLeaseProcedure is the fully-qualified name of the LeaseService's CreateLease
-	// RPC.
+	// LeaseServiceCreateLeaseProcedure is the procedure name of the LeaseService's CreateLease RPC.
 	LeaseServiceCreateLeaseProcedure = "/warder.v1.LeaseService/CreateLease"
-	// LeaseServiceRenewLeaseProcedure is the fully-qualified name of the LeaseService's RenewLease RPC.
+	// LeaseServiceRenewLeaseProcedure is the procedure name of the LeaseService's RenewLease RPC.
 	LeaseServiceRenewLeaseProcedure = "/warder.v1.LeaseService/RenewLease"
-	// LeaseServiceRevokeLeaseProcedure is the fully-qualified name of the LeaseService's RevokeLease
-	// RPC.
+	// LeaseServiceRevokeLeaseProcedure is the procedure name of the LeaseService's RevokeLease RPC.
 	LeaseServiceRevokeLeaseProcedure = "/warder.v1.LeaseService/RevokeLease"
-	// LeaseServiceListBrokersProcedure is the fully-qualified name of the LeaseService's ListBrokers
-	// RPC.
+	// LeaseServiceListBrokersProcedure is the procedure name of the LeaseService's ListBrokers RPC.
 	LeaseServiceListBrokersProcedure = "/warder.v1.LeaseService/ListBrokers"
+)
+
+var (
+	leaseServiceCreateLeaseSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_lease_proto.Services().ByName("LeaseService").Methods().ByName("CreateLease"),
+			Procedure:        LeaseServiceCreateLeaseProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	leaseServiceRenewLeaseSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_lease_proto.Services().ByName("LeaseService").Methods().ByName("RenewLease"),
+			Procedure:        LeaseServiceRenewLeaseProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	leaseServiceRevokeLeaseSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_lease_proto.Services().ByName("LeaseService").Methods().ByName("RevokeLease"),
+			Procedure:        LeaseServiceRevokeLeaseProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	leaseServiceListBrokersSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_lease_proto.Services().ByName("LeaseService").Methods().ByName("ListBrokers"),
+			Procedure:        LeaseServiceListBrokersProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
 )
 
 // LeaseServiceClient is a client for the warder.v1.LeaseService service.
@@ -61,90 +84,10 @@ type LeaseServiceClient interface {
 	ListBrokers(context.Context, *v1.ListBrokersRequest) (*v1.ListBrokersResponse, error)
 }
 
-// NewLeaseServiceClient constructs a client for the warder.v1.LeaseService service. By default, it
-// uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and sends
-// uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC() or
-// connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewLeaseServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) LeaseServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	leaseServiceMethods := v1.File_warder_v1_lease_proto.Services().ByName("LeaseService").Methods()
-	return &leaseServiceClient{
-		createLease: connect.NewClient[v1.CreateLeaseRequest, v1.CreateLeaseResponse](
-			httpClient,
-			baseURL+LeaseServiceCreateLeaseProcedure,
-			connect.WithSchema(leaseServiceMethods.ByName("CreateLease")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		renewLease: connect.NewClient[v1.RenewLeaseRequest, v1.RenewLeaseResponse](
-			httpClient,
-			baseURL+LeaseServiceRenewLeaseProcedure,
-			connect.WithSchema(leaseServiceMethods.ByName("RenewLease")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		revokeLease: connect.NewClient[v1.RevokeLeaseRequest, v1.RevokeLeaseResponse](
-			httpClient,
-			baseURL+LeaseServiceRevokeLeaseProcedure,
-			connect.WithSchema(leaseServiceMethods.ByName("RevokeLease")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		listBrokers: connect.NewClient[v1.ListBrokersRequest, v1.ListBrokersResponse](
-			httpClient,
-			baseURL+LeaseServiceListBrokersProcedure,
-			connect.WithSchema(leaseServiceMethods.ByName("ListBrokers")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// leaseServiceClient implements LeaseServiceClient.
-type leaseServiceClient struct {
-	createLease *connect.Client[v1.CreateLeaseRequest, v1.CreateLeaseResponse]
-	renewLease  *connect.Client[v1.RenewLeaseRequest, v1.RenewLeaseResponse]
-	revokeLease *connect.Client[v1.RevokeLeaseRequest, v1.RevokeLeaseResponse]
-	listBrokers *connect.Client[v1.ListBrokersRequest, v1.ListBrokersResponse]
-}
-
-// CreateLease calls warder.v1.LeaseService.CreateLease.
-func (c *leaseServiceClient) CreateLease(ctx context.Context, req *v1.CreateLeaseRequest) (*v1.CreateLeaseResponse, error) {
-	response, err := c.createLease.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// RenewLease calls warder.v1.LeaseService.RenewLease.
-func (c *leaseServiceClient) RenewLease(ctx context.Context, req *v1.RenewLeaseRequest) (*v1.RenewLeaseResponse, error) {
-	response, err := c.renewLease.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// RevokeLease calls warder.v1.LeaseService.RevokeLease.
-func (c *leaseServiceClient) RevokeLease(ctx context.Context, req *v1.RevokeLeaseRequest) (*v1.RevokeLeaseResponse, error) {
-	response, err := c.revokeLease.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ListBrokers calls warder.v1.LeaseService.ListBrokers.
-func (c *leaseServiceClient) ListBrokers(ctx context.Context, req *v1.ListBrokersRequest) (*v1.ListBrokersResponse, error) {
-	response, err := c.listBrokers.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewLeaseServiceClient constructs a client for the warder.v1.LeaseService service. Multiple
+// service clients may share a single connect.Client.
+func NewLeaseServiceClient(client *connect.Client) LeaseServiceClient {
+	return &leaseServiceClient{client: client}
 }
 
 // LeaseServiceHandler is an implementation of the warder.v1.LeaseService service.
@@ -160,72 +103,118 @@ type LeaseServiceHandler interface {
 	ListBrokers(context.Context, *v1.ListBrokersRequest) (*v1.ListBrokersResponse, error)
 }
 
-// NewLeaseServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewLeaseServiceHandler(svc LeaseServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	leaseServiceMethods := v1.File_warder_v1_lease_proto.Services().ByName("LeaseService").Methods()
-	leaseServiceCreateLeaseHandler := connect.NewUnaryHandlerSimple(
-		LeaseServiceCreateLeaseProcedure,
-		svc.CreateLease,
-		connect.WithSchema(leaseServiceMethods.ByName("CreateLease")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
+// RegisterLeaseServiceHandler registers svc as the warder.v1.LeaseService implementation on server.
+func RegisterLeaseServiceHandler(server *connect.Server, svc LeaseServiceHandler) {
+	adapter := leaseServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: leaseServiceCreateLeaseSpec(), Handler: adapter.createLease},
+		connect.Method{Spec: leaseServiceRenewLeaseSpec(), Handler: adapter.renewLease},
+		connect.Method{Spec: leaseServiceRevokeLeaseSpec(), Handler: adapter.revokeLease},
+		connect.Method{Spec: leaseServiceListBrokersSpec(), Handler: adapter.listBrokers},
 	)
-	leaseServiceRenewLeaseHandler := connect.NewUnaryHandlerSimple(
-		LeaseServiceRenewLeaseProcedure,
-		svc.RenewLease,
-		connect.WithSchema(leaseServiceMethods.ByName("RenewLease")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	leaseServiceRevokeLeaseHandler := connect.NewUnaryHandlerSimple(
-		LeaseServiceRevokeLeaseProcedure,
-		svc.RevokeLease,
-		connect.WithSchema(leaseServiceMethods.ByName("RevokeLease")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	leaseServiceListBrokersHandler := connect.NewUnaryHandlerSimple(
-		LeaseServiceListBrokersProcedure,
-		svc.ListBrokers,
-		connect.WithSchema(leaseServiceMethods.ByName("ListBrokers")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.LeaseService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case LeaseServiceCreateLeaseProcedure:
-			leaseServiceCreateLeaseHandler.ServeHTTP(w, r)
-		case LeaseServiceRenewLeaseProcedure:
-			leaseServiceRenewLeaseHandler.ServeHTTP(w, r)
-		case LeaseServiceRevokeLeaseProcedure:
-			leaseServiceRevokeLeaseHandler.ServeHTTP(w, r)
-		case LeaseServiceListBrokersProcedure:
-			leaseServiceListBrokersHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedLeaseServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedLeaseServiceHandler struct{}
 
 func (UnimplementedLeaseServiceHandler) CreateLease(context.Context, *v1.CreateLeaseRequest) (*v1.CreateLeaseResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.LeaseService.CreateLease is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.LeaseService.CreateLease is not implemented")
 }
 
 func (UnimplementedLeaseServiceHandler) RenewLease(context.Context, *v1.RenewLeaseRequest) (*v1.RenewLeaseResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.LeaseService.RenewLease is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.LeaseService.RenewLease is not implemented")
 }
 
 func (UnimplementedLeaseServiceHandler) RevokeLease(context.Context, *v1.RevokeLeaseRequest) (*v1.RevokeLeaseResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.LeaseService.RevokeLease is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.LeaseService.RevokeLease is not implemented")
 }
 
 func (UnimplementedLeaseServiceHandler) ListBrokers(context.Context, *v1.ListBrokersRequest) (*v1.ListBrokersResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.LeaseService.ListBrokers is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.LeaseService.ListBrokers is not implemented")
+}
+
+type leaseServiceClient struct {
+	client *connect.Client
+}
+
+func (c *leaseServiceClient) CreateLease(ctx context.Context, req *v1.CreateLeaseRequest) (*v1.CreateLeaseResponse, error) {
+	var res v1.CreateLeaseResponse
+	if err := c.client.CallUnary(ctx, leaseServiceCreateLeaseSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *leaseServiceClient) RenewLease(ctx context.Context, req *v1.RenewLeaseRequest) (*v1.RenewLeaseResponse, error) {
+	var res v1.RenewLeaseResponse
+	if err := c.client.CallUnary(ctx, leaseServiceRenewLeaseSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *leaseServiceClient) RevokeLease(ctx context.Context, req *v1.RevokeLeaseRequest) (*v1.RevokeLeaseResponse, error) {
+	var res v1.RevokeLeaseResponse
+	if err := c.client.CallUnary(ctx, leaseServiceRevokeLeaseSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *leaseServiceClient) ListBrokers(ctx context.Context, req *v1.ListBrokersRequest) (*v1.ListBrokersResponse, error) {
+	var res v1.ListBrokersResponse
+	if err := c.client.CallUnary(ctx, leaseServiceListBrokersSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type leaseServiceHandler struct{ svc LeaseServiceHandler }
+
+func (h leaseServiceHandler) createLease(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CreateLeaseRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.CreateLease(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h leaseServiceHandler) renewLease(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.RenewLeaseRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.RenewLease(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h leaseServiceHandler) revokeLease(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.RevokeLeaseRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.RevokeLease(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h leaseServiceHandler) listBrokers(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListBrokersRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListBrokers(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

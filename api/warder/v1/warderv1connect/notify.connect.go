@@ -7,46 +7,69 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// NotificationServiceName is the fully-qualified name of the NotificationService service.
 	NotificationServiceName = "warder.v1.NotificationService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// NotificationServicePutReceiverProcedure is the fully-qualified name of the NotificationService's
+	// NotificationServicePutReceiverProcedure is the procedure name of the NotificationService's
 	// PutReceiver RPC.
 	NotificationServicePutReceiverProcedure = "/warder.v1.NotificationService/PutReceiver"
-	// NotificationServiceListReceiversProcedure is the fully-qualified name of the
-	// NotificationService's ListReceivers RPC.
+	// NotificationServiceListReceiversProcedure is the procedure name of the NotificationService's
+	// ListReceivers RPC.
 	NotificationServiceListReceiversProcedure = "/warder.v1.NotificationService/ListReceivers"
-	// NotificationServiceDeleteReceiverProcedure is the fully-qualified name of the
-	// NotificationService's DeleteReceiver RPC.
+	// NotificationServiceDeleteReceiverProcedure is the procedure name of the NotificationService's
+	// DeleteReceiver RPC.
 	NotificationServiceDeleteReceiverProcedure = "/warder.v1.NotificationService/DeleteReceiver"
-	// NotificationServiceTestReceiverProcedure is the fully-qualified name of the NotificationService's
+	// NotificationServiceTestReceiverProcedure is the procedure name of the NotificationService's
 	// TestReceiver RPC.
 	NotificationServiceTestReceiverProcedure = "/warder.v1.NotificationService/TestReceiver"
+)
+
+var (
+	notificationServicePutReceiverSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_notify_proto.Services().ByName("NotificationService").Methods().ByName("PutReceiver"),
+			Procedure:  NotificationServicePutReceiverProcedure,
+		}
+	})
+	notificationServiceListReceiversSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_notify_proto.Services().ByName("NotificationService").Methods().ByName("ListReceivers"),
+			Procedure:        NotificationServiceListReceiversProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	notificationServiceDeleteReceiverSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_notify_proto.Services().ByName("NotificationService").Methods().ByName("DeleteReceiver"),
+			Procedure:  NotificationServiceDeleteReceiverProcedure,
+		}
+	})
+	notificationServiceTestReceiverSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_notify_proto.Services().ByName("NotificationService").Methods().ByName("TestReceiver"),
+			Procedure:  NotificationServiceTestReceiverProcedure,
+		}
+	})
 )
 
 // NotificationServiceClient is a client for the warder.v1.NotificationService service.
@@ -62,86 +85,9 @@ type NotificationServiceClient interface {
 }
 
 // NewNotificationServiceClient constructs a client for the warder.v1.NotificationService service.
-// By default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped
-// responses, and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
-// connect.WithGRPC() or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewNotificationServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) NotificationServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	notificationServiceMethods := v1.File_warder_v1_notify_proto.Services().ByName("NotificationService").Methods()
-	return &notificationServiceClient{
-		putReceiver: connect.NewClient[v1.PutReceiverRequest, v1.PutReceiverResponse](
-			httpClient,
-			baseURL+NotificationServicePutReceiverProcedure,
-			connect.WithSchema(notificationServiceMethods.ByName("PutReceiver")),
-			connect.WithClientOptions(opts...),
-		),
-		listReceivers: connect.NewClient[v1.ListReceiversRequest, v1.ListReceiversResponse](
-			httpClient,
-			baseURL+NotificationServiceListReceiversProcedure,
-			connect.WithSchema(notificationServiceMethods.ByName("ListReceivers")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		deleteReceiver: connect.NewClient[v1.DeleteReceiverRequest, v1.DeleteReceiverResponse](
-			httpClient,
-			baseURL+NotificationServiceDeleteReceiverProcedure,
-			connect.WithSchema(notificationServiceMethods.ByName("DeleteReceiver")),
-			connect.WithClientOptions(opts...),
-		),
-		testReceiver: connect.NewClient[v1.TestReceiverRequest, v1.TestReceiverResponse](
-			httpClient,
-			baseURL+NotificationServiceTestReceiverProcedure,
-			connect.WithSchema(notificationServiceMethods.ByName("TestReceiver")),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// notificationServiceClient implements NotificationServiceClient.
-type notificationServiceClient struct {
-	putReceiver    *connect.Client[v1.PutReceiverRequest, v1.PutReceiverResponse]
-	listReceivers  *connect.Client[v1.ListReceiversRequest, v1.ListReceiversResponse]
-	deleteReceiver *connect.Client[v1.DeleteReceiverRequest, v1.DeleteReceiverResponse]
-	testReceiver   *connect.Client[v1.TestReceiverRequest, v1.TestReceiverResponse]
-}
-
-// PutReceiver calls warder.v1.NotificationService.PutReceiver.
-func (c *notificationServiceClient) PutReceiver(ctx context.Context, req *v1.PutReceiverRequest) (*v1.PutReceiverResponse, error) {
-	response, err := c.putReceiver.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ListReceivers calls warder.v1.NotificationService.ListReceivers.
-func (c *notificationServiceClient) ListReceivers(ctx context.Context, req *v1.ListReceiversRequest) (*v1.ListReceiversResponse, error) {
-	response, err := c.listReceivers.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// DeleteReceiver calls warder.v1.NotificationService.DeleteReceiver.
-func (c *notificationServiceClient) DeleteReceiver(ctx context.Context, req *v1.DeleteReceiverRequest) (*v1.DeleteReceiverResponse, error) {
-	response, err := c.deleteReceiver.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// TestReceiver calls warder.v1.NotificationService.TestReceiver.
-func (c *notificationServiceClient) TestReceiver(ctx context.Context, req *v1.TestReceiverRequest) (*v1.TestReceiverResponse, error) {
-	response, err := c.testReceiver.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// Multiple service clients may share a single connect.Client.
+func NewNotificationServiceClient(client *connect.Client) NotificationServiceClient {
+	return &notificationServiceClient{client: client}
 }
 
 // NotificationServiceHandler is an implementation of the warder.v1.NotificationService service.
@@ -156,69 +102,119 @@ type NotificationServiceHandler interface {
 	TestReceiver(context.Context, *v1.TestReceiverRequest) (*v1.TestReceiverResponse, error)
 }
 
-// NewNotificationServiceHandler builds an HTTP handler from the service implementation. It returns
-// the path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewNotificationServiceHandler(svc NotificationServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	notificationServiceMethods := v1.File_warder_v1_notify_proto.Services().ByName("NotificationService").Methods()
-	notificationServicePutReceiverHandler := connect.NewUnaryHandlerSimple(
-		NotificationServicePutReceiverProcedure,
-		svc.PutReceiver,
-		connect.WithSchema(notificationServiceMethods.ByName("PutReceiver")),
-		connect.WithHandlerOptions(opts...),
+// RegisterNotificationServiceHandler registers svc as the warder.v1.NotificationService
+// implementation on server.
+func RegisterNotificationServiceHandler(server *connect.Server, svc NotificationServiceHandler) {
+	adapter := notificationServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: notificationServicePutReceiverSpec(), Handler: adapter.putReceiver},
+		connect.Method{Spec: notificationServiceListReceiversSpec(), Handler: adapter.listReceivers},
+		connect.Method{Spec: notificationServiceDeleteReceiverSpec(), Handler: adapter.deleteReceiver},
+		connect.Method{Spec: notificationServiceTestReceiverSpec(), Handler: adapter.testReceiver},
 	)
-	notificationServiceListReceiversHandler := connect.NewUnaryHandlerSimple(
-		NotificationServiceListReceiversProcedure,
-		svc.ListReceivers,
-		connect.WithSchema(notificationServiceMethods.ByName("ListReceivers")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	notificationServiceDeleteReceiverHandler := connect.NewUnaryHandlerSimple(
-		NotificationServiceDeleteReceiverProcedure,
-		svc.DeleteReceiver,
-		connect.WithSchema(notificationServiceMethods.ByName("DeleteReceiver")),
-		connect.WithHandlerOptions(opts...),
-	)
-	notificationServiceTestReceiverHandler := connect.NewUnaryHandlerSimple(
-		NotificationServiceTestReceiverProcedure,
-		svc.TestReceiver,
-		connect.WithSchema(notificationServiceMethods.ByName("TestReceiver")),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.NotificationService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case NotificationServicePutReceiverProcedure:
-			notificationServicePutReceiverHandler.ServeHTTP(w, r)
-		case NotificationServiceListReceiversProcedure:
-			notificationServiceListReceiversHandler.ServeHTTP(w, r)
-		case NotificationServiceDeleteReceiverProcedure:
-			notificationServiceDeleteReceiverHandler.ServeHTTP(w, r)
-		case NotificationServiceTestReceiverProcedure:
-			notificationServiceTestReceiverHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedNotificationServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedNotificationServiceHandler struct{}
 
 func (UnimplementedNotificationServiceHandler) PutReceiver(context.Context, *v1.PutReceiverRequest) (*v1.PutReceiverResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.NotificationService.PutReceiver is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.NotificationService.PutReceiver is not implemented")
 }
 
 func (UnimplementedNotificationServiceHandler) ListReceivers(context.Context, *v1.ListReceiversRequest) (*v1.ListReceiversResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.NotificationService.ListReceivers is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.NotificationService.ListReceivers is not implemented")
 }
 
 func (UnimplementedNotificationServiceHandler) DeleteReceiver(context.Context, *v1.DeleteReceiverRequest) (*v1.DeleteReceiverResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.NotificationService.DeleteReceiver is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.NotificationService.DeleteReceiver is not implemented")
 }
 
 func (UnimplementedNotificationServiceHandler) TestReceiver(context.Context, *v1.TestReceiverRequest) (*v1.TestReceiverResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.NotificationService.TestReceiver is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.NotificationService.TestReceiver is not implemented")
+}
+
+type notificationServiceClient struct {
+	client *connect.Client
+}
+
+func (c *notificationServiceClient) PutReceiver(ctx context.Context, req *v1.PutReceiverRequest) (*v1.PutReceiverResponse, error) {
+	var res v1.PutReceiverResponse
+	if err := c.client.CallUnary(ctx, notificationServicePutReceiverSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *notificationServiceClient) ListReceivers(ctx context.Context, req *v1.ListReceiversRequest) (*v1.ListReceiversResponse, error) {
+	var res v1.ListReceiversResponse
+	if err := c.client.CallUnary(ctx, notificationServiceListReceiversSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *notificationServiceClient) DeleteReceiver(ctx context.Context, req *v1.DeleteReceiverRequest) (*v1.DeleteReceiverResponse, error) {
+	var res v1.DeleteReceiverResponse
+	if err := c.client.CallUnary(ctx, notificationServiceDeleteReceiverSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *notificationServiceClient) TestReceiver(ctx context.Context, req *v1.TestReceiverRequest) (*v1.TestReceiverResponse, error) {
+	var res v1.TestReceiverResponse
+	if err := c.client.CallUnary(ctx, notificationServiceTestReceiverSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type notificationServiceHandler struct{ svc NotificationServiceHandler }
+
+func (h notificationServiceHandler) putReceiver(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.PutReceiverRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.PutReceiver(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h notificationServiceHandler) listReceivers(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListReceiversRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListReceivers(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h notificationServiceHandler) deleteReceiver(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.DeleteReceiverRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.DeleteReceiver(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h notificationServiceHandler) testReceiver(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.TestReceiverRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.TestReceiver(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

@@ -7,38 +7,46 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// PlanServiceName is the fully-qualified name of the PlanService service.
 	PlanServiceName = "warder.v1.PlanService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// PlanServiceCheckPlanProcedure is the fully-qualified name of the PlanService's CheckPlan RPC.
+	// PlanServiceCheckPlanProcedure is the procedure name of the PlanService's CheckPlan RPC.
 	PlanServiceCheckPlanProcedure = "/warder.v1.PlanService/CheckPlan"
-	// PlanServiceApplyPlanProcedure is the fully-qualified name of the PlanService's ApplyPlan RPC.
+	// PlanServiceApplyPlanProcedure is the procedure name of the PlanService's ApplyPlan RPC.
 	PlanServiceApplyPlanProcedure = "/warder.v1.PlanService/ApplyPlan"
+)
+
+var (
+	planServiceCheckPlanSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeServer,
+			Schema:     v1.File_warder_v1_plan_proto.Services().ByName("PlanService").Methods().ByName("CheckPlan"),
+			Procedure:  PlanServiceCheckPlanProcedure,
+		}
+	})
+	planServiceApplyPlanSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeServer,
+			Schema:     v1.File_warder_v1_plan_proto.Services().ByName("PlanService").Methods().ByName("ApplyPlan"),
+			Procedure:  PlanServiceApplyPlanProcedure,
+		}
+	})
 )
 
 // PlanServiceClient is a client for the warder.v1.PlanService service.
@@ -46,52 +54,56 @@ type PlanServiceClient interface {
 	// CheckPlan rehearses the steps, and sends one result for each. It writes nothing but its audit record, and neither stores nor uses
 	// approvals. It fails if the caller lacks a permit. For a workload with plan.check, it rehearses as the workload that may apply the
 	// plan, and neither opens a connection nor reads a secret's value.
-	CheckPlan(context.Context, *v1.CheckPlanRequest) (*connect.ServerStreamForClient[v1.CheckPlanResponse], error)
+	CheckPlan(context.Context, *v1.CheckPlanRequest) (PlanServiceCheckPlanClientStream, error)
 	// ApplyPlan rehearses the steps, and changes nothing if one has a problem. Otherwise it makes them in order, and sends a message after
 	// each. One second factor and one set of approvals cover all steps. If a step fails, the earlier ones stay.
-	ApplyPlan(context.Context, *v1.ApplyPlanRequest) (*connect.ServerStreamForClient[v1.ApplyPlanResponse], error)
+	ApplyPlan(context.Context, *v1.ApplyPlanRequest) (PlanServiceApplyPlanClientStream, error)
 }
 
-// NewPlanServiceClient constructs a client for the warder.v1.PlanService service. By default, it
-// uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and sends
-// uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC() or
-// connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewPlanServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) PlanServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	planServiceMethods := v1.File_warder_v1_plan_proto.Services().ByName("PlanService").Methods()
-	return &planServiceClient{
-		checkPlan: connect.NewClient[v1.CheckPlanRequest, v1.CheckPlanResponse](
-			httpClient,
-			baseURL+PlanServiceCheckPlanProcedure,
-			connect.WithSchema(planServiceMethods.ByName("CheckPlan")),
-			connect.WithClientOptions(opts...),
-		),
-		applyPlan: connect.NewClient[v1.ApplyPlanRequest, v1.ApplyPlanResponse](
-			httpClient,
-			baseURL+PlanServiceApplyPlanProcedure,
-			connect.WithSchema(planServiceMethods.ByName("ApplyPlan")),
-			connect.WithClientOptions(opts...),
-		),
+// NewPlanServiceClient constructs a client for the warder.v1.PlanService service. Multiple service
+// clients may share a single connect.Client.
+func NewPlanServiceClient(client *connect.Client) PlanServiceClient {
+	return &planServiceClient{client: client}
+}
+
+// PlanServiceCheckPlanClientStream is the client stream for the PlanService's CheckPlan RPC.
+type PlanServiceCheckPlanClientStream struct {
+	stream connect.ClientStream
+}
+
+// Receive returns the next response message from the server.
+func (s PlanServiceCheckPlanClientStream) Receive() (*v1.CheckPlanResponse, error) {
+	var res v1.CheckPlanResponse
+	if err := s.stream.Receive(&res); err != nil {
+		return nil, err
 	}
+	return &res, nil
 }
 
-// planServiceClient implements PlanServiceClient.
-type planServiceClient struct {
-	checkPlan *connect.Client[v1.CheckPlanRequest, v1.CheckPlanResponse]
-	applyPlan *connect.Client[v1.ApplyPlanRequest, v1.ApplyPlanResponse]
+// Close releases the stream's resources. It is idempotent and is typically deferred to clean up a
+// stream abandoned before io.EOF.
+func (s PlanServiceCheckPlanClientStream) Close() error {
+	return s.stream.Close()
 }
 
-// CheckPlan calls warder.v1.PlanService.CheckPlan.
-func (c *planServiceClient) CheckPlan(ctx context.Context, req *v1.CheckPlanRequest) (*connect.ServerStreamForClient[v1.CheckPlanResponse], error) {
-	return c.checkPlan.CallServerStream(ctx, connect.NewRequest(req))
+// PlanServiceApplyPlanClientStream is the client stream for the PlanService's ApplyPlan RPC.
+type PlanServiceApplyPlanClientStream struct {
+	stream connect.ClientStream
 }
 
-// ApplyPlan calls warder.v1.PlanService.ApplyPlan.
-func (c *planServiceClient) ApplyPlan(ctx context.Context, req *v1.ApplyPlanRequest) (*connect.ServerStreamForClient[v1.ApplyPlanResponse], error) {
-	return c.applyPlan.CallServerStream(ctx, connect.NewRequest(req))
+// Receive returns the next response message from the server.
+func (s PlanServiceApplyPlanClientStream) Receive() (*v1.ApplyPlanResponse, error) {
+	var res v1.ApplyPlanResponse
+	if err := s.stream.Receive(&res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+// Close releases the stream's resources. It is idempotent and is typically deferred to clean up a
+// stream abandoned before io.EOF.
+func (s PlanServiceApplyPlanClientStream) Close() error {
+	return s.stream.Close()
 }
 
 // PlanServiceHandler is an implementation of the warder.v1.PlanService service.
@@ -99,50 +111,96 @@ type PlanServiceHandler interface {
 	// CheckPlan rehearses the steps, and sends one result for each. It writes nothing but its audit record, and neither stores nor uses
 	// approvals. It fails if the caller lacks a permit. For a workload with plan.check, it rehearses as the workload that may apply the
 	// plan, and neither opens a connection nor reads a secret's value.
-	CheckPlan(context.Context, *v1.CheckPlanRequest, *connect.ServerStream[v1.CheckPlanResponse]) error
+	CheckPlan(context.Context, *v1.CheckPlanRequest, PlanServiceCheckPlanServerStream) error
 	// ApplyPlan rehearses the steps, and changes nothing if one has a problem. Otherwise it makes them in order, and sends a message after
 	// each. One second factor and one set of approvals cover all steps. If a step fails, the earlier ones stay.
-	ApplyPlan(context.Context, *v1.ApplyPlanRequest, *connect.ServerStream[v1.ApplyPlanResponse]) error
+	ApplyPlan(context.Context, *v1.ApplyPlanRequest, PlanServiceApplyPlanServerStream) error
 }
 
-// NewPlanServiceHandler builds an HTTP handler from the service implementation. It returns the path
-// on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewPlanServiceHandler(svc PlanServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	planServiceMethods := v1.File_warder_v1_plan_proto.Services().ByName("PlanService").Methods()
-	planServiceCheckPlanHandler := connect.NewServerStreamHandlerSimple(
-		PlanServiceCheckPlanProcedure,
-		svc.CheckPlan,
-		connect.WithSchema(planServiceMethods.ByName("CheckPlan")),
-		connect.WithHandlerOptions(opts...),
+// RegisterPlanServiceHandler registers svc as the warder.v1.PlanService implementation on server.
+func RegisterPlanServiceHandler(server *connect.Server, svc PlanServiceHandler) {
+	adapter := planServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: planServiceCheckPlanSpec(), Handler: adapter.checkPlan},
+		connect.Method{Spec: planServiceApplyPlanSpec(), Handler: adapter.applyPlan},
 	)
-	planServiceApplyPlanHandler := connect.NewServerStreamHandlerSimple(
-		PlanServiceApplyPlanProcedure,
-		svc.ApplyPlan,
-		connect.WithSchema(planServiceMethods.ByName("ApplyPlan")),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.PlanService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case PlanServiceCheckPlanProcedure:
-			planServiceCheckPlanHandler.ServeHTTP(w, r)
-		case PlanServiceApplyPlanProcedure:
-			planServiceApplyPlanHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
+}
+
+// PlanServiceCheckPlanServerStream is the server stream for the PlanService's CheckPlan RPC.
+type PlanServiceCheckPlanServerStream struct {
+	stream connect.ServerStream
+}
+
+// SendHeaders flushes the response headers without a message. The first Send does this implicitly.
+func (s PlanServiceCheckPlanServerStream) SendHeaders() error {
+	return s.stream.SendHeaders()
+}
+
+// Send sends a response message to the client.
+func (s PlanServiceCheckPlanServerStream) Send(res *v1.CheckPlanResponse) error {
+	return s.stream.Send(res)
+}
+
+// PlanServiceApplyPlanServerStream is the server stream for the PlanService's ApplyPlan RPC.
+type PlanServiceApplyPlanServerStream struct {
+	stream connect.ServerStream
+}
+
+// SendHeaders flushes the response headers without a message. The first Send does this implicitly.
+func (s PlanServiceApplyPlanServerStream) SendHeaders() error {
+	return s.stream.SendHeaders()
+}
+
+// Send sends a response message to the client.
+func (s PlanServiceApplyPlanServerStream) Send(res *v1.ApplyPlanResponse) error {
+	return s.stream.Send(res)
 }
 
 // UnimplementedPlanServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedPlanServiceHandler struct{}
 
-func (UnimplementedPlanServiceHandler) CheckPlan(context.Context, *v1.CheckPlanRequest, *connect.ServerStream[v1.CheckPlanResponse]) error {
-	return connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.PlanService.CheckPlan is not implemented"))
+func (UnimplementedPlanServiceHandler) CheckPlan(context.Context, *v1.CheckPlanRequest, PlanServiceCheckPlanServerStream) error {
+	return connect.NewError(connect.CodeUnimplemented, "warder.v1.PlanService.CheckPlan is not implemented")
 }
 
-func (UnimplementedPlanServiceHandler) ApplyPlan(context.Context, *v1.ApplyPlanRequest, *connect.ServerStream[v1.ApplyPlanResponse]) error {
-	return connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.PlanService.ApplyPlan is not implemented"))
+func (UnimplementedPlanServiceHandler) ApplyPlan(context.Context, *v1.ApplyPlanRequest, PlanServiceApplyPlanServerStream) error {
+	return connect.NewError(connect.CodeUnimplemented, "warder.v1.PlanService.ApplyPlan is not implemented")
+}
+
+type planServiceClient struct {
+	client *connect.Client
+}
+
+func (c *planServiceClient) CheckPlan(ctx context.Context, req *v1.CheckPlanRequest) (PlanServiceCheckPlanClientStream, error) {
+	stream, err := c.client.CallServerStream(ctx, planServiceCheckPlanSpec(), req)
+	if err != nil {
+		return PlanServiceCheckPlanClientStream{}, err
+	}
+	return PlanServiceCheckPlanClientStream{stream: stream}, nil
+}
+
+func (c *planServiceClient) ApplyPlan(ctx context.Context, req *v1.ApplyPlanRequest) (PlanServiceApplyPlanClientStream, error) {
+	stream, err := c.client.CallServerStream(ctx, planServiceApplyPlanSpec(), req)
+	if err != nil {
+		return PlanServiceApplyPlanClientStream{}, err
+	}
+	return PlanServiceApplyPlanClientStream{stream: stream}, nil
+}
+
+type planServiceHandler struct{ svc PlanServiceHandler }
+
+func (h planServiceHandler) checkPlan(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CheckPlanRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	return h.svc.CheckPlan(ctx, &req, PlanServiceCheckPlanServerStream{stream: stream})
+}
+
+func (h planServiceHandler) applyPlan(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ApplyPlanRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	return h.svc.ApplyPlan(ctx, &req, PlanServiceApplyPlanServerStream{stream: stream})
 }

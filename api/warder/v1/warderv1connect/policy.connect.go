@@ -7,53 +7,98 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// PolicyServiceName is the fully-qualified name of the PolicyService service.
 	PolicyServiceName = "warder.v1.PolicyService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// PolicyServicePutPolicyProcedure is the fully-qualified name of the PolicyService's PutPolicy RPC.
+	// PolicyServicePutPolicyProcedure is the procedure name of the PolicyService's PutPolicy RPC.
 	PolicyServicePutPolicyProcedure = "/warder.v1.PolicyService/PutPolicy"
-	// PolicyServiceGetPolicyProcedure is the fully-qualified name of the PolicyService's GetPolicy RPC.
+	// PolicyServiceGetPolicyProcedure is the procedure name of the PolicyService's GetPolicy RPC.
 	PolicyServiceGetPolicyProcedure = "/warder.v1.PolicyService/GetPolicy"
-	// PolicyServiceListPoliciesProcedure is the fully-qualified name of the PolicyService's
-	// ListPolicies RPC.
+	// PolicyServiceListPoliciesProcedure is the procedure name of the PolicyService's ListPolicies RPC.
 	PolicyServiceListPoliciesProcedure = "/warder.v1.PolicyService/ListPolicies"
-	// PolicyServiceDeletePolicyProcedure is the fully-qualified name of the PolicyService's
-	// DeletePolicy RPC.
+	// PolicyServiceDeletePolicyProcedure is the procedure name of the PolicyService's DeletePolicy RPC.
 	PolicyServiceDeletePolicyProcedure = "/warder.v1.PolicyService/DeletePolicy"
-	// PolicyServiceTestPolicyProcedure is the fully-qualified name of the PolicyService's TestPolicy
-	// RPC.
+	// PolicyServiceTestPolicyProcedure is the procedure name of the PolicyService's TestPolicy RPC.
 	PolicyServiceTestPolicyProcedure = "/warder.v1.PolicyService/TestPolicy"
-	// PolicyServiceGetPolicySchemaProcedure is the fully-qualified name of the PolicyService's
+	// PolicyServiceGetPolicySchemaProcedure is the procedure name of the PolicyService's
 	// GetPolicySchema RPC.
 	PolicyServiceGetPolicySchemaProcedure = "/warder.v1.PolicyService/GetPolicySchema"
-	// PolicyServiceListOwnActionsProcedure is the fully-qualified name of the PolicyService's
-	// ListOwnActions RPC.
+	// PolicyServiceListOwnActionsProcedure is the procedure name of the PolicyService's ListOwnActions
+	// RPC.
 	PolicyServiceListOwnActionsProcedure = "/warder.v1.PolicyService/ListOwnActions"
+)
+
+var (
+	policyServicePutPolicySpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_policy_proto.Services().ByName("PolicyService").Methods().ByName("PutPolicy"),
+			Procedure:  PolicyServicePutPolicyProcedure,
+		}
+	})
+	policyServiceGetPolicySpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_policy_proto.Services().ByName("PolicyService").Methods().ByName("GetPolicy"),
+			Procedure:        PolicyServiceGetPolicyProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	policyServiceListPoliciesSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_policy_proto.Services().ByName("PolicyService").Methods().ByName("ListPolicies"),
+			Procedure:        PolicyServiceListPoliciesProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	policyServiceDeletePolicySpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_policy_proto.Services().ByName("PolicyService").Methods().ByName("DeletePolicy"),
+			Procedure:  PolicyServiceDeletePolicyProcedure,
+		}
+	})
+	policyServiceTestPolicySpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_policy_proto.Services().ByName("PolicyService").Methods().ByName("TestPolicy"),
+			Procedure:        PolicyServiceTestPolicyProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	policyServiceGetPolicySchemaSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_policy_proto.Services().ByName("PolicyService").Methods().ByName("GetPolicySchema"),
+			Procedure:        PolicyServiceGetPolicySchemaProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	policyServiceListOwnActionsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_policy_proto.Services().ByName("PolicyService").Methods().ByName("ListOwnActions"),
+			Procedure:        PolicyServiceListOwnActionsProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
 )
 
 // PolicyServiceClient is a client for the warder.v1.PolicyService service.
@@ -76,139 +121,10 @@ type PolicyServiceClient interface {
 	ListOwnActions(context.Context, *v1.ListOwnActionsRequest) (*v1.ListOwnActionsResponse, error)
 }
 
-// NewPolicyServiceClient constructs a client for the warder.v1.PolicyService service. By default,
-// it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and
-// sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC()
-// or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewPolicyServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) PolicyServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	policyServiceMethods := v1.File_warder_v1_policy_proto.Services().ByName("PolicyService").Methods()
-	return &policyServiceClient{
-		putPolicy: connect.NewClient[v1.PutPolicyRequest, v1.PutPolicyResponse](
-			httpClient,
-			baseURL+PolicyServicePutPolicyProcedure,
-			connect.WithSchema(policyServiceMethods.ByName("PutPolicy")),
-			connect.WithClientOptions(opts...),
-		),
-		getPolicy: connect.NewClient[v1.GetPolicyRequest, v1.GetPolicyResponse](
-			httpClient,
-			baseURL+PolicyServiceGetPolicyProcedure,
-			connect.WithSchema(policyServiceMethods.ByName("GetPolicy")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		listPolicies: connect.NewClient[v1.ListPoliciesRequest, v1.ListPoliciesResponse](
-			httpClient,
-			baseURL+PolicyServiceListPoliciesProcedure,
-			connect.WithSchema(policyServiceMethods.ByName("ListPolicies")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		deletePolicy: connect.NewClient[v1.DeletePolicyRequest, v1.DeletePolicyResponse](
-			httpClient,
-			baseURL+PolicyServiceDeletePolicyProcedure,
-			connect.WithSchema(policyServiceMethods.ByName("DeletePolicy")),
-			connect.WithClientOptions(opts...),
-		),
-		testPolicy: connect.NewClient[v1.TestPolicyRequest, v1.TestPolicyResponse](
-			httpClient,
-			baseURL+PolicyServiceTestPolicyProcedure,
-			connect.WithSchema(policyServiceMethods.ByName("TestPolicy")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		getPolicySchema: connect.NewClient[v1.GetPolicySchemaRequest, v1.GetPolicySchemaResponse](
-			httpClient,
-			baseURL+PolicyServiceGetPolicySchemaProcedure,
-			connect.WithSchema(policyServiceMethods.ByName("GetPolicySchema")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		listOwnActions: connect.NewClient[v1.ListOwnActionsRequest, v1.ListOwnActionsResponse](
-			httpClient,
-			baseURL+PolicyServiceListOwnActionsProcedure,
-			connect.WithSchema(policyServiceMethods.ByName("ListOwnActions")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// policyServiceClient implements PolicyServiceClient.
-type policyServiceClient struct {
-	putPolicy       *connect.Client[v1.PutPolicyRequest, v1.PutPolicyResponse]
-	getPolicy       *connect.Client[v1.GetPolicyRequest, v1.GetPolicyResponse]
-	listPolicies    *connect.Client[v1.ListPoliciesRequest, v1.ListPoliciesResponse]
-	deletePolicy    *connect.Client[v1.DeletePolicyRequest, v1.DeletePolicyResponse]
-	testPolicy      *connect.Client[v1.TestPolicyRequest, v1.TestPolicyResponse]
-	getPolicySchema *connect.Client[v1.GetPolicySchemaRequest, v1.GetPolicySchemaResponse]
-	listOwnActions  *connect.Client[v1.ListOwnActionsRequest, v1.ListOwnActionsResponse]
-}
-
-// PutPolicy calls warder.v1.PolicyService.PutPolicy.
-func (c *policyServiceClient) PutPolicy(ctx context.Context, req *v1.PutPolicyRequest) (*v1.PutPolicyResponse, error) {
-	response, err := c.putPolicy.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// GetPolicy calls warder.v1.PolicyService.GetPolicy.
-func (c *policyServiceClient) GetPolicy(ctx context.Context, req *v1.GetPolicyRequest) (*v1.GetPolicyResponse, error) {
-	response, err := c.getPolicy.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ListPolicies calls warder.v1.PolicyService.ListPolicies.
-func (c *policyServiceClient) ListPolicies(ctx context.Context, req *v1.ListPoliciesRequest) (*v1.ListPoliciesResponse, error) {
-	response, err := c.listPolicies.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// DeletePolicy calls warder.v1.PolicyService.DeletePolicy.
-func (c *policyServiceClient) DeletePolicy(ctx context.Context, req *v1.DeletePolicyRequest) (*v1.DeletePolicyResponse, error) {
-	response, err := c.deletePolicy.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// TestPolicy calls warder.v1.PolicyService.TestPolicy.
-func (c *policyServiceClient) TestPolicy(ctx context.Context, req *v1.TestPolicyRequest) (*v1.TestPolicyResponse, error) {
-	response, err := c.testPolicy.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// GetPolicySchema calls warder.v1.PolicyService.GetPolicySchema.
-func (c *policyServiceClient) GetPolicySchema(ctx context.Context, req *v1.GetPolicySchemaRequest) (*v1.GetPolicySchemaResponse, error) {
-	response, err := c.getPolicySchema.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ListOwnActions calls warder.v1.PolicyService.ListOwnActions.
-func (c *policyServiceClient) ListOwnActions(ctx context.Context, req *v1.ListOwnActionsRequest) (*v1.ListOwnActionsResponse, error) {
-	response, err := c.listOwnActions.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewPolicyServiceClient constructs a client for the warder.v1.PolicyService service. Multiple
+// service clients may share a single connect.Client.
+func NewPolicyServiceClient(client *connect.Client) PolicyServiceClient {
+	return &policyServiceClient{client: client}
 }
 
 // PolicyServiceHandler is an implementation of the warder.v1.PolicyService service.
@@ -231,109 +147,194 @@ type PolicyServiceHandler interface {
 	ListOwnActions(context.Context, *v1.ListOwnActionsRequest) (*v1.ListOwnActionsResponse, error)
 }
 
-// NewPolicyServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewPolicyServiceHandler(svc PolicyServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	policyServiceMethods := v1.File_warder_v1_policy_proto.Services().ByName("PolicyService").Methods()
-	policyServicePutPolicyHandler := connect.NewUnaryHandlerSimple(
-		PolicyServicePutPolicyProcedure,
-		svc.PutPolicy,
-		connect.WithSchema(policyServiceMethods.ByName("PutPolicy")),
-		connect.WithHandlerOptions(opts...),
+// RegisterPolicyServiceHandler registers svc as the warder.v1.PolicyService implementation on
+// server.
+func RegisterPolicyServiceHandler(server *connect.Server, svc PolicyServiceHandler) {
+	adapter := policyServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: policyServicePutPolicySpec(), Handler: adapter.putPolicy},
+		connect.Method{Spec: policyServiceGetPolicySpec(), Handler: adapter.getPolicy},
+		connect.Method{Spec: policyServiceListPoliciesSpec(), Handler: adapter.listPolicies},
+		connect.Method{Spec: policyServiceDeletePolicySpec(), Handler: adapter.deletePolicy},
+		connect.Method{Spec: policyServiceTestPolicySpec(), Handler: adapter.testPolicy},
+		connect.Method{Spec: policyServiceGetPolicySchemaSpec(), Handler: adapter.getPolicySchema},
+		connect.Method{Spec: policyServiceListOwnActionsSpec(), Handler: adapter.listOwnActions},
 	)
-	policyServiceGetPolicyHandler := connect.NewUnaryHandlerSimple(
-		PolicyServiceGetPolicyProcedure,
-		svc.GetPolicy,
-		connect.WithSchema(policyServiceMethods.ByName("GetPolicy")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	policyServiceListPoliciesHandler := connect.NewUnaryHandlerSimple(
-		PolicyServiceListPoliciesProcedure,
-		svc.ListPolicies,
-		connect.WithSchema(policyServiceMethods.ByName("ListPolicies")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	policyServiceDeletePolicyHandler := connect.NewUnaryHandlerSimple(
-		PolicyServiceDeletePolicyProcedure,
-		svc.DeletePolicy,
-		connect.WithSchema(policyServiceMethods.ByName("DeletePolicy")),
-		connect.WithHandlerOptions(opts...),
-	)
-	policyServiceTestPolicyHandler := connect.NewUnaryHandlerSimple(
-		PolicyServiceTestPolicyProcedure,
-		svc.TestPolicy,
-		connect.WithSchema(policyServiceMethods.ByName("TestPolicy")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	policyServiceGetPolicySchemaHandler := connect.NewUnaryHandlerSimple(
-		PolicyServiceGetPolicySchemaProcedure,
-		svc.GetPolicySchema,
-		connect.WithSchema(policyServiceMethods.ByName("GetPolicySchema")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	policyServiceListOwnActionsHandler := connect.NewUnaryHandlerSimple(
-		PolicyServiceListOwnActionsProcedure,
-		svc.ListOwnActions,
-		connect.WithSchema(policyServiceMethods.ByName("ListOwnActions")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.PolicyService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case PolicyServicePutPolicyProcedure:
-			policyServicePutPolicyHandler.ServeHTTP(w, r)
-		case PolicyServiceGetPolicyProcedure:
-			policyServiceGetPolicyHandler.ServeHTTP(w, r)
-		case PolicyServiceListPoliciesProcedure:
-			policyServiceListPoliciesHandler.ServeHTTP(w, r)
-		case PolicyServiceDeletePolicyProcedure:
-			policyServiceDeletePolicyHandler.ServeHTTP(w, r)
-		case PolicyServiceTestPolicyProcedure:
-			policyServiceTestPolicyHandler.ServeHTTP(w, r)
-		case PolicyServiceGetPolicySchemaProcedure:
-			policyServiceGetPolicySchemaHandler.ServeHTTP(w, r)
-		case PolicyServiceListOwnActionsProcedure:
-			policyServiceListOwnActionsHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedPolicyServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedPolicyServiceHandler struct{}
 
 func (UnimplementedPolicyServiceHandler) PutPolicy(context.Context, *v1.PutPolicyRequest) (*v1.PutPolicyResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.PolicyService.PutPolicy is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.PolicyService.PutPolicy is not implemented")
 }
 
 func (UnimplementedPolicyServiceHandler) GetPolicy(context.Context, *v1.GetPolicyRequest) (*v1.GetPolicyResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.PolicyService.GetPolicy is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.PolicyService.GetPolicy is not implemented")
 }
 
 func (UnimplementedPolicyServiceHandler) ListPolicies(context.Context, *v1.ListPoliciesRequest) (*v1.ListPoliciesResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.PolicyService.ListPolicies is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.PolicyService.ListPolicies is not implemented")
 }
 
 func (UnimplementedPolicyServiceHandler) DeletePolicy(context.Context, *v1.DeletePolicyRequest) (*v1.DeletePolicyResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.PolicyService.DeletePolicy is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.PolicyService.DeletePolicy is not implemented")
 }
 
 func (UnimplementedPolicyServiceHandler) TestPolicy(context.Context, *v1.TestPolicyRequest) (*v1.TestPolicyResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.PolicyService.TestPolicy is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.PolicyService.TestPolicy is not implemented")
 }
 
 func (UnimplementedPolicyServiceHandler) GetPolicySchema(context.Context, *v1.GetPolicySchemaRequest) (*v1.GetPolicySchemaResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.PolicyService.GetPolicySchema is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.PolicyService.GetPolicySchema is not implemented")
 }
 
 func (UnimplementedPolicyServiceHandler) ListOwnActions(context.Context, *v1.ListOwnActionsRequest) (*v1.ListOwnActionsResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.PolicyService.ListOwnActions is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.PolicyService.ListOwnActions is not implemented")
+}
+
+type policyServiceClient struct {
+	client *connect.Client
+}
+
+func (c *policyServiceClient) PutPolicy(ctx context.Context, req *v1.PutPolicyRequest) (*v1.PutPolicyResponse, error) {
+	var res v1.PutPolicyResponse
+	if err := c.client.CallUnary(ctx, policyServicePutPolicySpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *policyServiceClient) GetPolicy(ctx context.Context, req *v1.GetPolicyRequest) (*v1.GetPolicyResponse, error) {
+	var res v1.GetPolicyResponse
+	if err := c.client.CallUnary(ctx, policyServiceGetPolicySpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *policyServiceClient) ListPolicies(ctx context.Context, req *v1.ListPoliciesRequest) (*v1.ListPoliciesResponse, error) {
+	var res v1.ListPoliciesResponse
+	if err := c.client.CallUnary(ctx, policyServiceListPoliciesSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *policyServiceClient) DeletePolicy(ctx context.Context, req *v1.DeletePolicyRequest) (*v1.DeletePolicyResponse, error) {
+	var res v1.DeletePolicyResponse
+	if err := c.client.CallUnary(ctx, policyServiceDeletePolicySpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *policyServiceClient) TestPolicy(ctx context.Context, req *v1.TestPolicyRequest) (*v1.TestPolicyResponse, error) {
+	var res v1.TestPolicyResponse
+	if err := c.client.CallUnary(ctx, policyServiceTestPolicySpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *policyServiceClient) GetPolicySchema(ctx context.Context, req *v1.GetPolicySchemaRequest) (*v1.GetPolicySchemaResponse, error) {
+	var res v1.GetPolicySchemaResponse
+	if err := c.client.CallUnary(ctx, policyServiceGetPolicySchemaSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *policyServiceClient) ListOwnActions(ctx context.Context, req *v1.ListOwnActionsRequest) (*v1.ListOwnActionsResponse, error) {
+	var res v1.ListOwnActionsResponse
+	if err := c.client.CallUnary(ctx, policyServiceListOwnActionsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type policyServiceHandler struct{ svc PolicyServiceHandler }
+
+func (h policyServiceHandler) putPolicy(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.PutPolicyRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.PutPolicy(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h policyServiceHandler) getPolicy(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetPolicyRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetPolicy(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h policyServiceHandler) listPolicies(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListPoliciesRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListPolicies(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h policyServiceHandler) deletePolicy(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.DeletePolicyRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.DeletePolicy(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h policyServiceHandler) testPolicy(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.TestPolicyRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.TestPolicy(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h policyServiceHandler) getPolicySchema(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetPolicySchemaRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetPolicySchema(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h policyServiceHandler) listOwnActions(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListOwnActionsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListOwnActions(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

@@ -7,39 +7,48 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// ProbeServiceName is the fully-qualified name of the ProbeService service.
 	ProbeServiceName = "warder.v1.ProbeService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// ProbeServiceOfferProbeProcedure is the fully-qualified name of the ProbeService's OfferProbe RPC.
+	// ProbeServiceOfferProbeProcedure is the procedure name of the ProbeService's OfferProbe RPC.
 	ProbeServiceOfferProbeProcedure = "/warder.v1.ProbeService/OfferProbe"
-	// ProbeServiceReportProbeProcedure is the fully-qualified name of the ProbeService's ReportProbe
-	// RPC.
+	// ProbeServiceReportProbeProcedure is the procedure name of the ProbeService's ReportProbe RPC.
 	ProbeServiceReportProbeProcedure = "/warder.v1.ProbeService/ReportProbe"
+)
+
+var (
+	probeServiceOfferProbeSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_probe_proto.Services().ByName("ProbeService").Methods().ByName("OfferProbe"),
+			Procedure:        ProbeServiceOfferProbeProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	probeServiceReportProbeSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_probe_proto.Services().ByName("ProbeService").Methods().ByName("ReportProbe"),
+			Procedure:        ProbeServiceReportProbeProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
 )
 
 // ProbeServiceClient is a client for the warder.v1.ProbeService service.
@@ -50,56 +59,10 @@ type ProbeServiceClient interface {
 	ReportProbe(context.Context, *v1.ReportProbeRequest) (*v1.ReportProbeResponse, error)
 }
 
-// NewProbeServiceClient constructs a client for the warder.v1.ProbeService service. By default, it
-// uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and sends
-// uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC() or
-// connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewProbeServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) ProbeServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	probeServiceMethods := v1.File_warder_v1_probe_proto.Services().ByName("ProbeService").Methods()
-	return &probeServiceClient{
-		offerProbe: connect.NewClient[v1.OfferProbeRequest, v1.OfferProbeResponse](
-			httpClient,
-			baseURL+ProbeServiceOfferProbeProcedure,
-			connect.WithSchema(probeServiceMethods.ByName("OfferProbe")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		reportProbe: connect.NewClient[v1.ReportProbeRequest, v1.ReportProbeResponse](
-			httpClient,
-			baseURL+ProbeServiceReportProbeProcedure,
-			connect.WithSchema(probeServiceMethods.ByName("ReportProbe")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// probeServiceClient implements ProbeServiceClient.
-type probeServiceClient struct {
-	offerProbe  *connect.Client[v1.OfferProbeRequest, v1.OfferProbeResponse]
-	reportProbe *connect.Client[v1.ReportProbeRequest, v1.ReportProbeResponse]
-}
-
-// OfferProbe calls warder.v1.ProbeService.OfferProbe.
-func (c *probeServiceClient) OfferProbe(ctx context.Context, req *v1.OfferProbeRequest) (*v1.OfferProbeResponse, error) {
-	response, err := c.offerProbe.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ReportProbe calls warder.v1.ProbeService.ReportProbe.
-func (c *probeServiceClient) ReportProbe(ctx context.Context, req *v1.ReportProbeRequest) (*v1.ReportProbeResponse, error) {
-	response, err := c.reportProbe.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewProbeServiceClient constructs a client for the warder.v1.ProbeService service. Multiple
+// service clients may share a single connect.Client.
+func NewProbeServiceClient(client *connect.Client) ProbeServiceClient {
+	return &probeServiceClient{client: client}
 }
 
 // ProbeServiceHandler is an implementation of the warder.v1.ProbeService service.
@@ -110,46 +73,68 @@ type ProbeServiceHandler interface {
 	ReportProbe(context.Context, *v1.ReportProbeRequest) (*v1.ReportProbeResponse, error)
 }
 
-// NewProbeServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewProbeServiceHandler(svc ProbeServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	probeServiceMethods := v1.File_warder_v1_probe_proto.Services().ByName("ProbeService").Methods()
-	probeServiceOfferProbeHandler := connect.NewUnaryHandlerSimple(
-		ProbeServiceOfferProbeProcedure,
-		svc.OfferProbe,
-		connect.WithSchema(probeServiceMethods.ByName("OfferProbe")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
+// RegisterProbeServiceHandler registers svc as the warder.v1.ProbeService implementation on server.
+func RegisterProbeServiceHandler(server *connect.Server, svc ProbeServiceHandler) {
+	adapter := probeServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: probeServiceOfferProbeSpec(), Handler: adapter.offerProbe},
+		connect.Method{Spec: probeServiceReportProbeSpec(), Handler: adapter.reportProbe},
 	)
-	probeServiceReportProbeHandler := connect.NewUnaryHandlerSimple(
-		ProbeServiceReportProbeProcedure,
-		svc.ReportProbe,
-		connect.WithSchema(probeServiceMethods.ByName("ReportProbe")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.ProbeService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case ProbeServiceOfferProbeProcedure:
-			probeServiceOfferProbeHandler.ServeHTTP(w, r)
-		case ProbeServiceReportProbeProcedure:
-			probeServiceReportProbeHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedProbeServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedProbeServiceHandler struct{}
 
 func (UnimplementedProbeServiceHandler) OfferProbe(context.Context, *v1.OfferProbeRequest) (*v1.OfferProbeResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ProbeService.OfferProbe is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.ProbeService.OfferProbe is not implemented")
 }
 
 func (UnimplementedProbeServiceHandler) ReportProbe(context.Context, *v1.ReportProbeRequest) (*v1.ReportProbeResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ProbeService.ReportProbe is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.ProbeService.ReportProbe is not implemented")
+}
+
+type probeServiceClient struct {
+	client *connect.Client
+}
+
+func (c *probeServiceClient) OfferProbe(ctx context.Context, req *v1.OfferProbeRequest) (*v1.OfferProbeResponse, error) {
+	var res v1.OfferProbeResponse
+	if err := c.client.CallUnary(ctx, probeServiceOfferProbeSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *probeServiceClient) ReportProbe(ctx context.Context, req *v1.ReportProbeRequest) (*v1.ReportProbeResponse, error) {
+	var res v1.ReportProbeResponse
+	if err := c.client.CallUnary(ctx, probeServiceReportProbeSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type probeServiceHandler struct{ svc ProbeServiceHandler }
+
+func (h probeServiceHandler) offerProbe(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.OfferProbeRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.OfferProbe(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h probeServiceHandler) reportProbe(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ReportProbeRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ReportProbe(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

@@ -7,37 +7,38 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// ProductServiceName is the fully-qualified name of the ProductService service.
 	ProductServiceName = "warder.v1.ProductService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// ProductServiceSetProductProcedure is the fully-qualified name of the ProductService's SetProduct
-	// RPC.
+	// ProductServiceSetProductProcedure is the procedure name of the ProductService's SetProduct RPC.
 	ProductServiceSetProductProcedure = "/warder.v1.ProductService/SetProduct"
+)
+
+var (
+	productServiceSetProductSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_product_proto.Services().ByName("ProductService").Methods().ByName("SetProduct"),
+			Procedure:        ProductServiceSetProductProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
 )
 
 // ProductServiceClient is a client for the warder.v1.ProductService service.
@@ -46,39 +47,10 @@ type ProductServiceClient interface {
 	SetProduct(context.Context, *v1.SetProductRequest) (*v1.SetProductResponse, error)
 }
 
-// NewProductServiceClient constructs a client for the warder.v1.ProductService service. By default,
-// it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and
-// sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC()
-// or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewProductServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) ProductServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	productServiceMethods := v1.File_warder_v1_product_proto.Services().ByName("ProductService").Methods()
-	return &productServiceClient{
-		setProduct: connect.NewClient[v1.SetProductRequest, v1.SetProductResponse](
-			httpClient,
-			baseURL+ProductServiceSetProductProcedure,
-			connect.WithSchema(productServiceMethods.ByName("SetProduct")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// productServiceClient implements ProductServiceClient.
-type productServiceClient struct {
-	setProduct *connect.Client[v1.SetProductRequest, v1.SetProductResponse]
-}
-
-// SetProduct calls warder.v1.ProductService.SetProduct.
-func (c *productServiceClient) SetProduct(ctx context.Context, req *v1.SetProductRequest) (*v1.SetProductResponse, error) {
-	response, err := c.setProduct.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewProductServiceClient constructs a client for the warder.v1.ProductService service. Multiple
+// service clients may share a single connect.Client.
+func NewProductServiceClient(client *connect.Client) ProductServiceClient {
+	return &productServiceClient{client: client}
 }
 
 // ProductServiceHandler is an implementation of the warder.v1.ProductService service.
@@ -87,33 +59,44 @@ type ProductServiceHandler interface {
 	SetProduct(context.Context, *v1.SetProductRequest) (*v1.SetProductResponse, error)
 }
 
-// NewProductServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewProductServiceHandler(svc ProductServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	productServiceMethods := v1.File_warder_v1_product_proto.Services().ByName("ProductService").Methods()
-	productServiceSetProductHandler := connect.NewUnaryHandlerSimple(
-		ProductServiceSetProductProcedure,
-		svc.SetProduct,
-		connect.WithSchema(productServiceMethods.ByName("SetProduct")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
+// RegisterProductServiceHandler registers svc as the warder.v1.ProductService implementation on
+// server.
+func RegisterProductServiceHandler(server *connect.Server, svc ProductServiceHandler) {
+	adapter := productServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: productServiceSetProductSpec(), Handler: adapter.setProduct},
 	)
-	return "/warder.v1.ProductService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case ProductServiceSetProductProcedure:
-			productServiceSetProductHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedProductServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedProductServiceHandler struct{}
 
 func (UnimplementedProductServiceHandler) SetProduct(context.Context, *v1.SetProductRequest) (*v1.SetProductResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ProductService.SetProduct is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.ProductService.SetProduct is not implemented")
+}
+
+type productServiceClient struct {
+	client *connect.Client
+}
+
+func (c *productServiceClient) SetProduct(ctx context.Context, req *v1.SetProductRequest) (*v1.SetProductResponse, error) {
+	var res v1.SetProductResponse
+	if err := c.client.CallUnary(ctx, productServiceSetProductSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type productServiceHandler struct{ svc ProductServiceHandler }
+
+func (h productServiceHandler) setProduct(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.SetProductRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.SetProduct(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

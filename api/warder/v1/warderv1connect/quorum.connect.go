@@ -5,40 +5,49 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// QuorumServiceName is the fully-qualified name of the QuorumService service.
 	QuorumServiceName = "warder.v1.QuorumService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// QuorumServicePlanQuorumRecoveryProcedure is the fully-qualified name of the QuorumService's
+	// QuorumServicePlanQuorumRecoveryProcedure is the procedure name of the QuorumService's
 	// PlanQuorumRecovery RPC.
 	QuorumServicePlanQuorumRecoveryProcedure = "/warder.v1.QuorumService/PlanQuorumRecovery"
-	// QuorumServiceRecoverQuorumProcedure is the fully-qualified name of the QuorumService's
-	// RecoverQuorum RPC.
+	// QuorumServiceRecoverQuorumProcedure is the procedure name of the QuorumService's RecoverQuorum
+	// RPC.
 	QuorumServiceRecoverQuorumProcedure = "/warder.v1.QuorumService/RecoverQuorum"
+)
+
+var (
+	quorumServicePlanQuorumRecoverySpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_quorum_proto.Services().ByName("QuorumService").Methods().ByName("PlanQuorumRecovery"),
+			Procedure:        QuorumServicePlanQuorumRecoveryProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	quorumServiceRecoverQuorumSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_quorum_proto.Services().ByName("QuorumService").Methods().ByName("RecoverQuorum"),
+			Procedure:  QuorumServiceRecoverQuorumProcedure,
+		}
+	})
 )
 
 // QuorumServiceClient is a client for the warder.v1.QuorumService service.
@@ -50,55 +59,10 @@ type QuorumServiceClient interface {
 	RecoverQuorum(context.Context, *v1.RecoverQuorumRequest) (*v1.RecoverQuorumResponse, error)
 }
 
-// NewQuorumServiceClient constructs a client for the warder.v1.QuorumService service. By default,
-// it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and
-// sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC()
-// or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewQuorumServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) QuorumServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	quorumServiceMethods := v1.File_warder_v1_quorum_proto.Services().ByName("QuorumService").Methods()
-	return &quorumServiceClient{
-		planQuorumRecovery: connect.NewClient[v1.PlanQuorumRecoveryRequest, v1.PlanQuorumRecoveryResponse](
-			httpClient,
-			baseURL+QuorumServicePlanQuorumRecoveryProcedure,
-			connect.WithSchema(quorumServiceMethods.ByName("PlanQuorumRecovery")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		recoverQuorum: connect.NewClient[v1.RecoverQuorumRequest, v1.RecoverQuorumResponse](
-			httpClient,
-			baseURL+QuorumServiceRecoverQuorumProcedure,
-			connect.WithSchema(quorumServiceMethods.ByName("RecoverQuorum")),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// quorumServiceClient implements QuorumServiceClient.
-type quorumServiceClient struct {
-	planQuorumRecovery *connect.Client[v1.PlanQuorumRecoveryRequest, v1.PlanQuorumRecoveryResponse]
-	recoverQuorum      *connect.Client[v1.RecoverQuorumRequest, v1.RecoverQuorumResponse]
-}
-
-// PlanQuorumRecovery calls warder.v1.QuorumService.PlanQuorumRecovery.
-func (c *quorumServiceClient) PlanQuorumRecovery(ctx context.Context, req *v1.PlanQuorumRecoveryRequest) (*v1.PlanQuorumRecoveryResponse, error) {
-	response, err := c.planQuorumRecovery.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// RecoverQuorum calls warder.v1.QuorumService.RecoverQuorum.
-func (c *quorumServiceClient) RecoverQuorum(ctx context.Context, req *v1.RecoverQuorumRequest) (*v1.RecoverQuorumResponse, error) {
-	response, err := c.recoverQuorum.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewQuorumServiceClient constructs a client for the warder.v1.QuorumService service. Multiple
+// service clients may share a single connect.Client.
+func NewQuorumServiceClient(client *connect.Client) QuorumServiceClient {
+	return &quorumServiceClient{client: client}
 }
 
 // QuorumServiceHandler is an implementation of the warder.v1.QuorumService service.
@@ -110,45 +74,69 @@ type QuorumServiceHandler interface {
 	RecoverQuorum(context.Context, *v1.RecoverQuorumRequest) (*v1.RecoverQuorumResponse, error)
 }
 
-// NewQuorumServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewQuorumServiceHandler(svc QuorumServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	quorumServiceMethods := v1.File_warder_v1_quorum_proto.Services().ByName("QuorumService").Methods()
-	quorumServicePlanQuorumRecoveryHandler := connect.NewUnaryHandlerSimple(
-		QuorumServicePlanQuorumRecoveryProcedure,
-		svc.PlanQuorumRecovery,
-		connect.WithSchema(quorumServiceMethods.ByName("PlanQuorumRecovery")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
+// RegisterQuorumServiceHandler registers svc as the warder.v1.QuorumService implementation on
+// server.
+func RegisterQuorumServiceHandler(server *connect.Server, svc QuorumServiceHandler) {
+	adapter := quorumServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: quorumServicePlanQuorumRecoverySpec(), Handler: adapter.planQuorumRecovery},
+		connect.Method{Spec: quorumServiceRecoverQuorumSpec(), Handler: adapter.recoverQuorum},
 	)
-	quorumServiceRecoverQuorumHandler := connect.NewUnaryHandlerSimple(
-		QuorumServiceRecoverQuorumProcedure,
-		svc.RecoverQuorum,
-		connect.WithSchema(quorumServiceMethods.ByName("RecoverQuorum")),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.QuorumService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case QuorumServicePlanQuorumRecoveryProcedure:
-			quorumServicePlanQuorumRecoveryHandler.ServeHTTP(w, r)
-		case QuorumServiceRecoverQuorumProcedure:
-			quorumServiceRecoverQuorumHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedQuorumServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedQuorumServiceHandler struct{}
 
 func (UnimplementedQuorumServiceHandler) PlanQuorumRecovery(context.Context, *v1.PlanQuorumRecoveryRequest) (*v1.PlanQuorumRecoveryResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.QuorumService.PlanQuorumRecovery is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.QuorumService.PlanQuorumRecovery is not implemented")
 }
 
 func (UnimplementedQuorumServiceHandler) RecoverQuorum(context.Context, *v1.RecoverQuorumRequest) (*v1.RecoverQuorumResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.QuorumService.RecoverQuorum is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.QuorumService.RecoverQuorum is not implemented")
+}
+
+type quorumServiceClient struct {
+	client *connect.Client
+}
+
+func (c *quorumServiceClient) PlanQuorumRecovery(ctx context.Context, req *v1.PlanQuorumRecoveryRequest) (*v1.PlanQuorumRecoveryResponse, error) {
+	var res v1.PlanQuorumRecoveryResponse
+	if err := c.client.CallUnary(ctx, quorumServicePlanQuorumRecoverySpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *quorumServiceClient) RecoverQuorum(ctx context.Context, req *v1.RecoverQuorumRequest) (*v1.RecoverQuorumResponse, error) {
+	var res v1.RecoverQuorumResponse
+	if err := c.client.CallUnary(ctx, quorumServiceRecoverQuorumSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type quorumServiceHandler struct{ svc QuorumServiceHandler }
+
+func (h quorumServiceHandler) planQuorumRecovery(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.PlanQuorumRecoveryRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.PlanQuorumRecovery(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h quorumServiceHandler) recoverQuorum(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.RecoverQuorumRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.RecoverQuorum(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

@@ -7,46 +7,70 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// RecoveryServiceName is the fully-qualified name of the RecoveryService service.
 	RecoveryServiceName = "warder.v1.RecoveryService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// RecoveryServiceSetUpRecoveryProcedure is the fully-qualified name of the RecoveryService's
+	// RecoveryServiceSetUpRecoveryProcedure is the procedure name of the RecoveryService's
 	// SetUpRecovery RPC.
 	RecoveryServiceSetUpRecoveryProcedure = "/warder.v1.RecoveryService/SetUpRecovery"
-	// RecoveryServiceGetRecoveryProcedure is the fully-qualified name of the RecoveryService's
-	// GetRecovery RPC.
+	// RecoveryServiceGetRecoveryProcedure is the procedure name of the RecoveryService's GetRecovery
+	// RPC.
 	RecoveryServiceGetRecoveryProcedure = "/warder.v1.RecoveryService/GetRecovery"
-	// RecoveryServiceStartDrillProcedure is the fully-qualified name of the RecoveryService's
-	// StartDrill RPC.
+	// RecoveryServiceStartDrillProcedure is the procedure name of the RecoveryService's StartDrill RPC.
 	RecoveryServiceStartDrillProcedure = "/warder.v1.RecoveryService/StartDrill"
-	// RecoveryServiceFinishDrillProcedure is the fully-qualified name of the RecoveryService's
-	// FinishDrill RPC.
+	// RecoveryServiceFinishDrillProcedure is the procedure name of the RecoveryService's FinishDrill
+	// RPC.
 	RecoveryServiceFinishDrillProcedure = "/warder.v1.RecoveryService/FinishDrill"
+)
+
+var (
+	recoveryServiceSetUpRecoverySpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_recovery_proto.Services().ByName("RecoveryService").Methods().ByName("SetUpRecovery"),
+			Procedure:        RecoveryServiceSetUpRecoveryProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	recoveryServiceGetRecoverySpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_recovery_proto.Services().ByName("RecoveryService").Methods().ByName("GetRecovery"),
+			Procedure:        RecoveryServiceGetRecoveryProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	recoveryServiceStartDrillSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_recovery_proto.Services().ByName("RecoveryService").Methods().ByName("StartDrill"),
+			Procedure:        RecoveryServiceStartDrillProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	recoveryServiceFinishDrillSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_recovery_proto.Services().ByName("RecoveryService").Methods().ByName("FinishDrill"),
+			Procedure:  RecoveryServiceFinishDrillProcedure,
+		}
+	})
 )
 
 // RecoveryServiceClient is a client for the warder.v1.RecoveryService service.
@@ -63,89 +87,10 @@ type RecoveryServiceClient interface {
 	FinishDrill(context.Context, *v1.FinishDrillRequest) (*v1.FinishDrillResponse, error)
 }
 
-// NewRecoveryServiceClient constructs a client for the warder.v1.RecoveryService service. By
-// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
-// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
-// connect.WithGRPC() or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewRecoveryServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) RecoveryServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	recoveryServiceMethods := v1.File_warder_v1_recovery_proto.Services().ByName("RecoveryService").Methods()
-	return &recoveryServiceClient{
-		setUpRecovery: connect.NewClient[v1.SetUpRecoveryRequest, v1.SetUpRecoveryResponse](
-			httpClient,
-			baseURL+RecoveryServiceSetUpRecoveryProcedure,
-			connect.WithSchema(recoveryServiceMethods.ByName("SetUpRecovery")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		getRecovery: connect.NewClient[v1.GetRecoveryRequest, v1.GetRecoveryResponse](
-			httpClient,
-			baseURL+RecoveryServiceGetRecoveryProcedure,
-			connect.WithSchema(recoveryServiceMethods.ByName("GetRecovery")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		startDrill: connect.NewClient[v1.StartDrillRequest, v1.StartDrillResponse](
-			httpClient,
-			baseURL+RecoveryServiceStartDrillProcedure,
-			connect.WithSchema(recoveryServiceMethods.ByName("StartDrill")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		finishDrill: connect.NewClient[v1.FinishDrillRequest, v1.FinishDrillResponse](
-			httpClient,
-			baseURL+RecoveryServiceFinishDrillProcedure,
-			connect.WithSchema(recoveryServiceMethods.ByName("FinishDrill")),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// recoveryServiceClient implements RecoveryServiceClient.
-type recoveryServiceClient struct {
-	setUpRecovery *connect.Client[v1.SetUpRecoveryRequest, v1.SetUpRecoveryResponse]
-	getRecovery   *connect.Client[v1.GetRecoveryRequest, v1.GetRecoveryResponse]
-	startDrill    *connect.Client[v1.StartDrillRequest, v1.StartDrillResponse]
-	finishDrill   *connect.Client[v1.FinishDrillRequest, v1.FinishDrillResponse]
-}
-
-// SetUpRecovery calls warder.v1.RecoveryService.SetUpRecovery.
-func (c *recoveryServiceClient) SetUpRecovery(ctx context.Context, req *v1.SetUpRecoveryRequest) (*v1.SetUpRecoveryResponse, error) {
-	response, err := c.setUpRecovery.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// GetRecovery calls warder.v1.RecoveryService.GetRecovery.
-func (c *recoveryServiceClient) GetRecovery(ctx context.Context, req *v1.GetRecoveryRequest) (*v1.GetRecoveryResponse, error) {
-	response, err := c.getRecovery.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// StartDrill calls warder.v1.RecoveryService.StartDrill.
-func (c *recoveryServiceClient) StartDrill(ctx context.Context, req *v1.StartDrillRequest) (*v1.StartDrillResponse, error) {
-	response, err := c.startDrill.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// FinishDrill calls warder.v1.RecoveryService.FinishDrill.
-func (c *recoveryServiceClient) FinishDrill(ctx context.Context, req *v1.FinishDrillRequest) (*v1.FinishDrillResponse, error) {
-	response, err := c.finishDrill.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewRecoveryServiceClient constructs a client for the warder.v1.RecoveryService service. Multiple
+// service clients may share a single connect.Client.
+func NewRecoveryServiceClient(client *connect.Client) RecoveryServiceClient {
+	return &recoveryServiceClient{client: client}
 }
 
 // RecoveryServiceHandler is an implementation of the warder.v1.RecoveryService service.
@@ -162,71 +107,119 @@ type RecoveryServiceHandler interface {
 	FinishDrill(context.Context, *v1.FinishDrillRequest) (*v1.FinishDrillResponse, error)
 }
 
-// NewRecoveryServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewRecoveryServiceHandler(svc RecoveryServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	recoveryServiceMethods := v1.File_warder_v1_recovery_proto.Services().ByName("RecoveryService").Methods()
-	recoveryServiceSetUpRecoveryHandler := connect.NewUnaryHandlerSimple(
-		RecoveryServiceSetUpRecoveryProcedure,
-		svc.SetUpRecovery,
-		connect.WithSchema(recoveryServiceMethods.ByName("SetUpRecovery")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
+// RegisterRecoveryServiceHandler registers svc as the warder.v1.RecoveryService implementation on
+// server.
+func RegisterRecoveryServiceHandler(server *connect.Server, svc RecoveryServiceHandler) {
+	adapter := recoveryServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: recoveryServiceSetUpRecoverySpec(), Handler: adapter.setUpRecovery},
+		connect.Method{Spec: recoveryServiceGetRecoverySpec(), Handler: adapter.getRecovery},
+		connect.Method{Spec: recoveryServiceStartDrillSpec(), Handler: adapter.startDrill},
+		connect.Method{Spec: recoveryServiceFinishDrillSpec(), Handler: adapter.finishDrill},
 	)
-	recoveryServiceGetRecoveryHandler := connect.NewUnaryHandlerSimple(
-		RecoveryServiceGetRecoveryProcedure,
-		svc.GetRecovery,
-		connect.WithSchema(recoveryServiceMethods.ByName("GetRecovery")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	recoveryServiceStartDrillHandler := connect.NewUnaryHandlerSimple(
-		RecoveryServiceStartDrillProcedure,
-		svc.StartDrill,
-		connect.WithSchema(recoveryServiceMethods.ByName("StartDrill")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	recoveryServiceFinishDrillHandler := connect.NewUnaryHandlerSimple(
-		RecoveryServiceFinishDrillProcedure,
-		svc.FinishDrill,
-		connect.WithSchema(recoveryServiceMethods.ByName("FinishDrill")),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.RecoveryService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case RecoveryServiceSetUpRecoveryProcedure:
-			recoveryServiceSetUpRecoveryHandler.ServeHTTP(w, r)
-		case RecoveryServiceGetRecoveryProcedure:
-			recoveryServiceGetRecoveryHandler.ServeHTTP(w, r)
-		case RecoveryServiceStartDrillProcedure:
-			recoveryServiceStartDrillHandler.ServeHTTP(w, r)
-		case RecoveryServiceFinishDrillProcedure:
-			recoveryServiceFinishDrillHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedRecoveryServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedRecoveryServiceHandler struct{}
 
 func (UnimplementedRecoveryServiceHandler) SetUpRecovery(context.Context, *v1.SetUpRecoveryRequest) (*v1.SetUpRecoveryResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.RecoveryService.SetUpRecovery is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.RecoveryService.SetUpRecovery is not implemented")
 }
 
 func (UnimplementedRecoveryServiceHandler) GetRecovery(context.Context, *v1.GetRecoveryRequest) (*v1.GetRecoveryResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.RecoveryService.GetRecovery is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.RecoveryService.GetRecovery is not implemented")
 }
 
 func (UnimplementedRecoveryServiceHandler) StartDrill(context.Context, *v1.StartDrillRequest) (*v1.StartDrillResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.RecoveryService.StartDrill is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.RecoveryService.StartDrill is not implemented")
 }
 
 func (UnimplementedRecoveryServiceHandler) FinishDrill(context.Context, *v1.FinishDrillRequest) (*v1.FinishDrillResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.RecoveryService.FinishDrill is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.RecoveryService.FinishDrill is not implemented")
+}
+
+type recoveryServiceClient struct {
+	client *connect.Client
+}
+
+func (c *recoveryServiceClient) SetUpRecovery(ctx context.Context, req *v1.SetUpRecoveryRequest) (*v1.SetUpRecoveryResponse, error) {
+	var res v1.SetUpRecoveryResponse
+	if err := c.client.CallUnary(ctx, recoveryServiceSetUpRecoverySpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *recoveryServiceClient) GetRecovery(ctx context.Context, req *v1.GetRecoveryRequest) (*v1.GetRecoveryResponse, error) {
+	var res v1.GetRecoveryResponse
+	if err := c.client.CallUnary(ctx, recoveryServiceGetRecoverySpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *recoveryServiceClient) StartDrill(ctx context.Context, req *v1.StartDrillRequest) (*v1.StartDrillResponse, error) {
+	var res v1.StartDrillResponse
+	if err := c.client.CallUnary(ctx, recoveryServiceStartDrillSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *recoveryServiceClient) FinishDrill(ctx context.Context, req *v1.FinishDrillRequest) (*v1.FinishDrillResponse, error) {
+	var res v1.FinishDrillResponse
+	if err := c.client.CallUnary(ctx, recoveryServiceFinishDrillSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type recoveryServiceHandler struct{ svc RecoveryServiceHandler }
+
+func (h recoveryServiceHandler) setUpRecovery(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.SetUpRecoveryRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.SetUpRecovery(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h recoveryServiceHandler) getRecovery(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetRecoveryRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetRecovery(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h recoveryServiceHandler) startDrill(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.StartDrillRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.StartDrill(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h recoveryServiceHandler) finishDrill(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.FinishDrillRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.FinishDrill(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

@@ -7,46 +7,71 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// ReviewServiceName is the fully-qualified name of the ReviewService service.
 	ReviewServiceName = "warder.v1.ReviewService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// ReviewServiceListReviewNodesProcedure is the fully-qualified name of the ReviewService's
+	// ReviewServiceListReviewNodesProcedure is the procedure name of the ReviewService's
 	// ListReviewNodes RPC.
 	ReviewServiceListReviewNodesProcedure = "/warder.v1.ReviewService/ListReviewNodes"
-	// ReviewServiceReplayPoliciesProcedure is the fully-qualified name of the ReviewService's
-	// ReplayPolicies RPC.
+	// ReviewServiceReplayPoliciesProcedure is the procedure name of the ReviewService's ReplayPolicies
+	// RPC.
 	ReviewServiceReplayPoliciesProcedure = "/warder.v1.ReviewService/ReplayPolicies"
-	// ReviewServiceReviewAccessProcedure is the fully-qualified name of the ReviewService's
-	// ReviewAccess RPC.
+	// ReviewServiceReviewAccessProcedure is the procedure name of the ReviewService's ReviewAccess RPC.
 	ReviewServiceReviewAccessProcedure = "/warder.v1.ReviewService/ReviewAccess"
-	// ReviewServiceReviewExposureProcedure is the fully-qualified name of the ReviewService's
-	// ReviewExposure RPC.
+	// ReviewServiceReviewExposureProcedure is the procedure name of the ReviewService's ReviewExposure
+	// RPC.
 	ReviewServiceReviewExposureProcedure = "/warder.v1.ReviewService/ReviewExposure"
+)
+
+var (
+	reviewServiceListReviewNodesSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_review_proto.Services().ByName("ReviewService").Methods().ByName("ListReviewNodes"),
+			Procedure:        ReviewServiceListReviewNodesProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	reviewServiceReplayPoliciesSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeServer,
+			Schema:           v1.File_warder_v1_review_proto.Services().ByName("ReviewService").Methods().ByName("ReplayPolicies"),
+			Procedure:        ReviewServiceReplayPoliciesProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	reviewServiceReviewAccessSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeServer,
+			Schema:           v1.File_warder_v1_review_proto.Services().ByName("ReviewService").Methods().ByName("ReviewAccess"),
+			Procedure:        ReviewServiceReviewAccessProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	reviewServiceReviewExposureSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeServer,
+			Schema:           v1.File_warder_v1_review_proto.Services().ByName("ReviewService").Methods().ByName("ReviewExposure"),
+			Procedure:        ReviewServiceReviewExposureProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
 )
 
 // ReviewServiceClient is a client for the warder.v1.ReviewService service.
@@ -54,85 +79,80 @@ type ReviewServiceClient interface {
 	// ListReviewNodes returns the nodes to ask, or none if the caller lacks the right. It needs no permit, so asking causes no refusal.
 	ListReviewNodes(context.Context, *v1.ListReviewNodesRequest) (*v1.ListReviewNodesResponse, error)
 	// ReplayPolicies decides the recorded requests with the present and with changed policies, and streams the differences.
-	ReplayPolicies(context.Context, *v1.ReplayPoliciesRequest) (*connect.ServerStreamForClient[v1.ReplayPoliciesResponse], error)
+	ReplayPolicies(context.Context, *v1.ReplayPoliciesRequest) (ReviewServiceReplayPoliciesClientStream, error)
 	// ReviewAccess streams the use of a namespace's secrets, identities and permits, or the users of one secret.
-	ReviewAccess(context.Context, *v1.ReviewAccessRequest) (*connect.ServerStreamForClient[v1.ReviewAccessResponse], error)
+	ReviewAccess(context.Context, *v1.ReviewAccessRequest) (ReviewServiceReviewAccessClientStream, error)
 	// ReviewExposure streams what an identity has read, stored or been issued, and whether that still works. It searches the whole log.
-	ReviewExposure(context.Context, *v1.ReviewExposureRequest) (*connect.ServerStreamForClient[v1.ReviewExposureResponse], error)
+	ReviewExposure(context.Context, *v1.ReviewExposureRequest) (ReviewServiceReviewExposureClientStream, error)
 }
 
-// NewReviewServiceClient constructs a client for the warder.v1.ReviewService service. By default,
-// it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and
-// sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC()
-// or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewReviewServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) ReviewServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	reviewServiceMethods := v1.File_warder_v1_review_proto.Services().ByName("ReviewService").Methods()
-	return &reviewServiceClient{
-		listReviewNodes: connect.NewClient[v1.ListReviewNodesRequest, v1.ListReviewNodesResponse](
-			httpClient,
-			baseURL+ReviewServiceListReviewNodesProcedure,
-			connect.WithSchema(reviewServiceMethods.ByName("ListReviewNodes")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		replayPolicies: connect.NewClient[v1.ReplayPoliciesRequest, v1.ReplayPoliciesResponse](
-			httpClient,
-			baseURL+ReviewServiceReplayPoliciesProcedure,
-			connect.WithSchema(reviewServiceMethods.ByName("ReplayPolicies")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		reviewAccess: connect.NewClient[v1.ReviewAccessRequest, v1.ReviewAccessResponse](
-			httpClient,
-			baseURL+ReviewServiceReviewAccessProcedure,
-			connect.WithSchema(reviewServiceMethods.ByName("ReviewAccess")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		reviewExposure: connect.NewClient[v1.ReviewExposureRequest, v1.ReviewExposureResponse](
-			httpClient,
-			baseURL+ReviewServiceReviewExposureProcedure,
-			connect.WithSchema(reviewServiceMethods.ByName("ReviewExposure")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
+// NewReviewServiceClient constructs a client for the warder.v1.ReviewService service. Multiple
+// service clients may share a single connect.Client.
+func NewReviewServiceClient(client *connect.Client) ReviewServiceClient {
+	return &reviewServiceClient{client: client}
+}
+
+// ReviewServiceReplayPoliciesClientStream is the client stream for the ReviewService's
+// ReplayPolicies RPC.
+type ReviewServiceReplayPoliciesClientStream struct {
+	stream connect.ClientStream
+}
+
+// Receive returns the next response message from the server.
+func (s ReviewServiceReplayPoliciesClientStream) Receive() (*v1.ReplayPoliciesResponse, error) {
+	var res v1.ReplayPoliciesResponse
+	if err := s.stream.Receive(&res); err != nil {
+		return nil, err
 	}
+	return &res, nil
 }
 
-// reviewServiceClient implements ReviewServiceClient.
-type reviewServiceClient struct {
-	listReviewNodes *connect.Client[v1.ListReviewNodesRequest, v1.ListReviewNodesResponse]
-	replayPolicies  *connect.Client[v1.ReplayPoliciesRequest, v1.ReplayPoliciesResponse]
-	reviewAccess    *connect.Client[v1.ReviewAccessRequest, v1.ReviewAccessResponse]
-	reviewExposure  *connect.Client[v1.ReviewExposureRequest, v1.ReviewExposureResponse]
+// Close releases the stream's resources. It is idempotent and is typically deferred to clean up a
+// stream abandoned before io.EOF.
+func (s ReviewServiceReplayPoliciesClientStream) Close() error {
+	return s.stream.Close()
 }
 
-// ListReviewNodes calls warder.v1.ReviewService.ListReviewNodes.
-func (c *reviewServiceClient) ListReviewNodes(ctx context.Context, req *v1.ListReviewNodesRequest) (*v1.ListReviewNodesResponse, error) {
-	response, err := c.listReviewNodes.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
+// ReviewServiceReviewAccessClientStream is the client stream for the ReviewService's ReviewAccess
+// RPC.
+type ReviewServiceReviewAccessClientStream struct {
+	stream connect.ClientStream
+}
+
+// Receive returns the next response message from the server.
+func (s ReviewServiceReviewAccessClientStream) Receive() (*v1.ReviewAccessResponse, error) {
+	var res v1.ReviewAccessResponse
+	if err := s.stream.Receive(&res); err != nil {
+		return nil, err
 	}
-	return nil, err
+	return &res, nil
 }
 
-// ReplayPolicies calls warder.v1.ReviewService.ReplayPolicies.
-func (c *reviewServiceClient) ReplayPolicies(ctx context.Context, req *v1.ReplayPoliciesRequest) (*connect.ServerStreamForClient[v1.ReplayPoliciesResponse], error) {
-	return c.replayPolicies.CallServerStream(ctx, connect.NewRequest(req))
+// Close releases the stream's resources. It is idempotent and is typically deferred to clean up a
+// stream abandoned before io.EOF.
+func (s ReviewServiceReviewAccessClientStream) Close() error {
+	return s.stream.Close()
 }
 
-// ReviewAccess calls warder.v1.ReviewService.ReviewAccess.
-func (c *reviewServiceClient) ReviewAccess(ctx context.Context, req *v1.ReviewAccessRequest) (*connect.ServerStreamForClient[v1.ReviewAccessResponse], error) {
-	return c.reviewAccess.CallServerStream(ctx, connect.NewRequest(req))
+// ReviewServiceReviewExposureClientStream is the client stream for the ReviewService's
+// ReviewExposure RPC.
+type ReviewServiceReviewExposureClientStream struct {
+	stream connect.ClientStream
 }
 
-// ReviewExposure calls warder.v1.ReviewService.ReviewExposure.
-func (c *reviewServiceClient) ReviewExposure(ctx context.Context, req *v1.ReviewExposureRequest) (*connect.ServerStreamForClient[v1.ReviewExposureResponse], error) {
-	return c.reviewExposure.CallServerStream(ctx, connect.NewRequest(req))
+// Receive returns the next response message from the server.
+func (s ReviewServiceReviewExposureClientStream) Receive() (*v1.ReviewExposureResponse, error) {
+	var res v1.ReviewExposureResponse
+	if err := s.stream.Receive(&res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+// Close releases the stream's resources. It is idempotent and is typically deferred to clean up a
+// stream abandoned before io.EOF.
+func (s ReviewServiceReviewExposureClientStream) Close() error {
+	return s.stream.Close()
 }
 
 // ReviewServiceHandler is an implementation of the warder.v1.ReviewService service.
@@ -140,79 +160,162 @@ type ReviewServiceHandler interface {
 	// ListReviewNodes returns the nodes to ask, or none if the caller lacks the right. It needs no permit, so asking causes no refusal.
 	ListReviewNodes(context.Context, *v1.ListReviewNodesRequest) (*v1.ListReviewNodesResponse, error)
 	// ReplayPolicies decides the recorded requests with the present and with changed policies, and streams the differences.
-	ReplayPolicies(context.Context, *v1.ReplayPoliciesRequest, *connect.ServerStream[v1.ReplayPoliciesResponse]) error
+	ReplayPolicies(context.Context, *v1.ReplayPoliciesRequest, ReviewServiceReplayPoliciesServerStream) error
 	// ReviewAccess streams the use of a namespace's secrets, identities and permits, or the users of one secret.
-	ReviewAccess(context.Context, *v1.ReviewAccessRequest, *connect.ServerStream[v1.ReviewAccessResponse]) error
+	ReviewAccess(context.Context, *v1.ReviewAccessRequest, ReviewServiceReviewAccessServerStream) error
 	// ReviewExposure streams what an identity has read, stored or been issued, and whether that still works. It searches the whole log.
-	ReviewExposure(context.Context, *v1.ReviewExposureRequest, *connect.ServerStream[v1.ReviewExposureResponse]) error
+	ReviewExposure(context.Context, *v1.ReviewExposureRequest, ReviewServiceReviewExposureServerStream) error
 }
 
-// NewReviewServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewReviewServiceHandler(svc ReviewServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	reviewServiceMethods := v1.File_warder_v1_review_proto.Services().ByName("ReviewService").Methods()
-	reviewServiceListReviewNodesHandler := connect.NewUnaryHandlerSimple(
-		ReviewServiceListReviewNodesProcedure,
-		svc.ListReviewNodes,
-		connect.WithSchema(reviewServiceMethods.ByName("ListReviewNodes")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
+// RegisterReviewServiceHandler registers svc as the warder.v1.ReviewService implementation on
+// server.
+func RegisterReviewServiceHandler(server *connect.Server, svc ReviewServiceHandler) {
+	adapter := reviewServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: reviewServiceListReviewNodesSpec(), Handler: adapter.listReviewNodes},
+		connect.Method{Spec: reviewServiceReplayPoliciesSpec(), Handler: adapter.replayPolicies},
+		connect.Method{Spec: reviewServiceReviewAccessSpec(), Handler: adapter.reviewAccess},
+		connect.Method{Spec: reviewServiceReviewExposureSpec(), Handler: adapter.reviewExposure},
 	)
-	reviewServiceReplayPoliciesHandler := connect.NewServerStreamHandlerSimple(
-		ReviewServiceReplayPoliciesProcedure,
-		svc.ReplayPolicies,
-		connect.WithSchema(reviewServiceMethods.ByName("ReplayPolicies")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	reviewServiceReviewAccessHandler := connect.NewServerStreamHandlerSimple(
-		ReviewServiceReviewAccessProcedure,
-		svc.ReviewAccess,
-		connect.WithSchema(reviewServiceMethods.ByName("ReviewAccess")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	reviewServiceReviewExposureHandler := connect.NewServerStreamHandlerSimple(
-		ReviewServiceReviewExposureProcedure,
-		svc.ReviewExposure,
-		connect.WithSchema(reviewServiceMethods.ByName("ReviewExposure")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.ReviewService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case ReviewServiceListReviewNodesProcedure:
-			reviewServiceListReviewNodesHandler.ServeHTTP(w, r)
-		case ReviewServiceReplayPoliciesProcedure:
-			reviewServiceReplayPoliciesHandler.ServeHTTP(w, r)
-		case ReviewServiceReviewAccessProcedure:
-			reviewServiceReviewAccessHandler.ServeHTTP(w, r)
-		case ReviewServiceReviewExposureProcedure:
-			reviewServiceReviewExposureHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
+}
+
+// ReviewServiceReplayPoliciesServerStream is the server stream for the ReviewService's
+// ReplayPolicies RPC.
+type ReviewServiceReplayPoliciesServerStream struct {
+	stream connect.ServerStream
+}
+
+// SendHeaders flushes the response headers without a message. The first Send does this implicitly.
+func (s ReviewServiceReplayPoliciesServerStream) SendHeaders() error {
+	return s.stream.SendHeaders()
+}
+
+// Send sends a response message to the client.
+func (s ReviewServiceReplayPoliciesServerStream) Send(res *v1.ReplayPoliciesResponse) error {
+	return s.stream.Send(res)
+}
+
+// ReviewServiceReviewAccessServerStream is the server stream for the ReviewService's ReviewAccess
+// RPC.
+type ReviewServiceReviewAccessServerStream struct {
+	stream connect.ServerStream
+}
+
+// SendHeaders flushes the response headers without a message. The first Send does this implicitly.
+func (s ReviewServiceReviewAccessServerStream) SendHeaders() error {
+	return s.stream.SendHeaders()
+}
+
+// Send sends a response message to the client.
+func (s ReviewServiceReviewAccessServerStream) Send(res *v1.ReviewAccessResponse) error {
+	return s.stream.Send(res)
+}
+
+// ReviewServiceReviewExposureServerStream is the server stream for the ReviewService's
+// ReviewExposure RPC.
+type ReviewServiceReviewExposureServerStream struct {
+	stream connect.ServerStream
+}
+
+// SendHeaders flushes the response headers without a message. The first Send does this implicitly.
+func (s ReviewServiceReviewExposureServerStream) SendHeaders() error {
+	return s.stream.SendHeaders()
+}
+
+// Send sends a response message to the client.
+func (s ReviewServiceReviewExposureServerStream) Send(res *v1.ReviewExposureResponse) error {
+	return s.stream.Send(res)
 }
 
 // UnimplementedReviewServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedReviewServiceHandler struct{}
 
 func (UnimplementedReviewServiceHandler) ListReviewNodes(context.Context, *v1.ListReviewNodesRequest) (*v1.ListReviewNodesResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ReviewService.ListReviewNodes is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.ReviewService.ListReviewNodes is not implemented")
 }
 
-func (UnimplementedReviewServiceHandler) ReplayPolicies(context.Context, *v1.ReplayPoliciesRequest, *connect.ServerStream[v1.ReplayPoliciesResponse]) error {
-	return connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ReviewService.ReplayPolicies is not implemented"))
+func (UnimplementedReviewServiceHandler) ReplayPolicies(context.Context, *v1.ReplayPoliciesRequest, ReviewServiceReplayPoliciesServerStream) error {
+	return connect.NewError(connect.CodeUnimplemented, "warder.v1.ReviewService.ReplayPolicies is not implemented")
 }
 
-func (UnimplementedReviewServiceHandler) ReviewAccess(context.Context, *v1.ReviewAccessRequest, *connect.ServerStream[v1.ReviewAccessResponse]) error {
-	return connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ReviewService.ReviewAccess is not implemented"))
+func (UnimplementedReviewServiceHandler) ReviewAccess(context.Context, *v1.ReviewAccessRequest, ReviewServiceReviewAccessServerStream) error {
+	return connect.NewError(connect.CodeUnimplemented, "warder.v1.ReviewService.ReviewAccess is not implemented")
 }
 
-func (UnimplementedReviewServiceHandler) ReviewExposure(context.Context, *v1.ReviewExposureRequest, *connect.ServerStream[v1.ReviewExposureResponse]) error {
-	return connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.ReviewService.ReviewExposure is not implemented"))
+func (UnimplementedReviewServiceHandler) ReviewExposure(context.Context, *v1.ReviewExposureRequest, ReviewServiceReviewExposureServerStream) error {
+	return connect.NewError(connect.CodeUnimplemented, "warder.v1.ReviewService.ReviewExposure is not implemented")
+}
+
+type reviewServiceClient struct {
+	client *connect.Client
+}
+
+func (c *reviewServiceClient) ListReviewNodes(ctx context.Context, req *v1.ListReviewNodesRequest) (*v1.ListReviewNodesResponse, error) {
+	var res v1.ListReviewNodesResponse
+	if err := c.client.CallUnary(ctx, reviewServiceListReviewNodesSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *reviewServiceClient) ReplayPolicies(ctx context.Context, req *v1.ReplayPoliciesRequest) (ReviewServiceReplayPoliciesClientStream, error) {
+	stream, err := c.client.CallServerStream(ctx, reviewServiceReplayPoliciesSpec(), req)
+	if err != nil {
+		return ReviewServiceReplayPoliciesClientStream{}, err
+	}
+	return ReviewServiceReplayPoliciesClientStream{stream: stream}, nil
+}
+
+func (c *reviewServiceClient) ReviewAccess(ctx context.Context, req *v1.ReviewAccessRequest) (ReviewServiceReviewAccessClientStream, error) {
+	stream, err := c.client.CallServerStream(ctx, reviewServiceReviewAccessSpec(), req)
+	if err != nil {
+		return ReviewServiceReviewAccessClientStream{}, err
+	}
+	return ReviewServiceReviewAccessClientStream{stream: stream}, nil
+}
+
+func (c *reviewServiceClient) ReviewExposure(ctx context.Context, req *v1.ReviewExposureRequest) (ReviewServiceReviewExposureClientStream, error) {
+	stream, err := c.client.CallServerStream(ctx, reviewServiceReviewExposureSpec(), req)
+	if err != nil {
+		return ReviewServiceReviewExposureClientStream{}, err
+	}
+	return ReviewServiceReviewExposureClientStream{stream: stream}, nil
+}
+
+type reviewServiceHandler struct{ svc ReviewServiceHandler }
+
+func (h reviewServiceHandler) listReviewNodes(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListReviewNodesRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListReviewNodes(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h reviewServiceHandler) replayPolicies(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ReplayPoliciesRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	return h.svc.ReplayPolicies(ctx, &req, ReviewServiceReplayPoliciesServerStream{stream: stream})
+}
+
+func (h reviewServiceHandler) reviewAccess(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ReviewAccessRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	return h.svc.ReviewAccess(ctx, &req, ReviewServiceReviewAccessServerStream{stream: stream})
+}
+
+func (h reviewServiceHandler) reviewExposure(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ReviewExposureRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	return h.svc.ReviewExposure(ctx, &req, ReviewServiceReviewExposureServerStream{stream: stream})
 }

@@ -7,59 +7,135 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// RiskServiceName is the fully-qualified name of the RiskService service.
 	RiskServiceName = "warder.v1.RiskService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// RiskServiceHaltTradingProcedure is the fully-qualified name of the RiskService's HaltTrading RPC.
+	// RiskServiceHaltTradingProcedure is the procedure name of the RiskService's HaltTrading RPC.
 	RiskServiceHaltTradingProcedure = "/warder.v1.RiskService/HaltTrading"
-	// RiskServiceCancelOpenOrdersProcedure is the fully-qualified name of the RiskService's
-	// CancelOpenOrders RPC.
+	// RiskServiceCancelOpenOrdersProcedure is the procedure name of the RiskService's CancelOpenOrders
+	// RPC.
 	RiskServiceCancelOpenOrdersProcedure = "/warder.v1.RiskService/CancelOpenOrders"
-	// RiskServiceResumeTradingProcedure is the fully-qualified name of the RiskService's ResumeTrading
-	// RPC.
+	// RiskServiceResumeTradingProcedure is the procedure name of the RiskService's ResumeTrading RPC.
 	RiskServiceResumeTradingProcedure = "/warder.v1.RiskService/ResumeTrading"
-	// RiskServiceListHaltsProcedure is the fully-qualified name of the RiskService's ListHalts RPC.
+	// RiskServiceListHaltsProcedure is the procedure name of the RiskService's ListHalts RPC.
 	RiskServiceListHaltsProcedure = "/warder.v1.RiskService/ListHalts"
-	// RiskServiceSetLimitProcedure is the fully-qualified name of the RiskService's SetLimit RPC.
+	// RiskServiceSetLimitProcedure is the procedure name of the RiskService's SetLimit RPC.
 	RiskServiceSetLimitProcedure = "/warder.v1.RiskService/SetLimit"
-	// RiskServiceListLimitsProcedure is the fully-qualified name of the RiskService's ListLimits RPC.
+	// RiskServiceListLimitsProcedure is the procedure name of the RiskService's ListLimits RPC.
 	RiskServiceListLimitsProcedure = "/warder.v1.RiskService/ListLimits"
-	// RiskServiceGetLimitProcedure is the fully-qualified name of the RiskService's GetLimit RPC.
+	// RiskServiceGetLimitProcedure is the procedure name of the RiskService's GetLimit RPC.
 	RiskServiceGetLimitProcedure = "/warder.v1.RiskService/GetLimit"
-	// RiskServiceDeleteLimitProcedure is the fully-qualified name of the RiskService's DeleteLimit RPC.
+	// RiskServiceDeleteLimitProcedure is the procedure name of the RiskService's DeleteLimit RPC.
 	RiskServiceDeleteLimitProcedure = "/warder.v1.RiskService/DeleteLimit"
-	// RiskServiceGetAccountProcedure is the fully-qualified name of the RiskService's GetAccount RPC.
+	// RiskServiceGetAccountProcedure is the procedure name of the RiskService's GetAccount RPC.
 	RiskServiceGetAccountProcedure = "/warder.v1.RiskService/GetAccount"
-	// RiskServiceAssignCoinsProcedure is the fully-qualified name of the RiskService's AssignCoins RPC.
+	// RiskServiceAssignCoinsProcedure is the procedure name of the RiskService's AssignCoins RPC.
 	RiskServiceAssignCoinsProcedure = "/warder.v1.RiskService/AssignCoins"
-	// RiskServiceAssignOrdersProcedure is the fully-qualified name of the RiskService's AssignOrders
-	// RPC.
+	// RiskServiceAssignOrdersProcedure is the procedure name of the RiskService's AssignOrders RPC.
 	RiskServiceAssignOrdersProcedure = "/warder.v1.RiskService/AssignOrders"
+)
+
+var (
+	riskServiceHaltTradingSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_risk_proto.Services().ByName("RiskService").Methods().ByName("HaltTrading"),
+			Procedure:        RiskServiceHaltTradingProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	riskServiceCancelOpenOrdersSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_risk_proto.Services().ByName("RiskService").Methods().ByName("CancelOpenOrders"),
+			Procedure:  RiskServiceCancelOpenOrdersProcedure,
+		}
+	})
+	riskServiceResumeTradingSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_risk_proto.Services().ByName("RiskService").Methods().ByName("ResumeTrading"),
+			Procedure:  RiskServiceResumeTradingProcedure,
+		}
+	})
+	riskServiceListHaltsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_risk_proto.Services().ByName("RiskService").Methods().ByName("ListHalts"),
+			Procedure:        RiskServiceListHaltsProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	riskServiceSetLimitSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_risk_proto.Services().ByName("RiskService").Methods().ByName("SetLimit"),
+			Procedure:  RiskServiceSetLimitProcedure,
+		}
+	})
+	riskServiceListLimitsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_risk_proto.Services().ByName("RiskService").Methods().ByName("ListLimits"),
+			Procedure:        RiskServiceListLimitsProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	riskServiceGetLimitSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_risk_proto.Services().ByName("RiskService").Methods().ByName("GetLimit"),
+			Procedure:        RiskServiceGetLimitProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	riskServiceDeleteLimitSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_risk_proto.Services().ByName("RiskService").Methods().ByName("DeleteLimit"),
+			Procedure:  RiskServiceDeleteLimitProcedure,
+		}
+	})
+	riskServiceGetAccountSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_risk_proto.Services().ByName("RiskService").Methods().ByName("GetAccount"),
+			Procedure:        RiskServiceGetAccountProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	riskServiceAssignCoinsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_risk_proto.Services().ByName("RiskService").Methods().ByName("AssignCoins"),
+			Procedure:        RiskServiceAssignCoinsProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	riskServiceAssignOrdersSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_risk_proto.Services().ByName("RiskService").Methods().ByName("AssignOrders"),
+			Procedure:        RiskServiceAssignOrdersProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
 )
 
 // RiskServiceClient is a client for the warder.v1.RiskService service.
@@ -93,205 +169,10 @@ type RiskServiceClient interface {
 	AssignOrders(context.Context, *v1.AssignOrdersRequest) (*v1.AssignOrdersResponse, error)
 }
 
-// NewRiskServiceClient constructs a client for the warder.v1.RiskService service. By default, it
-// uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and sends
-// uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC() or
-// connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewRiskServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) RiskServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	riskServiceMethods := v1.File_warder_v1_risk_proto.Services().ByName("RiskService").Methods()
-	return &riskServiceClient{
-		haltTrading: connect.NewClient[v1.HaltTradingRequest, v1.HaltTradingResponse](
-			httpClient,
-			baseURL+RiskServiceHaltTradingProcedure,
-			connect.WithSchema(riskServiceMethods.ByName("HaltTrading")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		cancelOpenOrders: connect.NewClient[v1.CancelOpenOrdersRequest, v1.CancelOpenOrdersResponse](
-			httpClient,
-			baseURL+RiskServiceCancelOpenOrdersProcedure,
-			connect.WithSchema(riskServiceMethods.ByName("CancelOpenOrders")),
-			connect.WithClientOptions(opts...),
-		),
-		resumeTrading: connect.NewClient[v1.ResumeTradingRequest, v1.ResumeTradingResponse](
-			httpClient,
-			baseURL+RiskServiceResumeTradingProcedure,
-			connect.WithSchema(riskServiceMethods.ByName("ResumeTrading")),
-			connect.WithClientOptions(opts...),
-		),
-		listHalts: connect.NewClient[v1.ListHaltsRequest, v1.ListHaltsResponse](
-			httpClient,
-			baseURL+RiskServiceListHaltsProcedure,
-			connect.WithSchema(riskServiceMethods.ByName("ListHalts")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		setLimit: connect.NewClient[v1.SetLimitRequest, v1.SetLimitResponse](
-			httpClient,
-			baseURL+RiskServiceSetLimitProcedure,
-			connect.WithSchema(riskServiceMethods.ByName("SetLimit")),
-			connect.WithClientOptions(opts...),
-		),
-		listLimits: connect.NewClient[v1.ListLimitsRequest, v1.ListLimitsResponse](
-			httpClient,
-			baseURL+RiskServiceListLimitsProcedure,
-			connect.WithSchema(riskServiceMethods.ByName("ListLimits")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		getLimit: connect.NewClient[v1.GetLimitRequest, v1.GetLimitResponse](
-			httpClient,
-			baseURL+RiskServiceGetLimitProcedure,
-			connect.WithSchema(riskServiceMethods.ByName("GetLimit")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		deleteLimit: connect.NewClient[v1.DeleteLimitRequest, v1.DeleteLimitResponse](
-			httpClient,
-			baseURL+RiskServiceDeleteLimitProcedure,
-			connect.WithSchema(riskServiceMethods.ByName("DeleteLimit")),
-			connect.WithClientOptions(opts...),
-		),
-		getAccount: connect.NewClient[v1.GetAccountRequest, v1.GetAccountResponse](
-			httpClient,
-			baseURL+RiskServiceGetAccountProcedure,
-			connect.WithSchema(riskServiceMethods.ByName("GetAccount")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		assignCoins: connect.NewClient[v1.AssignCoinsRequest, v1.AssignCoinsResponse](
-			httpClient,
-			baseURL+RiskServiceAssignCoinsProcedure,
-			connect.WithSchema(riskServiceMethods.ByName("AssignCoins")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		assignOrders: connect.NewClient[v1.AssignOrdersRequest, v1.AssignOrdersResponse](
-			httpClient,
-			baseURL+RiskServiceAssignOrdersProcedure,
-			connect.WithSchema(riskServiceMethods.ByName("AssignOrders")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// riskServiceClient implements RiskServiceClient.
-type riskServiceClient struct {
-	haltTrading      *connect.Client[v1.HaltTradingRequest, v1.HaltTradingResponse]
-	cancelOpenOrders *connect.Client[v1.CancelOpenOrdersRequest, v1.CancelOpenOrdersResponse]
-	resumeTrading    *connect.Client[v1.ResumeTradingRequest, v1.ResumeTradingResponse]
-	listHalts        *connect.Client[v1.ListHaltsRequest, v1.ListHaltsResponse]
-	setLimit         *connect.Client[v1.SetLimitRequest, v1.SetLimitResponse]
-	listLimits       *connect.Client[v1.ListLimitsRequest, v1.ListLimitsResponse]
-	getLimit         *connect.Client[v1.GetLimitRequest, v1.GetLimitResponse]
-	deleteLimit      *connect.Client[v1.DeleteLimitRequest, v1.DeleteLimitResponse]
-	getAccount       *connect.Client[v1.GetAccountRequest, v1.GetAccountResponse]
-	assignCoins      *connect.Client[v1.AssignCoinsRequest, v1.AssignCoinsResponse]
-	assignOrders     *connect.Client[v1.AssignOrdersRequest, v1.AssignOrdersResponse]
-}
-
-// HaltTrading calls warder.v1.RiskService.HaltTrading.
-func (c *riskServiceClient) HaltTrading(ctx context.Context, req *v1.HaltTradingRequest) (*v1.HaltTradingResponse, error) {
-	response, err := c.haltTrading.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// CancelOpenOrders calls warder.v1.RiskService.CancelOpenOrders.
-func (c *riskServiceClient) CancelOpenOrders(ctx context.Context, req *v1.CancelOpenOrdersRequest) (*v1.CancelOpenOrdersResponse, error) {
-	response, err := c.cancelOpenOrders.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ResumeTrading calls warder.v1.RiskService.ResumeTrading.
-func (c *riskServiceClient) ResumeTrading(ctx context.Context, req *v1.ResumeTradingRequest) (*v1.ResumeTradingResponse, error) {
-	response, err := c.resumeTrading.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ListHalts calls warder.v1.RiskService.ListHalts.
-func (c *riskServiceClient) ListHalts(ctx context.Context, req *v1.ListHaltsRequest) (*v1.ListHaltsResponse, error) {
-	response, err := c.listHalts.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// SetLimit calls warder.v1.RiskService.SetLimit.
-func (c *riskServiceClient) SetLimit(ctx context.Context, req *v1.SetLimitRequest) (*v1.SetLimitResponse, error) {
-	response, err := c.setLimit.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ListLimits calls warder.v1.RiskService.ListLimits.
-func (c *riskServiceClient) ListLimits(ctx context.Context, req *v1.ListLimitsRequest) (*v1.ListLimitsResponse, error) {
-	response, err := c.listLimits.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// GetLimit calls warder.v1.RiskService.GetLimit.
-func (c *riskServiceClient) GetLimit(ctx context.Context, req *v1.GetLimitRequest) (*v1.GetLimitResponse, error) {
-	response, err := c.getLimit.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// DeleteLimit calls warder.v1.RiskService.DeleteLimit.
-func (c *riskServiceClient) DeleteLimit(ctx context.Context, req *v1.DeleteLimitRequest) (*v1.DeleteLimitResponse, error) {
-	response, err := c.deleteLimit.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// GetAccount calls warder.v1.RiskService.GetAccount.
-func (c *riskServiceClient) GetAccount(ctx context.Context, req *v1.GetAccountRequest) (*v1.GetAccountResponse, error) {
-	response, err := c.getAccount.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// AssignCoins calls warder.v1.RiskService.AssignCoins.
-func (c *riskServiceClient) AssignCoins(ctx context.Context, req *v1.AssignCoinsRequest) (*v1.AssignCoinsResponse, error) {
-	response, err := c.assignCoins.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// AssignOrders calls warder.v1.RiskService.AssignOrders.
-func (c *riskServiceClient) AssignOrders(ctx context.Context, req *v1.AssignOrdersRequest) (*v1.AssignOrdersResponse, error) {
-	response, err := c.assignOrders.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewRiskServiceClient constructs a client for the warder.v1.RiskService service. Multiple service
+// clients may share a single connect.Client.
+func NewRiskServiceClient(client *connect.Client) RiskServiceClient {
+	return &riskServiceClient{client: client}
 }
 
 // RiskServiceHandler is an implementation of the warder.v1.RiskService service.
@@ -325,159 +206,293 @@ type RiskServiceHandler interface {
 	AssignOrders(context.Context, *v1.AssignOrdersRequest) (*v1.AssignOrdersResponse, error)
 }
 
-// NewRiskServiceHandler builds an HTTP handler from the service implementation. It returns the path
-// on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewRiskServiceHandler(svc RiskServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	riskServiceMethods := v1.File_warder_v1_risk_proto.Services().ByName("RiskService").Methods()
-	riskServiceHaltTradingHandler := connect.NewUnaryHandlerSimple(
-		RiskServiceHaltTradingProcedure,
-		svc.HaltTrading,
-		connect.WithSchema(riskServiceMethods.ByName("HaltTrading")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
+// RegisterRiskServiceHandler registers svc as the warder.v1.RiskService implementation on server.
+func RegisterRiskServiceHandler(server *connect.Server, svc RiskServiceHandler) {
+	adapter := riskServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: riskServiceHaltTradingSpec(), Handler: adapter.haltTrading},
+		connect.Method{Spec: riskServiceCancelOpenOrdersSpec(), Handler: adapter.cancelOpenOrders},
+		connect.Method{Spec: riskServiceResumeTradingSpec(), Handler: adapter.resumeTrading},
+		connect.Method{Spec: riskServiceListHaltsSpec(), Handler: adapter.listHalts},
+		connect.Method{Spec: riskServiceSetLimitSpec(), Handler: adapter.setLimit},
+		connect.Method{Spec: riskServiceListLimitsSpec(), Handler: adapter.listLimits},
+		connect.Method{Spec: riskServiceGetLimitSpec(), Handler: adapter.getLimit},
+		connect.Method{Spec: riskServiceDeleteLimitSpec(), Handler: adapter.deleteLimit},
+		connect.Method{Spec: riskServiceGetAccountSpec(), Handler: adapter.getAccount},
+		connect.Method{Spec: riskServiceAssignCoinsSpec(), Handler: adapter.assignCoins},
+		connect.Method{Spec: riskServiceAssignOrdersSpec(), Handler: adapter.assignOrders},
 	)
-	riskServiceCancelOpenOrdersHandler := connect.NewUnaryHandlerSimple(
-		RiskServiceCancelOpenOrdersProcedure,
-		svc.CancelOpenOrders,
-		connect.WithSchema(riskServiceMethods.ByName("CancelOpenOrders")),
-		connect.WithHandlerOptions(opts...),
-	)
-	riskServiceResumeTradingHandler := connect.NewUnaryHandlerSimple(
-		RiskServiceResumeTradingProcedure,
-		svc.ResumeTrading,
-		connect.WithSchema(riskServiceMethods.ByName("ResumeTrading")),
-		connect.WithHandlerOptions(opts...),
-	)
-	riskServiceListHaltsHandler := connect.NewUnaryHandlerSimple(
-		RiskServiceListHaltsProcedure,
-		svc.ListHalts,
-		connect.WithSchema(riskServiceMethods.ByName("ListHalts")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	riskServiceSetLimitHandler := connect.NewUnaryHandlerSimple(
-		RiskServiceSetLimitProcedure,
-		svc.SetLimit,
-		connect.WithSchema(riskServiceMethods.ByName("SetLimit")),
-		connect.WithHandlerOptions(opts...),
-	)
-	riskServiceListLimitsHandler := connect.NewUnaryHandlerSimple(
-		RiskServiceListLimitsProcedure,
-		svc.ListLimits,
-		connect.WithSchema(riskServiceMethods.ByName("ListLimits")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	riskServiceGetLimitHandler := connect.NewUnaryHandlerSimple(
-		RiskServiceGetLimitProcedure,
-		svc.GetLimit,
-		connect.WithSchema(riskServiceMethods.ByName("GetLimit")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	riskServiceDeleteLimitHandler := connect.NewUnaryHandlerSimple(
-		RiskServiceDeleteLimitProcedure,
-		svc.DeleteLimit,
-		connect.WithSchema(riskServiceMethods.ByName("DeleteLimit")),
-		connect.WithHandlerOptions(opts...),
-	)
-	riskServiceGetAccountHandler := connect.NewUnaryHandlerSimple(
-		RiskServiceGetAccountProcedure,
-		svc.GetAccount,
-		connect.WithSchema(riskServiceMethods.ByName("GetAccount")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	riskServiceAssignCoinsHandler := connect.NewUnaryHandlerSimple(
-		RiskServiceAssignCoinsProcedure,
-		svc.AssignCoins,
-		connect.WithSchema(riskServiceMethods.ByName("AssignCoins")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	riskServiceAssignOrdersHandler := connect.NewUnaryHandlerSimple(
-		RiskServiceAssignOrdersProcedure,
-		svc.AssignOrders,
-		connect.WithSchema(riskServiceMethods.ByName("AssignOrders")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.RiskService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case RiskServiceHaltTradingProcedure:
-			riskServiceHaltTradingHandler.ServeHTTP(w, r)
-		case RiskServiceCancelOpenOrdersProcedure:
-			riskServiceCancelOpenOrdersHandler.ServeHTTP(w, r)
-		case RiskServiceResumeTradingProcedure:
-			riskServiceResumeTradingHandler.ServeHTTP(w, r)
-		case RiskServiceListHaltsProcedure:
-			riskServiceListHaltsHandler.ServeHTTP(w, r)
-		case RiskServiceSetLimitProcedure:
-			riskServiceSetLimitHandler.ServeHTTP(w, r)
-		case RiskServiceListLimitsProcedure:
-			riskServiceListLimitsHandler.ServeHTTP(w, r)
-		case RiskServiceGetLimitProcedure:
-			riskServiceGetLimitHandler.ServeHTTP(w, r)
-		case RiskServiceDeleteLimitProcedure:
-			riskServiceDeleteLimitHandler.ServeHTTP(w, r)
-		case RiskServiceGetAccountProcedure:
-			riskServiceGetAccountHandler.ServeHTTP(w, r)
-		case RiskServiceAssignCoinsProcedure:
-			riskServiceAssignCoinsHandler.ServeHTTP(w, r)
-		case RiskServiceAssignOrdersProcedure:
-			riskServiceAssignOrdersHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedRiskServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedRiskServiceHandler struct{}
 
 func (UnimplementedRiskServiceHandler) HaltTrading(context.Context, *v1.HaltTradingRequest) (*v1.HaltTradingResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.RiskService.HaltTrading is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.RiskService.HaltTrading is not implemented")
 }
 
 func (UnimplementedRiskServiceHandler) CancelOpenOrders(context.Context, *v1.CancelOpenOrdersRequest) (*v1.CancelOpenOrdersResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.RiskService.CancelOpenOrders is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.RiskService.CancelOpenOrders is not implemented")
 }
 
 func (UnimplementedRiskServiceHandler) ResumeTrading(context.Context, *v1.ResumeTradingRequest) (*v1.ResumeTradingResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.RiskService.ResumeTrading is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.RiskService.ResumeTrading is not implemented")
 }
 
 func (UnimplementedRiskServiceHandler) ListHalts(context.Context, *v1.ListHaltsRequest) (*v1.ListHaltsResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.RiskService.ListHalts is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.RiskService.ListHalts is not implemented")
 }
 
 func (UnimplementedRiskServiceHandler) SetLimit(context.Context, *v1.SetLimitRequest) (*v1.SetLimitResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.RiskService.SetLimit is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.RiskService.SetLimit is not implemented")
 }
 
 func (UnimplementedRiskServiceHandler) ListLimits(context.Context, *v1.ListLimitsRequest) (*v1.ListLimitsResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.RiskService.ListLimits is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.RiskService.ListLimits is not implemented")
 }
 
 func (UnimplementedRiskServiceHandler) GetLimit(context.Context, *v1.GetLimitRequest) (*v1.GetLimitResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.RiskService.GetLimit is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.RiskService.GetLimit is not implemented")
 }
 
 func (UnimplementedRiskServiceHandler) DeleteLimit(context.Context, *v1.DeleteLimitRequest) (*v1.DeleteLimitResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.RiskService.DeleteLimit is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.RiskService.DeleteLimit is not implemented")
 }
 
 func (UnimplementedRiskServiceHandler) GetAccount(context.Context, *v1.GetAccountRequest) (*v1.GetAccountResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.RiskService.GetAccount is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.RiskService.GetAccount is not implemented")
 }
 
 func (UnimplementedRiskServiceHandler) AssignCoins(context.Context, *v1.AssignCoinsRequest) (*v1.AssignCoinsResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.RiskService.AssignCoins is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.RiskService.AssignCoins is not implemented")
 }
 
 func (UnimplementedRiskServiceHandler) AssignOrders(context.Context, *v1.AssignOrdersRequest) (*v1.AssignOrdersResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.RiskService.AssignOrders is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.RiskService.AssignOrders is not implemented")
+}
+
+type riskServiceClient struct {
+	client *connect.Client
+}
+
+func (c *riskServiceClient) HaltTrading(ctx context.Context, req *v1.HaltTradingRequest) (*v1.HaltTradingResponse, error) {
+	var res v1.HaltTradingResponse
+	if err := c.client.CallUnary(ctx, riskServiceHaltTradingSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *riskServiceClient) CancelOpenOrders(ctx context.Context, req *v1.CancelOpenOrdersRequest) (*v1.CancelOpenOrdersResponse, error) {
+	var res v1.CancelOpenOrdersResponse
+	if err := c.client.CallUnary(ctx, riskServiceCancelOpenOrdersSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *riskServiceClient) ResumeTrading(ctx context.Context, req *v1.ResumeTradingRequest) (*v1.ResumeTradingResponse, error) {
+	var res v1.ResumeTradingResponse
+	if err := c.client.CallUnary(ctx, riskServiceResumeTradingSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *riskServiceClient) ListHalts(ctx context.Context, req *v1.ListHaltsRequest) (*v1.ListHaltsResponse, error) {
+	var res v1.ListHaltsResponse
+	if err := c.client.CallUnary(ctx, riskServiceListHaltsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *riskServiceClient) SetLimit(ctx context.Context, req *v1.SetLimitRequest) (*v1.SetLimitResponse, error) {
+	var res v1.SetLimitResponse
+	if err := c.client.CallUnary(ctx, riskServiceSetLimitSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *riskServiceClient) ListLimits(ctx context.Context, req *v1.ListLimitsRequest) (*v1.ListLimitsResponse, error) {
+	var res v1.ListLimitsResponse
+	if err := c.client.CallUnary(ctx, riskServiceListLimitsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *riskServiceClient) GetLimit(ctx context.Context, req *v1.GetLimitRequest) (*v1.GetLimitResponse, error) {
+	var res v1.GetLimitResponse
+	if err := c.client.CallUnary(ctx, riskServiceGetLimitSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *riskServiceClient) DeleteLimit(ctx context.Context, req *v1.DeleteLimitRequest) (*v1.DeleteLimitResponse, error) {
+	var res v1.DeleteLimitResponse
+	if err := c.client.CallUnary(ctx, riskServiceDeleteLimitSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *riskServiceClient) GetAccount(ctx context.Context, req *v1.GetAccountRequest) (*v1.GetAccountResponse, error) {
+	var res v1.GetAccountResponse
+	if err := c.client.CallUnary(ctx, riskServiceGetAccountSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *riskServiceClient) AssignCoins(ctx context.Context, req *v1.AssignCoinsRequest) (*v1.AssignCoinsResponse, error) {
+	var res v1.AssignCoinsResponse
+	if err := c.client.CallUnary(ctx, riskServiceAssignCoinsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *riskServiceClient) AssignOrders(ctx context.Context, req *v1.AssignOrdersRequest) (*v1.AssignOrdersResponse, error) {
+	var res v1.AssignOrdersResponse
+	if err := c.client.CallUnary(ctx, riskServiceAssignOrdersSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type riskServiceHandler struct{ svc RiskServiceHandler }
+
+func (h riskServiceHandler) haltTrading(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.HaltTradingRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.HaltTrading(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h riskServiceHandler) cancelOpenOrders(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CancelOpenOrdersRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.CancelOpenOrders(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h riskServiceHandler) resumeTrading(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ResumeTradingRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ResumeTrading(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h riskServiceHandler) listHalts(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListHaltsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListHalts(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h riskServiceHandler) setLimit(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.SetLimitRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.SetLimit(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h riskServiceHandler) listLimits(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListLimitsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListLimits(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h riskServiceHandler) getLimit(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetLimitRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetLimit(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h riskServiceHandler) deleteLimit(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.DeleteLimitRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.DeleteLimit(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h riskServiceHandler) getAccount(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetAccountRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetAccount(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h riskServiceHandler) assignCoins(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.AssignCoinsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.AssignCoins(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h riskServiceHandler) assignOrders(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.AssignOrdersRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.AssignOrders(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

@@ -7,46 +7,72 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// RotationServiceName is the fully-qualified name of the RotationService service.
 	RotationServiceName = "warder.v1.RotationService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// RotationServiceGetRotationStatusProcedure is the fully-qualified name of the RotationService's
+	// RotationServiceGetRotationStatusProcedure is the procedure name of the RotationService's
 	// GetRotationStatus RPC.
 	RotationServiceGetRotationStatusProcedure = "/warder.v1.RotationService/GetRotationStatus"
-	// RotationServiceCheckCredentialProcedure is the fully-qualified name of the RotationService's
+	// RotationServiceCheckCredentialProcedure is the procedure name of the RotationService's
 	// CheckCredential RPC.
 	RotationServiceCheckCredentialProcedure = "/warder.v1.RotationService/CheckCredential"
-	// RotationServiceSetKeyScheduleProcedure is the fully-qualified name of the RotationService's
+	// RotationServiceSetKeyScheduleProcedure is the procedure name of the RotationService's
 	// SetKeySchedule RPC.
 	RotationServiceSetKeyScheduleProcedure = "/warder.v1.RotationService/SetKeySchedule"
-	// RotationServiceSetDatabaseScheduleProcedure is the fully-qualified name of the RotationService's
+	// RotationServiceSetDatabaseScheduleProcedure is the procedure name of the RotationService's
 	// SetDatabaseSchedule RPC.
 	RotationServiceSetDatabaseScheduleProcedure = "/warder.v1.RotationService/SetDatabaseSchedule"
+)
+
+var (
+	rotationServiceGetRotationStatusSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_rotation_proto.Services().ByName("RotationService").Methods().ByName("GetRotationStatus"),
+			Procedure:        RotationServiceGetRotationStatusProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	rotationServiceCheckCredentialSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_rotation_proto.Services().ByName("RotationService").Methods().ByName("CheckCredential"),
+			Procedure:        RotationServiceCheckCredentialProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	rotationServiceSetKeyScheduleSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_rotation_proto.Services().ByName("RotationService").Methods().ByName("SetKeySchedule"),
+			Procedure:        RotationServiceSetKeyScheduleProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	rotationServiceSetDatabaseScheduleSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_rotation_proto.Services().ByName("RotationService").Methods().ByName("SetDatabaseSchedule"),
+			Procedure:        RotationServiceSetDatabaseScheduleProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
 )
 
 // RotationServiceClient is a client for the warder.v1.RotationService service.
@@ -62,90 +88,10 @@ type RotationServiceClient interface {
 	SetDatabaseSchedule(context.Context, *v1.SetDatabaseScheduleRequest) (*v1.SetDatabaseScheduleResponse, error)
 }
 
-// NewRotationServiceClient constructs a client for the warder.v1.RotationService service. By
-// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
-// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
-// connect.WithGRPC() or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewRotationServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) RotationServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	rotationServiceMethods := v1.File_warder_v1_rotation_proto.Services().ByName("RotationService").Methods()
-	return &rotationServiceClient{
-		getRotationStatus: connect.NewClient[v1.GetRotationStatusRequest, v1.GetRotationStatusResponse](
-			httpClient,
-			baseURL+RotationServiceGetRotationStatusProcedure,
-			connect.WithSchema(rotationServiceMethods.ByName("GetRotationStatus")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		checkCredential: connect.NewClient[v1.CheckCredentialRequest, v1.CheckCredentialResponse](
-			httpClient,
-			baseURL+RotationServiceCheckCredentialProcedure,
-			connect.WithSchema(rotationServiceMethods.ByName("CheckCredential")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		setKeySchedule: connect.NewClient[v1.SetKeyScheduleRequest, v1.SetKeyScheduleResponse](
-			httpClient,
-			baseURL+RotationServiceSetKeyScheduleProcedure,
-			connect.WithSchema(rotationServiceMethods.ByName("SetKeySchedule")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		setDatabaseSchedule: connect.NewClient[v1.SetDatabaseScheduleRequest, v1.SetDatabaseScheduleResponse](
-			httpClient,
-			baseURL+RotationServiceSetDatabaseScheduleProcedure,
-			connect.WithSchema(rotationServiceMethods.ByName("SetDatabaseSchedule")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// rotationServiceClient implements RotationServiceClient.
-type rotationServiceClient struct {
-	getRotationStatus   *connect.Client[v1.GetRotationStatusRequest, v1.GetRotationStatusResponse]
-	checkCredential     *connect.Client[v1.CheckCredentialRequest, v1.CheckCredentialResponse]
-	setKeySchedule      *connect.Client[v1.SetKeyScheduleRequest, v1.SetKeyScheduleResponse]
-	setDatabaseSchedule *connect.Client[v1.SetDatabaseScheduleRequest, v1.SetDatabaseScheduleResponse]
-}
-
-// GetRotationStatus calls warder.v1.RotationService.GetRotationStatus.
-func (c *rotationServiceClient) GetRotationStatus(ctx context.Context, req *v1.GetRotationStatusRequest) (*v1.GetRotationStatusResponse, error) {
-	response, err := c.getRotationStatus.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// CheckCredential calls warder.v1.RotationService.CheckCredential.
-func (c *rotationServiceClient) CheckCredential(ctx context.Context, req *v1.CheckCredentialRequest) (*v1.CheckCredentialResponse, error) {
-	response, err := c.checkCredential.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// SetKeySchedule calls warder.v1.RotationService.SetKeySchedule.
-func (c *rotationServiceClient) SetKeySchedule(ctx context.Context, req *v1.SetKeyScheduleRequest) (*v1.SetKeyScheduleResponse, error) {
-	response, err := c.setKeySchedule.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// SetDatabaseSchedule calls warder.v1.RotationService.SetDatabaseSchedule.
-func (c *rotationServiceClient) SetDatabaseSchedule(ctx context.Context, req *v1.SetDatabaseScheduleRequest) (*v1.SetDatabaseScheduleResponse, error) {
-	response, err := c.setDatabaseSchedule.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewRotationServiceClient constructs a client for the warder.v1.RotationService service. Multiple
+// service clients may share a single connect.Client.
+func NewRotationServiceClient(client *connect.Client) RotationServiceClient {
+	return &rotationServiceClient{client: client}
 }
 
 // RotationServiceHandler is an implementation of the warder.v1.RotationService service.
@@ -161,72 +107,119 @@ type RotationServiceHandler interface {
 	SetDatabaseSchedule(context.Context, *v1.SetDatabaseScheduleRequest) (*v1.SetDatabaseScheduleResponse, error)
 }
 
-// NewRotationServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewRotationServiceHandler(svc RotationServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	rotationServiceMethods := v1.File_warder_v1_rotation_proto.Services().ByName("RotationService").Methods()
-	rotationServiceGetRotationStatusHandler := connect.NewUnaryHandlerSimple(
-		RotationServiceGetRotationStatusProcedure,
-		svc.GetRotationStatus,
-		connect.WithSchema(rotationServiceMethods.ByName("GetRotationStatus")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
+// RegisterRotationServiceHandler registers svc as the warder.v1.RotationService implementation on
+// server.
+func RegisterRotationServiceHandler(server *connect.Server, svc RotationServiceHandler) {
+	adapter := rotationServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: rotationServiceGetRotationStatusSpec(), Handler: adapter.getRotationStatus},
+		connect.Method{Spec: rotationServiceCheckCredentialSpec(), Handler: adapter.checkCredential},
+		connect.Method{Spec: rotationServiceSetKeyScheduleSpec(), Handler: adapter.setKeySchedule},
+		connect.Method{Spec: rotationServiceSetDatabaseScheduleSpec(), Handler: adapter.setDatabaseSchedule},
 	)
-	rotationServiceCheckCredentialHandler := connect.NewUnaryHandlerSimple(
-		RotationServiceCheckCredentialProcedure,
-		svc.CheckCredential,
-		connect.WithSchema(rotationServiceMethods.ByName("CheckCredential")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	rotationServiceSetKeyScheduleHandler := connect.NewUnaryHandlerSimple(
-		RotationServiceSetKeyScheduleProcedure,
-		svc.SetKeySchedule,
-		connect.WithSchema(rotationServiceMethods.ByName("SetKeySchedule")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	rotationServiceSetDatabaseScheduleHandler := connect.NewUnaryHandlerSimple(
-		RotationServiceSetDatabaseScheduleProcedure,
-		svc.SetDatabaseSchedule,
-		connect.WithSchema(rotationServiceMethods.ByName("SetDatabaseSchedule")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.RotationService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case RotationServiceGetRotationStatusProcedure:
-			rotationServiceGetRotationStatusHandler.ServeHTTP(w, r)
-		case RotationServiceCheckCredentialProcedure:
-			rotationServiceCheckCredentialHandler.ServeHTTP(w, r)
-		case RotationServiceSetKeyScheduleProcedure:
-			rotationServiceSetKeyScheduleHandler.ServeHTTP(w, r)
-		case RotationServiceSetDatabaseScheduleProcedure:
-			rotationServiceSetDatabaseScheduleHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedRotationServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedRotationServiceHandler struct{}
 
 func (UnimplementedRotationServiceHandler) GetRotationStatus(context.Context, *v1.GetRotationStatusRequest) (*v1.GetRotationStatusResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.RotationService.GetRotationStatus is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.RotationService.GetRotationStatus is not implemented")
 }
 
 func (UnimplementedRotationServiceHandler) CheckCredential(context.Context, *v1.CheckCredentialRequest) (*v1.CheckCredentialResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.RotationService.CheckCredential is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.RotationService.CheckCredential is not implemented")
 }
 
 func (UnimplementedRotationServiceHandler) SetKeySchedule(context.Context, *v1.SetKeyScheduleRequest) (*v1.SetKeyScheduleResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.RotationService.SetKeySchedule is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.RotationService.SetKeySchedule is not implemented")
 }
 
 func (UnimplementedRotationServiceHandler) SetDatabaseSchedule(context.Context, *v1.SetDatabaseScheduleRequest) (*v1.SetDatabaseScheduleResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.RotationService.SetDatabaseSchedule is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.RotationService.SetDatabaseSchedule is not implemented")
+}
+
+type rotationServiceClient struct {
+	client *connect.Client
+}
+
+func (c *rotationServiceClient) GetRotationStatus(ctx context.Context, req *v1.GetRotationStatusRequest) (*v1.GetRotationStatusResponse, error) {
+	var res v1.GetRotationStatusResponse
+	if err := c.client.CallUnary(ctx, rotationServiceGetRotationStatusSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *rotationServiceClient) CheckCredential(ctx context.Context, req *v1.CheckCredentialRequest) (*v1.CheckCredentialResponse, error) {
+	var res v1.CheckCredentialResponse
+	if err := c.client.CallUnary(ctx, rotationServiceCheckCredentialSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *rotationServiceClient) SetKeySchedule(ctx context.Context, req *v1.SetKeyScheduleRequest) (*v1.SetKeyScheduleResponse, error) {
+	var res v1.SetKeyScheduleResponse
+	if err := c.client.CallUnary(ctx, rotationServiceSetKeyScheduleSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *rotationServiceClient) SetDatabaseSchedule(ctx context.Context, req *v1.SetDatabaseScheduleRequest) (*v1.SetDatabaseScheduleResponse, error) {
+	var res v1.SetDatabaseScheduleResponse
+	if err := c.client.CallUnary(ctx, rotationServiceSetDatabaseScheduleSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type rotationServiceHandler struct{ svc RotationServiceHandler }
+
+func (h rotationServiceHandler) getRotationStatus(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetRotationStatusRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetRotationStatus(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h rotationServiceHandler) checkCredential(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CheckCredentialRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.CheckCredential(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h rotationServiceHandler) setKeySchedule(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.SetKeyScheduleRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.SetKeySchedule(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h rotationServiceHandler) setDatabaseSchedule(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.SetDatabaseScheduleRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.SetDatabaseSchedule(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

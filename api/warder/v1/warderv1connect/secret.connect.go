@@ -7,55 +7,101 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// SecretServiceName is the fully-qualified name of the SecretService service.
 	SecretServiceName = "warder.v1.SecretService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// SecretServiceListSecretsProcedure is the fully-qualified name of the SecretService's ListSecrets
-	// RPC.
+	// SecretServiceListSecretsProcedure is the procedure name of the SecretService's ListSecrets RPC.
 	SecretServiceListSecretsProcedure = "/warder.v1.SecretService/ListSecrets"
-	// SecretServiceGetSecretHistoryProcedure is the fully-qualified name of the SecretService's
+	// SecretServiceGetSecretHistoryProcedure is the procedure name of the SecretService's
 	// GetSecretHistory RPC.
 	SecretServiceGetSecretHistoryProcedure = "/warder.v1.SecretService/GetSecretHistory"
-	// SecretServiceListSecretReadersProcedure is the fully-qualified name of the SecretService's
+	// SecretServiceListSecretReadersProcedure is the procedure name of the SecretService's
 	// ListSecretReaders RPC.
 	SecretServiceListSecretReadersProcedure = "/warder.v1.SecretService/ListSecretReaders"
-	// SecretServiceAnnotateSecretProcedure is the fully-qualified name of the SecretService's
-	// AnnotateSecret RPC.
+	// SecretServiceAnnotateSecretProcedure is the procedure name of the SecretService's AnnotateSecret
+	// RPC.
 	SecretServiceAnnotateSecretProcedure = "/warder.v1.SecretService/AnnotateSecret"
-	// SecretServiceRestoreSecretProcedure is the fully-qualified name of the SecretService's
-	// RestoreSecret RPC.
+	// SecretServiceRestoreSecretProcedure is the procedure name of the SecretService's RestoreSecret
+	// RPC.
 	SecretServiceRestoreSecretProcedure = "/warder.v1.SecretService/RestoreSecret"
-	// SecretServiceGetRecoveryWindowProcedure is the fully-qualified name of the SecretService's
+	// SecretServiceGetRecoveryWindowProcedure is the procedure name of the SecretService's
 	// GetRecoveryWindow RPC.
 	SecretServiceGetRecoveryWindowProcedure = "/warder.v1.SecretService/GetRecoveryWindow"
-	// SecretServiceSetRecoveryWindowProcedure is the fully-qualified name of the SecretService's
+	// SecretServiceSetRecoveryWindowProcedure is the procedure name of the SecretService's
 	// SetRecoveryWindow RPC.
 	SecretServiceSetRecoveryWindowProcedure = "/warder.v1.SecretService/SetRecoveryWindow"
+)
+
+var (
+	secretServiceListSecretsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_secret_proto.Services().ByName("SecretService").Methods().ByName("ListSecrets"),
+			Procedure:        SecretServiceListSecretsProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	secretServiceGetSecretHistorySpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_secret_proto.Services().ByName("SecretService").Methods().ByName("GetSecretHistory"),
+			Procedure:        SecretServiceGetSecretHistoryProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	secretServiceListSecretReadersSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_secret_proto.Services().ByName("SecretService").Methods().ByName("ListSecretReaders"),
+			Procedure:        SecretServiceListSecretReadersProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	secretServiceAnnotateSecretSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_secret_proto.Services().ByName("SecretService").Methods().ByName("AnnotateSecret"),
+			Procedure:  SecretServiceAnnotateSecretProcedure,
+		}
+	})
+	secretServiceRestoreSecretSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_secret_proto.Services().ByName("SecretService").Methods().ByName("RestoreSecret"),
+			Procedure:  SecretServiceRestoreSecretProcedure,
+		}
+	})
+	secretServiceGetRecoveryWindowSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_secret_proto.Services().ByName("SecretService").Methods().ByName("GetRecoveryWindow"),
+			Procedure:        SecretServiceGetRecoveryWindowProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	secretServiceSetRecoveryWindowSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_secret_proto.Services().ByName("SecretService").Methods().ByName("SetRecoveryWindow"),
+			Procedure:  SecretServiceSetRecoveryWindowProcedure,
+		}
+	})
 )
 
 // SecretServiceClient is a client for the warder.v1.SecretService service.
@@ -78,138 +124,10 @@ type SecretServiceClient interface {
 	SetRecoveryWindow(context.Context, *v1.SetRecoveryWindowRequest) (*v1.SetRecoveryWindowResponse, error)
 }
 
-// NewSecretServiceClient constructs a client for the warder.v1.SecretService service. By default,
-// it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and
-// sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC()
-// or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewSecretServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) SecretServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	secretServiceMethods := v1.File_warder_v1_secret_proto.Services().ByName("SecretService").Methods()
-	return &secretServiceClient{
-		listSecrets: connect.NewClient[v1.ListSecretsRequest, v1.ListSecretsResponse](
-			httpClient,
-			baseURL+SecretServiceListSecretsProcedure,
-			connect.WithSchema(secretServiceMethods.ByName("ListSecrets")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		getSecretHistory: connect.NewClient[v1.GetSecretHistoryRequest, v1.GetSecretHistoryResponse](
-			httpClient,
-			baseURL+SecretServiceGetSecretHistoryProcedure,
-			connect.WithSchema(secretServiceMethods.ByName("GetSecretHistory")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		listSecretReaders: connect.NewClient[v1.ListSecretReadersRequest, v1.ListSecretReadersResponse](
-			httpClient,
-			baseURL+SecretServiceListSecretReadersProcedure,
-			connect.WithSchema(secretServiceMethods.ByName("ListSecretReaders")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		annotateSecret: connect.NewClient[v1.AnnotateSecretRequest, v1.AnnotateSecretResponse](
-			httpClient,
-			baseURL+SecretServiceAnnotateSecretProcedure,
-			connect.WithSchema(secretServiceMethods.ByName("AnnotateSecret")),
-			connect.WithClientOptions(opts...),
-		),
-		restoreSecret: connect.NewClient[v1.RestoreSecretRequest, v1.RestoreSecretResponse](
-			httpClient,
-			baseURL+SecretServiceRestoreSecretProcedure,
-			connect.WithSchema(secretServiceMethods.ByName("RestoreSecret")),
-			connect.WithClientOptions(opts...),
-		),
-		getRecoveryWindow: connect.NewClient[v1.GetRecoveryWindowRequest, v1.GetRecoveryWindowResponse](
-			httpClient,
-			baseURL+SecretServiceGetRecoveryWindowProcedure,
-			connect.WithSchema(secretServiceMethods.ByName("GetRecoveryWindow")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		setRecoveryWindow: connect.NewClient[v1.SetRecoveryWindowRequest, v1.SetRecoveryWindowResponse](
-			httpClient,
-			baseURL+SecretServiceSetRecoveryWindowProcedure,
-			connect.WithSchema(secretServiceMethods.ByName("SetRecoveryWindow")),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// secretServiceClient implements SecretServiceClient.
-type secretServiceClient struct {
-	listSecrets       *connect.Client[v1.ListSecretsRequest, v1.ListSecretsResponse]
-	getSecretHistory  *connect.Client[v1.GetSecretHistoryRequest, v1.GetSecretHistoryResponse]
-	listSecretReaders *connect.Client[v1.ListSecretReadersRequest, v1.ListSecretReadersResponse]
-	annotateSecret    *connect.Client[v1.AnnotateSecretRequest, v1.AnnotateSecretResponse]
-	restoreSecret     *connect.Client[v1.RestoreSecretRequest, v1.RestoreSecretResponse]
-	getRecoveryWindow *connect.Client[v1.GetRecoveryWindowRequest, v1.GetRecoveryWindowResponse]
-	setRecoveryWindow *connect.Client[v1.SetRecoveryWindowRequest, v1.SetRecoveryWindowResponse]
-}
-
-// ListSecrets calls warder.v1.SecretService.ListSecrets.
-func (c *secretServiceClient) ListSecrets(ctx context.Context, req *v1.ListSecretsRequest) (*v1.ListSecretsResponse, error) {
-	response, err := c.listSecrets.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// GetSecretHistory calls warder.v1.SecretService.GetSecretHistory.
-func (c *secretServiceClient) GetSecretHistory(ctx context.Context, req *v1.GetSecretHistoryRequest) (*v1.GetSecretHistoryResponse, error) {
-	response, err := c.getSecretHistory.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ListSecretReaders calls warder.v1.SecretService.ListSecretReaders.
-func (c *secretServiceClient) ListSecretReaders(ctx context.Context, req *v1.ListSecretReadersRequest) (*v1.ListSecretReadersResponse, error) {
-	response, err := c.listSecretReaders.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// AnnotateSecret calls warder.v1.SecretService.AnnotateSecret.
-func (c *secretServiceClient) AnnotateSecret(ctx context.Context, req *v1.AnnotateSecretRequest) (*v1.AnnotateSecretResponse, error) {
-	response, err := c.annotateSecret.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// RestoreSecret calls warder.v1.SecretService.RestoreSecret.
-func (c *secretServiceClient) RestoreSecret(ctx context.Context, req *v1.RestoreSecretRequest) (*v1.RestoreSecretResponse, error) {
-	response, err := c.restoreSecret.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// GetRecoveryWindow calls warder.v1.SecretService.GetRecoveryWindow.
-func (c *secretServiceClient) GetRecoveryWindow(ctx context.Context, req *v1.GetRecoveryWindowRequest) (*v1.GetRecoveryWindowResponse, error) {
-	response, err := c.getRecoveryWindow.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// SetRecoveryWindow calls warder.v1.SecretService.SetRecoveryWindow.
-func (c *secretServiceClient) SetRecoveryWindow(ctx context.Context, req *v1.SetRecoveryWindowRequest) (*v1.SetRecoveryWindowResponse, error) {
-	response, err := c.setRecoveryWindow.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewSecretServiceClient constructs a client for the warder.v1.SecretService service. Multiple
+// service clients may share a single connect.Client.
+func NewSecretServiceClient(client *connect.Client) SecretServiceClient {
+	return &secretServiceClient{client: client}
 }
 
 // SecretServiceHandler is an implementation of the warder.v1.SecretService service.
@@ -232,108 +150,194 @@ type SecretServiceHandler interface {
 	SetRecoveryWindow(context.Context, *v1.SetRecoveryWindowRequest) (*v1.SetRecoveryWindowResponse, error)
 }
 
-// NewSecretServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewSecretServiceHandler(svc SecretServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	secretServiceMethods := v1.File_warder_v1_secret_proto.Services().ByName("SecretService").Methods()
-	secretServiceListSecretsHandler := connect.NewUnaryHandlerSimple(
-		SecretServiceListSecretsProcedure,
-		svc.ListSecrets,
-		connect.WithSchema(secretServiceMethods.ByName("ListSecrets")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
+// RegisterSecretServiceHandler registers svc as the warder.v1.SecretService implementation on
+// server.
+func RegisterSecretServiceHandler(server *connect.Server, svc SecretServiceHandler) {
+	adapter := secretServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: secretServiceListSecretsSpec(), Handler: adapter.listSecrets},
+		connect.Method{Spec: secretServiceGetSecretHistorySpec(), Handler: adapter.getSecretHistory},
+		connect.Method{Spec: secretServiceListSecretReadersSpec(), Handler: adapter.listSecretReaders},
+		connect.Method{Spec: secretServiceAnnotateSecretSpec(), Handler: adapter.annotateSecret},
+		connect.Method{Spec: secretServiceRestoreSecretSpec(), Handler: adapter.restoreSecret},
+		connect.Method{Spec: secretServiceGetRecoveryWindowSpec(), Handler: adapter.getRecoveryWindow},
+		connect.Method{Spec: secretServiceSetRecoveryWindowSpec(), Handler: adapter.setRecoveryWindow},
 	)
-	secretServiceGetSecretHistoryHandler := connect.NewUnaryHandlerSimple(
-		SecretServiceGetSecretHistoryProcedure,
-		svc.GetSecretHistory,
-		connect.WithSchema(secretServiceMethods.ByName("GetSecretHistory")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	secretServiceListSecretReadersHandler := connect.NewUnaryHandlerSimple(
-		SecretServiceListSecretReadersProcedure,
-		svc.ListSecretReaders,
-		connect.WithSchema(secretServiceMethods.ByName("ListSecretReaders")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	secretServiceAnnotateSecretHandler := connect.NewUnaryHandlerSimple(
-		SecretServiceAnnotateSecretProcedure,
-		svc.AnnotateSecret,
-		connect.WithSchema(secretServiceMethods.ByName("AnnotateSecret")),
-		connect.WithHandlerOptions(opts...),
-	)
-	secretServiceRestoreSecretHandler := connect.NewUnaryHandlerSimple(
-		SecretServiceRestoreSecretProcedure,
-		svc.RestoreSecret,
-		connect.WithSchema(secretServiceMethods.ByName("RestoreSecret")),
-		connect.WithHandlerOptions(opts...),
-	)
-	secretServiceGetRecoveryWindowHandler := connect.NewUnaryHandlerSimple(
-		SecretServiceGetRecoveryWindowProcedure,
-		svc.GetRecoveryWindow,
-		connect.WithSchema(secretServiceMethods.ByName("GetRecoveryWindow")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	secretServiceSetRecoveryWindowHandler := connect.NewUnaryHandlerSimple(
-		SecretServiceSetRecoveryWindowProcedure,
-		svc.SetRecoveryWindow,
-		connect.WithSchema(secretServiceMethods.ByName("SetRecoveryWindow")),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.SecretService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case SecretServiceListSecretsProcedure:
-			secretServiceListSecretsHandler.ServeHTTP(w, r)
-		case SecretServiceGetSecretHistoryProcedure:
-			secretServiceGetSecretHistoryHandler.ServeHTTP(w, r)
-		case SecretServiceListSecretReadersProcedure:
-			secretServiceListSecretReadersHandler.ServeHTTP(w, r)
-		case SecretServiceAnnotateSecretProcedure:
-			secretServiceAnnotateSecretHandler.ServeHTTP(w, r)
-		case SecretServiceRestoreSecretProcedure:
-			secretServiceRestoreSecretHandler.ServeHTTP(w, r)
-		case SecretServiceGetRecoveryWindowProcedure:
-			secretServiceGetRecoveryWindowHandler.ServeHTTP(w, r)
-		case SecretServiceSetRecoveryWindowProcedure:
-			secretServiceSetRecoveryWindowHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedSecretServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedSecretServiceHandler struct{}
 
 func (UnimplementedSecretServiceHandler) ListSecrets(context.Context, *v1.ListSecretsRequest) (*v1.ListSecretsResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.SecretService.ListSecrets is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.SecretService.ListSecrets is not implemented")
 }
 
 func (UnimplementedSecretServiceHandler) GetSecretHistory(context.Context, *v1.GetSecretHistoryRequest) (*v1.GetSecretHistoryResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.SecretService.GetSecretHistory is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.SecretService.GetSecretHistory is not implemented")
 }
 
 func (UnimplementedSecretServiceHandler) ListSecretReaders(context.Context, *v1.ListSecretReadersRequest) (*v1.ListSecretReadersResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.SecretService.ListSecretReaders is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.SecretService.ListSecretReaders is not implemented")
 }
 
 func (UnimplementedSecretServiceHandler) AnnotateSecret(context.Context, *v1.AnnotateSecretRequest) (*v1.AnnotateSecretResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.SecretService.AnnotateSecret is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.SecretService.AnnotateSecret is not implemented")
 }
 
 func (UnimplementedSecretServiceHandler) RestoreSecret(context.Context, *v1.RestoreSecretRequest) (*v1.RestoreSecretResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.SecretService.RestoreSecret is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.SecretService.RestoreSecret is not implemented")
 }
 
 func (UnimplementedSecretServiceHandler) GetRecoveryWindow(context.Context, *v1.GetRecoveryWindowRequest) (*v1.GetRecoveryWindowResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.SecretService.GetRecoveryWindow is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.SecretService.GetRecoveryWindow is not implemented")
 }
 
 func (UnimplementedSecretServiceHandler) SetRecoveryWindow(context.Context, *v1.SetRecoveryWindowRequest) (*v1.SetRecoveryWindowResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.SecretService.SetRecoveryWindow is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.SecretService.SetRecoveryWindow is not implemented")
+}
+
+type secretServiceClient struct {
+	client *connect.Client
+}
+
+func (c *secretServiceClient) ListSecrets(ctx context.Context, req *v1.ListSecretsRequest) (*v1.ListSecretsResponse, error) {
+	var res v1.ListSecretsResponse
+	if err := c.client.CallUnary(ctx, secretServiceListSecretsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *secretServiceClient) GetSecretHistory(ctx context.Context, req *v1.GetSecretHistoryRequest) (*v1.GetSecretHistoryResponse, error) {
+	var res v1.GetSecretHistoryResponse
+	if err := c.client.CallUnary(ctx, secretServiceGetSecretHistorySpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *secretServiceClient) ListSecretReaders(ctx context.Context, req *v1.ListSecretReadersRequest) (*v1.ListSecretReadersResponse, error) {
+	var res v1.ListSecretReadersResponse
+	if err := c.client.CallUnary(ctx, secretServiceListSecretReadersSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *secretServiceClient) AnnotateSecret(ctx context.Context, req *v1.AnnotateSecretRequest) (*v1.AnnotateSecretResponse, error) {
+	var res v1.AnnotateSecretResponse
+	if err := c.client.CallUnary(ctx, secretServiceAnnotateSecretSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *secretServiceClient) RestoreSecret(ctx context.Context, req *v1.RestoreSecretRequest) (*v1.RestoreSecretResponse, error) {
+	var res v1.RestoreSecretResponse
+	if err := c.client.CallUnary(ctx, secretServiceRestoreSecretSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *secretServiceClient) GetRecoveryWindow(ctx context.Context, req *v1.GetRecoveryWindowRequest) (*v1.GetRecoveryWindowResponse, error) {
+	var res v1.GetRecoveryWindowResponse
+	if err := c.client.CallUnary(ctx, secretServiceGetRecoveryWindowSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *secretServiceClient) SetRecoveryWindow(ctx context.Context, req *v1.SetRecoveryWindowRequest) (*v1.SetRecoveryWindowResponse, error) {
+	var res v1.SetRecoveryWindowResponse
+	if err := c.client.CallUnary(ctx, secretServiceSetRecoveryWindowSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type secretServiceHandler struct{ svc SecretServiceHandler }
+
+func (h secretServiceHandler) listSecrets(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListSecretsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListSecrets(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h secretServiceHandler) getSecretHistory(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetSecretHistoryRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetSecretHistory(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h secretServiceHandler) listSecretReaders(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListSecretReadersRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListSecretReaders(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h secretServiceHandler) annotateSecret(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.AnnotateSecretRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.AnnotateSecret(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h secretServiceHandler) restoreSecret(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.RestoreSecretRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.RestoreSecret(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h secretServiceHandler) getRecoveryWindow(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetRecoveryWindowRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetRecoveryWindow(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h secretServiceHandler) setRecoveryWindow(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.SetRecoveryWindowRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.SetRecoveryWindow(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

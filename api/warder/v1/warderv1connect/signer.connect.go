@@ -7,63 +7,131 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// SignerServiceName is the fully-qualified name of the SignerService service.
 	SignerServiceName = "warder.v1.SignerService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// SignerServicePutSignerProcedure is the fully-qualified name of the SignerService's PutSigner RPC.
+	// SignerServicePutSignerProcedure is the procedure name of the SignerService's PutSigner RPC.
 	SignerServicePutSignerProcedure = "/warder.v1.SignerService/PutSigner"
-	// SignerServiceListSignersProcedure is the fully-qualified name of the SignerService's ListSigners
-	// RPC.
+	// SignerServiceListSignersProcedure is the procedure name of the SignerService's ListSigners RPC.
 	SignerServiceListSignersProcedure = "/warder.v1.SignerService/ListSigners"
-	// SignerServiceExportSignerProcedure is the fully-qualified name of the SignerService's
-	// ExportSigner RPC.
+	// SignerServiceExportSignerProcedure is the procedure name of the SignerService's ExportSigner RPC.
 	SignerServiceExportSignerProcedure = "/warder.v1.SignerService/ExportSigner"
-	// SignerServicePrepareSignerKeyProcedure is the fully-qualified name of the SignerService's
+	// SignerServicePrepareSignerKeyProcedure is the procedure name of the SignerService's
 	// PrepareSignerKey RPC.
 	SignerServicePrepareSignerKeyProcedure = "/warder.v1.SignerService/PrepareSignerKey"
-	// SignerServiceActivateSignerKeyProcedure is the fully-qualified name of the SignerService's
+	// SignerServiceActivateSignerKeyProcedure is the procedure name of the SignerService's
 	// ActivateSignerKey RPC.
 	SignerServiceActivateSignerKeyProcedure = "/warder.v1.SignerService/ActivateSignerKey"
-	// SignerServiceDropSignerKeyProcedure is the fully-qualified name of the SignerService's
-	// DropSignerKey RPC.
-	SignerServiceDropSignerKeyProcedure = "/warder.v1.SignerService/DropSignerKey"
-	// SignerServiceConfirmSignerProcedure is the fully-qualified name of the SignerService's
-	// ConfirmSigner RPC.
-	SignerServiceConfirmSignerProcedure = "/warder.v1.SignerService/ConfirmSigner"
-	// SignerServiceDeleteSignerProcedure is the fully-qualified name of the SignerService's
-	// DeleteSigner RPC.
-	SignerServiceDeleteSignerProcedure = "/warder.v1.SignerService/DeleteSigner"
-	// SignerServiceFederateTokenProcedure is the fully-qualified name of the SignerService's
-	// FederateToken RPC.
-	SignerServiceFederateTokenProcedure = "/warder.v1.SignerService/FederateToken"
-	// SignerServiceSignSSHKeyProcedure is the fully-qualified name of the SignerService's SignSSHKey
+	// SignerServiceDropSignerKeyProcedure is the procedure name of the SignerService's DropSignerKey
 	// RPC.
+	SignerServiceDropSignerKeyProcedure = "/warder.v1.SignerService/DropSignerKey"
+	// SignerServiceConfirmSignerProcedure is the procedure name of the SignerService's ConfirmSigner
+	// RPC.
+	SignerServiceConfirmSignerProcedure = "/warder.v1.SignerService/ConfirmSigner"
+	// SignerServiceDeleteSignerProcedure is the procedure name of the SignerService's DeleteSigner RPC.
+	SignerServiceDeleteSignerProcedure = "/warder.v1.SignerService/DeleteSigner"
+	// SignerServiceFederateTokenProcedure is the procedure name of the SignerService's FederateToken
+	// RPC.
+	SignerServiceFederateTokenProcedure = "/warder.v1.SignerService/FederateToken"
+	// SignerServiceSignSSHKeyProcedure is the procedure name of the SignerService's SignSSHKey RPC.
 	SignerServiceSignSSHKeyProcedure = "/warder.v1.SignerService/SignSSHKey"
+)
+
+var (
+	signerServicePutSignerSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_signer_proto.Services().ByName("SignerService").Methods().ByName("PutSigner"),
+			Procedure:        SignerServicePutSignerProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	signerServiceListSignersSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_signer_proto.Services().ByName("SignerService").Methods().ByName("ListSigners"),
+			Procedure:        SignerServiceListSignersProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	signerServiceExportSignerSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_signer_proto.Services().ByName("SignerService").Methods().ByName("ExportSigner"),
+			Procedure:        SignerServiceExportSignerProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	signerServicePrepareSignerKeySpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_signer_proto.Services().ByName("SignerService").Methods().ByName("PrepareSignerKey"),
+			Procedure:        SignerServicePrepareSignerKeyProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	signerServiceActivateSignerKeySpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_signer_proto.Services().ByName("SignerService").Methods().ByName("ActivateSignerKey"),
+			Procedure:        SignerServiceActivateSignerKeyProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	signerServiceDropSignerKeySpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_signer_proto.Services().ByName("SignerService").Methods().ByName("DropSignerKey"),
+			Procedure:  SignerServiceDropSignerKeyProcedure,
+		}
+	})
+	signerServiceConfirmSignerSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_signer_proto.Services().ByName("SignerService").Methods().ByName("ConfirmSigner"),
+			Procedure:        SignerServiceConfirmSignerProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	signerServiceDeleteSignerSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_signer_proto.Services().ByName("SignerService").Methods().ByName("DeleteSigner"),
+			Procedure:  SignerServiceDeleteSignerProcedure,
+		}
+	})
+	signerServiceFederateTokenSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_signer_proto.Services().ByName("SignerService").Methods().ByName("FederateToken"),
+			Procedure:        SignerServiceFederateTokenProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	signerServiceSignSSHKeySpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_signer_proto.Services().ByName("SignerService").Methods().ByName("SignSSHKey"),
+			Procedure:        SignerServiceSignSSHKeyProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
 )
 
 // SignerServiceClient is a client for the warder.v1.SignerService service.
@@ -90,190 +158,10 @@ type SignerServiceClient interface {
 	SignSSHKey(context.Context, *v1.SignSSHKeyRequest) (*v1.SignSSHKeyResponse, error)
 }
 
-// NewSignerServiceClient constructs a client for the warder.v1.SignerService service. By default,
-// it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and
-// sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC()
-// or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewSignerServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) SignerServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	signerServiceMethods := v1.File_warder_v1_signer_proto.Services().ByName("SignerService").Methods()
-	return &signerServiceClient{
-		putSigner: connect.NewClient[v1.PutSignerRequest, v1.PutSignerResponse](
-			httpClient,
-			baseURL+SignerServicePutSignerProcedure,
-			connect.WithSchema(signerServiceMethods.ByName("PutSigner")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		listSigners: connect.NewClient[v1.ListSignersRequest, v1.ListSignersResponse](
-			httpClient,
-			baseURL+SignerServiceListSignersProcedure,
-			connect.WithSchema(signerServiceMethods.ByName("ListSigners")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		exportSigner: connect.NewClient[v1.ExportSignerRequest, v1.ExportSignerResponse](
-			httpClient,
-			baseURL+SignerServiceExportSignerProcedure,
-			connect.WithSchema(signerServiceMethods.ByName("ExportSigner")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		prepareSignerKey: connect.NewClient[v1.PrepareSignerKeyRequest, v1.PrepareSignerKeyResponse](
-			httpClient,
-			baseURL+SignerServicePrepareSignerKeyProcedure,
-			connect.WithSchema(signerServiceMethods.ByName("PrepareSignerKey")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		activateSignerKey: connect.NewClient[v1.ActivateSignerKeyRequest, v1.ActivateSignerKeyResponse](
-			httpClient,
-			baseURL+SignerServiceActivateSignerKeyProcedure,
-			connect.WithSchema(signerServiceMethods.ByName("ActivateSignerKey")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		dropSignerKey: connect.NewClient[v1.DropSignerKeyRequest, v1.DropSignerKeyResponse](
-			httpClient,
-			baseURL+SignerServiceDropSignerKeyProcedure,
-			connect.WithSchema(signerServiceMethods.ByName("DropSignerKey")),
-			connect.WithClientOptions(opts...),
-		),
-		confirmSigner: connect.NewClient[v1.ConfirmSignerRequest, v1.ConfirmSignerResponse](
-			httpClient,
-			baseURL+SignerServiceConfirmSignerProcedure,
-			connect.WithSchema(signerServiceMethods.ByName("ConfirmSigner")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		deleteSigner: connect.NewClient[v1.DeleteSignerRequest, v1.DeleteSignerResponse](
-			httpClient,
-			baseURL+SignerServiceDeleteSignerProcedure,
-			connect.WithSchema(signerServiceMethods.ByName("DeleteSigner")),
-			connect.WithClientOptions(opts...),
-		),
-		federateToken: connect.NewClient[v1.FederateTokenRequest, v1.FederateTokenResponse](
-			httpClient,
-			baseURL+SignerServiceFederateTokenProcedure,
-			connect.WithSchema(signerServiceMethods.ByName("FederateToken")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		signSSHKey: connect.NewClient[v1.SignSSHKeyRequest, v1.SignSSHKeyResponse](
-			httpClient,
-			baseURL+SignerServiceSignSSHKeyProcedure,
-			connect.WithSchema(signerServiceMethods.ByName("SignSSHKey")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// signerServiceClient implements SignerServiceClient.
-type signerServiceClient struct {
-	putSigner         *connect.Client[v1.PutSignerRequest, v1.PutSignerResponse]
-	listSigners       *connect.Client[v1.ListSignersRequest, v1.ListSignersResponse]
-	exportSigner      *connect.Client[v1.ExportSignerRequest, v1.ExportSignerResponse]
-	prepareSignerKey  *connect.Client[v1.PrepareSignerKeyRequest, v1.PrepareSignerKeyResponse]
-	activateSignerKey *connect.Client[v1.ActivateSignerKeyRequest, v1.ActivateSignerKeyResponse]
-	dropSignerKey     *connect.Client[v1.DropSignerKeyRequest, v1.DropSignerKeyResponse]
-	confirmSigner     *connect.Client[v1.ConfirmSignerRequest, v1.ConfirmSignerResponse]
-	deleteSigner      *connect.Client[v1.DeleteSignerRequest, v1.DeleteSignerResponse]
-	federateToken     *connect.Client[v1.FederateTokenRequest, v1.FederateTokenResponse]
-	signSSHKey        *connect.Client[v1.SignSSHKeyRequest, v1.SignSSHKeyResponse]
-}
-
-// PutSigner calls warder.v1.SignerService.PutSigner.
-func (c *signerServiceClient) PutSigner(ctx context.Context, req *v1.PutSignerRequest) (*v1.PutSignerResponse, error) {
-	response, err := c.putSigner.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ListSigners calls warder.v1.SignerService.ListSigners.
-func (c *signerServiceClient) ListSigners(ctx context.Context, req *v1.ListSignersRequest) (*v1.ListSignersResponse, error) {
-	response, err := c.listSigners.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ExportSigner calls warder.v1.SignerService.ExportSigner.
-func (c *signerServiceClient) ExportSigner(ctx context.Context, req *v1.ExportSignerRequest) (*v1.ExportSignerResponse, error) {
-	response, err := c.exportSigner.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// PrepareSignerKey calls warder.v1.SignerService.PrepareSignerKey.
-func (c *signerServiceClient) PrepareSignerKey(ctx context.Context, req *v1.PrepareSignerKeyRequest) (*v1.PrepareSignerKeyResponse, error) {
-	response, err := c.prepareSignerKey.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ActivateSignerKey calls warder.v1.SignerService.ActivateSignerKey.
-func (c *signerServiceClient) ActivateSignerKey(ctx context.Context, req *v1.ActivateSignerKeyRequest) (*v1.ActivateSignerKeyResponse, error) {
-	response, err := c.activateSignerKey.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// DropSignerKey calls warder.v1.SignerService.DropSignerKey.
-func (c *signerServiceClient) DropSignerKey(ctx context.Context, req *v1.DropSignerKeyRequest) (*v1.DropSignerKeyResponse, error) {
-	response, err := c.dropSignerKey.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ConfirmSigner calls warder.v1.SignerService.ConfirmSigner.
-func (c *signerServiceClient) ConfirmSigner(ctx context.Context, req *v1.ConfirmSignerRequest) (*v1.ConfirmSignerResponse, error) {
-	response, err := c.confirmSigner.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// DeleteSigner calls warder.v1.SignerService.DeleteSigner.
-func (c *signerServiceClient) DeleteSigner(ctx context.Context, req *v1.DeleteSignerRequest) (*v1.DeleteSignerResponse, error) {
-	response, err := c.deleteSigner.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// FederateToken calls warder.v1.SignerService.FederateToken.
-func (c *signerServiceClient) FederateToken(ctx context.Context, req *v1.FederateTokenRequest) (*v1.FederateTokenResponse, error) {
-	response, err := c.federateToken.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// SignSSHKey calls warder.v1.SignerService.SignSSHKey.
-func (c *signerServiceClient) SignSSHKey(ctx context.Context, req *v1.SignSSHKeyRequest) (*v1.SignSSHKeyResponse, error) {
-	response, err := c.signSSHKey.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewSignerServiceClient constructs a client for the warder.v1.SignerService service. Multiple
+// service clients may share a single connect.Client.
+func NewSignerServiceClient(client *connect.Client) SignerServiceClient {
+	return &signerServiceClient{client: client}
 }
 
 // SignerServiceHandler is an implementation of the warder.v1.SignerService service.
@@ -300,148 +188,269 @@ type SignerServiceHandler interface {
 	SignSSHKey(context.Context, *v1.SignSSHKeyRequest) (*v1.SignSSHKeyResponse, error)
 }
 
-// NewSignerServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewSignerServiceHandler(svc SignerServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	signerServiceMethods := v1.File_warder_v1_signer_proto.Services().ByName("SignerService").Methods()
-	signerServicePutSignerHandler := connect.NewUnaryHandlerSimple(
-		SignerServicePutSignerProcedure,
-		svc.PutSigner,
-		connect.WithSchema(signerServiceMethods.ByName("PutSigner")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
+// RegisterSignerServiceHandler registers svc as the warder.v1.SignerService implementation on
+// server.
+func RegisterSignerServiceHandler(server *connect.Server, svc SignerServiceHandler) {
+	adapter := signerServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: signerServicePutSignerSpec(), Handler: adapter.putSigner},
+		connect.Method{Spec: signerServiceListSignersSpec(), Handler: adapter.listSigners},
+		connect.Method{Spec: signerServiceExportSignerSpec(), Handler: adapter.exportSigner},
+		connect.Method{Spec: signerServicePrepareSignerKeySpec(), Handler: adapter.prepareSignerKey},
+		connect.Method{Spec: signerServiceActivateSignerKeySpec(), Handler: adapter.activateSignerKey},
+		connect.Method{Spec: signerServiceDropSignerKeySpec(), Handler: adapter.dropSignerKey},
+		connect.Method{Spec: signerServiceConfirmSignerSpec(), Handler: adapter.confirmSigner},
+		connect.Method{Spec: signerServiceDeleteSignerSpec(), Handler: adapter.deleteSigner},
+		connect.Method{Spec: signerServiceFederateTokenSpec(), Handler: adapter.federateToken},
+		connect.Method{Spec: signerServiceSignSSHKeySpec(), Handler: adapter.signSSHKey},
 	)
-	signerServiceListSignersHandler := connect.NewUnaryHandlerSimple(
-		SignerServiceListSignersProcedure,
-		svc.ListSigners,
-		connect.WithSchema(signerServiceMethods.ByName("ListSigners")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	signerServiceExportSignerHandler := connect.NewUnaryHandlerSimple(
-		SignerServiceExportSignerProcedure,
-		svc.ExportSigner,
-		connect.WithSchema(signerServiceMethods.ByName("ExportSigner")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	signerServicePrepareSignerKeyHandler := connect.NewUnaryHandlerSimple(
-		SignerServicePrepareSignerKeyProcedure,
-		svc.PrepareSignerKey,
-		connect.WithSchema(signerServiceMethods.ByName("PrepareSignerKey")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	signerServiceActivateSignerKeyHandler := connect.NewUnaryHandlerSimple(
-		SignerServiceActivateSignerKeyProcedure,
-		svc.ActivateSignerKey,
-		connect.WithSchema(signerServiceMethods.ByName("ActivateSignerKey")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	signerServiceDropSignerKeyHandler := connect.NewUnaryHandlerSimple(
-		SignerServiceDropSignerKeyProcedure,
-		svc.DropSignerKey,
-		connect.WithSchema(signerServiceMethods.ByName("DropSignerKey")),
-		connect.WithHandlerOptions(opts...),
-	)
-	signerServiceConfirmSignerHandler := connect.NewUnaryHandlerSimple(
-		SignerServiceConfirmSignerProcedure,
-		svc.ConfirmSigner,
-		connect.WithSchema(signerServiceMethods.ByName("ConfirmSigner")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	signerServiceDeleteSignerHandler := connect.NewUnaryHandlerSimple(
-		SignerServiceDeleteSignerProcedure,
-		svc.DeleteSigner,
-		connect.WithSchema(signerServiceMethods.ByName("DeleteSigner")),
-		connect.WithHandlerOptions(opts...),
-	)
-	signerServiceFederateTokenHandler := connect.NewUnaryHandlerSimple(
-		SignerServiceFederateTokenProcedure,
-		svc.FederateToken,
-		connect.WithSchema(signerServiceMethods.ByName("FederateToken")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	signerServiceSignSSHKeyHandler := connect.NewUnaryHandlerSimple(
-		SignerServiceSignSSHKeyProcedure,
-		svc.SignSSHKey,
-		connect.WithSchema(signerServiceMethods.ByName("SignSSHKey")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.SignerService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case SignerServicePutSignerProcedure:
-			signerServicePutSignerHandler.ServeHTTP(w, r)
-		case SignerServiceListSignersProcedure:
-			signerServiceListSignersHandler.ServeHTTP(w, r)
-		case SignerServiceExportSignerProcedure:
-			signerServiceExportSignerHandler.ServeHTTP(w, r)
-		case SignerServicePrepareSignerKeyProcedure:
-			signerServicePrepareSignerKeyHandler.ServeHTTP(w, r)
-		case SignerServiceActivateSignerKeyProcedure:
-			signerServiceActivateSignerKeyHandler.ServeHTTP(w, r)
-		case SignerServiceDropSignerKeyProcedure:
-			signerServiceDropSignerKeyHandler.ServeHTTP(w, r)
-		case SignerServiceConfirmSignerProcedure:
-			signerServiceConfirmSignerHandler.ServeHTTP(w, r)
-		case SignerServiceDeleteSignerProcedure:
-			signerServiceDeleteSignerHandler.ServeHTTP(w, r)
-		case SignerServiceFederateTokenProcedure:
-			signerServiceFederateTokenHandler.ServeHTTP(w, r)
-		case SignerServiceSignSSHKeyProcedure:
-			signerServiceSignSSHKeyHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedSignerServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedSignerServiceHandler struct{}
 
 func (UnimplementedSignerServiceHandler) PutSigner(context.Context, *v1.PutSignerRequest) (*v1.PutSignerResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.SignerService.PutSigner is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.SignerService.PutSigner is not implemented")
 }
 
 func (UnimplementedSignerServiceHandler) ListSigners(context.Context, *v1.ListSignersRequest) (*v1.ListSignersResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.SignerService.ListSigners is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.SignerService.ListSigners is not implemented")
 }
 
 func (UnimplementedSignerServiceHandler) ExportSigner(context.Context, *v1.ExportSignerRequest) (*v1.ExportSignerResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.SignerService.ExportSigner is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.SignerService.ExportSigner is not implemented")
 }
 
 func (UnimplementedSignerServiceHandler) PrepareSignerKey(context.Context, *v1.PrepareSignerKeyRequest) (*v1.PrepareSignerKeyResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.SignerService.PrepareSignerKey is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.SignerService.PrepareSignerKey is not implemented")
 }
 
 func (UnimplementedSignerServiceHandler) ActivateSignerKey(context.Context, *v1.ActivateSignerKeyRequest) (*v1.ActivateSignerKeyResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.SignerService.ActivateSignerKey is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.SignerService.ActivateSignerKey is not implemented")
 }
 
 func (UnimplementedSignerServiceHandler) DropSignerKey(context.Context, *v1.DropSignerKeyRequest) (*v1.DropSignerKeyResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.SignerService.DropSignerKey is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.SignerService.DropSignerKey is not implemented")
 }
 
 func (UnimplementedSignerServiceHandler) ConfirmSigner(context.Context, *v1.ConfirmSignerRequest) (*v1.ConfirmSignerResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.SignerService.ConfirmSigner is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.SignerService.ConfirmSigner is not implemented")
 }
 
 func (UnimplementedSignerServiceHandler) DeleteSigner(context.Context, *v1.DeleteSignerRequest) (*v1.DeleteSignerResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.SignerService.DeleteSigner is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.SignerService.DeleteSigner is not implemented")
 }
 
 func (UnimplementedSignerServiceHandler) FederateToken(context.Context, *v1.FederateTokenRequest) (*v1.FederateTokenResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.SignerService.FederateToken is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.SignerService.FederateToken is not implemented")
 }
 
 func (UnimplementedSignerServiceHandler) SignSSHKey(context.Context, *v1.SignSSHKeyRequest) (*v1.SignSSHKeyResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.SignerService.SignSSHKey is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.SignerService.SignSSHKey is not implemented")
+}
+
+type signerServiceClient struct {
+	client *connect.Client
+}
+
+func (c *signerServiceClient) PutSigner(ctx context.Context, req *v1.PutSignerRequest) (*v1.PutSignerResponse, error) {
+	var res v1.PutSignerResponse
+	if err := c.client.CallUnary(ctx, signerServicePutSignerSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *signerServiceClient) ListSigners(ctx context.Context, req *v1.ListSignersRequest) (*v1.ListSignersResponse, error) {
+	var res v1.ListSignersResponse
+	if err := c.client.CallUnary(ctx, signerServiceListSignersSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *signerServiceClient) ExportSigner(ctx context.Context, req *v1.ExportSignerRequest) (*v1.ExportSignerResponse, error) {
+	var res v1.ExportSignerResponse
+	if err := c.client.CallUnary(ctx, signerServiceExportSignerSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *signerServiceClient) PrepareSignerKey(ctx context.Context, req *v1.PrepareSignerKeyRequest) (*v1.PrepareSignerKeyResponse, error) {
+	var res v1.PrepareSignerKeyResponse
+	if err := c.client.CallUnary(ctx, signerServicePrepareSignerKeySpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *signerServiceClient) ActivateSignerKey(ctx context.Context, req *v1.ActivateSignerKeyRequest) (*v1.ActivateSignerKeyResponse, error) {
+	var res v1.ActivateSignerKeyResponse
+	if err := c.client.CallUnary(ctx, signerServiceActivateSignerKeySpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *signerServiceClient) DropSignerKey(ctx context.Context, req *v1.DropSignerKeyRequest) (*v1.DropSignerKeyResponse, error) {
+	var res v1.DropSignerKeyResponse
+	if err := c.client.CallUnary(ctx, signerServiceDropSignerKeySpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *signerServiceClient) ConfirmSigner(ctx context.Context, req *v1.ConfirmSignerRequest) (*v1.ConfirmSignerResponse, error) {
+	var res v1.ConfirmSignerResponse
+	if err := c.client.CallUnary(ctx, signerServiceConfirmSignerSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *signerServiceClient) DeleteSigner(ctx context.Context, req *v1.DeleteSignerRequest) (*v1.DeleteSignerResponse, error) {
+	var res v1.DeleteSignerResponse
+	if err := c.client.CallUnary(ctx, signerServiceDeleteSignerSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *signerServiceClient) FederateToken(ctx context.Context, req *v1.FederateTokenRequest) (*v1.FederateTokenResponse, error) {
+	var res v1.FederateTokenResponse
+	if err := c.client.CallUnary(ctx, signerServiceFederateTokenSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *signerServiceClient) SignSSHKey(ctx context.Context, req *v1.SignSSHKeyRequest) (*v1.SignSSHKeyResponse, error) {
+	var res v1.SignSSHKeyResponse
+	if err := c.client.CallUnary(ctx, signerServiceSignSSHKeySpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type signerServiceHandler struct{ svc SignerServiceHandler }
+
+func (h signerServiceHandler) putSigner(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.PutSignerRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.PutSigner(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h signerServiceHandler) listSigners(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListSignersRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListSigners(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h signerServiceHandler) exportSigner(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ExportSignerRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ExportSigner(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h signerServiceHandler) prepareSignerKey(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.PrepareSignerKeyRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.PrepareSignerKey(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h signerServiceHandler) activateSignerKey(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ActivateSignerKeyRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ActivateSignerKey(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h signerServiceHandler) dropSignerKey(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.DropSignerKeyRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.DropSignerKey(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h signerServiceHandler) confirmSigner(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ConfirmSignerRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ConfirmSigner(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h signerServiceHandler) deleteSigner(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.DeleteSignerRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.DeleteSigner(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h signerServiceHandler) federateToken(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.FederateTokenRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.FederateToken(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h signerServiceHandler) signSSHKey(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.SignSSHKeyRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.SignSSHKey(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

@@ -7,62 +7,130 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// SourceServiceName is the fully-qualified name of the SourceService service.
 	SourceServiceName = "warder.v1.SourceService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// SourceServicePutSourceProcedure is the fully-qualified name of the SourceService's PutSource RPC.
+	// SourceServicePutSourceProcedure is the procedure name of the SourceService's PutSource RPC.
 	SourceServicePutSourceProcedure = "/warder.v1.SourceService/PutSource"
-	// SourceServiceDeleteSourceProcedure is the fully-qualified name of the SourceService's
-	// DeleteSource RPC.
+	// SourceServiceDeleteSourceProcedure is the procedure name of the SourceService's DeleteSource RPC.
 	SourceServiceDeleteSourceProcedure = "/warder.v1.SourceService/DeleteSource"
-	// SourceServiceGetSourceProcedure is the fully-qualified name of the SourceService's GetSource RPC.
+	// SourceServiceGetSourceProcedure is the procedure name of the SourceService's GetSource RPC.
 	SourceServiceGetSourceProcedure = "/warder.v1.SourceService/GetSource"
-	// SourceServiceListSourcesProcedure is the fully-qualified name of the SourceService's ListSources
-	// RPC.
+	// SourceServiceListSourcesProcedure is the procedure name of the SourceService's ListSources RPC.
 	SourceServiceListSourcesProcedure = "/warder.v1.SourceService/ListSources"
-	// SourceServiceSetSecretScheduleProcedure is the fully-qualified name of the SourceService's
+	// SourceServiceSetSecretScheduleProcedure is the procedure name of the SourceService's
 	// SetSecretSchedule RPC.
 	SourceServiceSetSecretScheduleProcedure = "/warder.v1.SourceService/SetSecretSchedule"
-	// SourceServiceStartRotationProcedure is the fully-qualified name of the SourceService's
-	// StartRotation RPC.
+	// SourceServiceStartRotationProcedure is the procedure name of the SourceService's StartRotation
+	// RPC.
 	SourceServiceStartRotationProcedure = "/warder.v1.SourceService/StartRotation"
-	// SourceServiceChangeRotationProcedure is the fully-qualified name of the SourceService's
-	// ChangeRotation RPC.
+	// SourceServiceChangeRotationProcedure is the procedure name of the SourceService's ChangeRotation
+	// RPC.
 	SourceServiceChangeRotationProcedure = "/warder.v1.SourceService/ChangeRotation"
-	// SourceServiceWaitForRotationStepProcedure is the fully-qualified name of the SourceService's
+	// SourceServiceWaitForRotationStepProcedure is the procedure name of the SourceService's
 	// WaitForRotationStep RPC.
 	SourceServiceWaitForRotationStepProcedure = "/warder.v1.SourceService/WaitForRotationStep"
-	// SourceServiceClaimRotationStepProcedure is the fully-qualified name of the SourceService's
+	// SourceServiceClaimRotationStepProcedure is the procedure name of the SourceService's
 	// ClaimRotationStep RPC.
 	SourceServiceClaimRotationStepProcedure = "/warder.v1.SourceService/ClaimRotationStep"
-	// SourceServiceReportRotationStepProcedure is the fully-qualified name of the SourceService's
+	// SourceServiceReportRotationStepProcedure is the procedure name of the SourceService's
 	// ReportRotationStep RPC.
 	SourceServiceReportRotationStepProcedure = "/warder.v1.SourceService/ReportRotationStep"
+)
+
+var (
+	sourceServicePutSourceSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_source_proto.Services().ByName("SourceService").Methods().ByName("PutSource"),
+			Procedure:        SourceServicePutSourceProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	sourceServiceDeleteSourceSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_source_proto.Services().ByName("SourceService").Methods().ByName("DeleteSource"),
+			Procedure:  SourceServiceDeleteSourceProcedure,
+		}
+	})
+	sourceServiceGetSourceSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_source_proto.Services().ByName("SourceService").Methods().ByName("GetSource"),
+			Procedure:        SourceServiceGetSourceProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	sourceServiceListSourcesSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_source_proto.Services().ByName("SourceService").Methods().ByName("ListSources"),
+			Procedure:        SourceServiceListSourcesProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	sourceServiceSetSecretScheduleSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_source_proto.Services().ByName("SourceService").Methods().ByName("SetSecretSchedule"),
+			Procedure:        SourceServiceSetSecretScheduleProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	sourceServiceStartRotationSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_source_proto.Services().ByName("SourceService").Methods().ByName("StartRotation"),
+			Procedure:  SourceServiceStartRotationProcedure,
+		}
+	})
+	sourceServiceChangeRotationSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_source_proto.Services().ByName("SourceService").Methods().ByName("ChangeRotation"),
+			Procedure:  SourceServiceChangeRotationProcedure,
+		}
+	})
+	sourceServiceWaitForRotationStepSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_source_proto.Services().ByName("SourceService").Methods().ByName("WaitForRotationStep"),
+			Procedure:        SourceServiceWaitForRotationStepProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	sourceServiceClaimRotationStepSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_source_proto.Services().ByName("SourceService").Methods().ByName("ClaimRotationStep"),
+			Procedure:  SourceServiceClaimRotationStepProcedure,
+		}
+	})
+	sourceServiceReportRotationStepSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_source_proto.Services().ByName("SourceService").Methods().ByName("ReportRotationStep"),
+			Procedure:        SourceServiceReportRotationStepProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
 )
 
 // SourceServiceClient is a client for the warder.v1.SourceService service.
@@ -90,188 +158,10 @@ type SourceServiceClient interface {
 	ReportRotationStep(context.Context, *v1.ReportRotationStepRequest) (*v1.ReportRotationStepResponse, error)
 }
 
-// NewSourceServiceClient constructs a client for the warder.v1.SourceService service. By default,
-// it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and
-// sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC()
-// or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewSourceServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) SourceServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	sourceServiceMethods := v1.File_warder_v1_source_proto.Services().ByName("SourceService").Methods()
-	return &sourceServiceClient{
-		putSource: connect.NewClient[v1.PutSourceRequest, v1.PutSourceResponse](
-			httpClient,
-			baseURL+SourceServicePutSourceProcedure,
-			connect.WithSchema(sourceServiceMethods.ByName("PutSource")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		deleteSource: connect.NewClient[v1.DeleteSourceRequest, v1.DeleteSourceResponse](
-			httpClient,
-			baseURL+SourceServiceDeleteSourceProcedure,
-			connect.WithSchema(sourceServiceMethods.ByName("DeleteSource")),
-			connect.WithClientOptions(opts...),
-		),
-		getSource: connect.NewClient[v1.GetSourceRequest, v1.GetSourceResponse](
-			httpClient,
-			baseURL+SourceServiceGetSourceProcedure,
-			connect.WithSchema(sourceServiceMethods.ByName("GetSource")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		listSources: connect.NewClient[v1.ListSourcesRequest, v1.ListSourcesResponse](
-			httpClient,
-			baseURL+SourceServiceListSourcesProcedure,
-			connect.WithSchema(sourceServiceMethods.ByName("ListSources")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		setSecretSchedule: connect.NewClient[v1.SetSecretScheduleRequest, v1.SetSecretScheduleResponse](
-			httpClient,
-			baseURL+SourceServiceSetSecretScheduleProcedure,
-			connect.WithSchema(sourceServiceMethods.ByName("SetSecretSchedule")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		startRotation: connect.NewClient[v1.StartRotationRequest, v1.StartRotationResponse](
-			httpClient,
-			baseURL+SourceServiceStartRotationProcedure,
-			connect.WithSchema(sourceServiceMethods.ByName("StartRotation")),
-			connect.WithClientOptions(opts...),
-		),
-		changeRotation: connect.NewClient[v1.ChangeRotationRequest, v1.ChangeRotationResponse](
-			httpClient,
-			baseURL+SourceServiceChangeRotationProcedure,
-			connect.WithSchema(sourceServiceMethods.ByName("ChangeRotation")),
-			connect.WithClientOptions(opts...),
-		),
-		waitForRotationStep: connect.NewClient[v1.WaitForRotationStepRequest, v1.WaitForRotationStepResponse](
-			httpClient,
-			baseURL+SourceServiceWaitForRotationStepProcedure,
-			connect.WithSchema(sourceServiceMethods.ByName("WaitForRotationStep")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		claimRotationStep: connect.NewClient[v1.ClaimRotationStepRequest, v1.ClaimRotationStepResponse](
-			httpClient,
-			baseURL+SourceServiceClaimRotationStepProcedure,
-			connect.WithSchema(sourceServiceMethods.ByName("ClaimRotationStep")),
-			connect.WithClientOptions(opts...),
-		),
-		reportRotationStep: connect.NewClient[v1.ReportRotationStepRequest, v1.ReportRotationStepResponse](
-			httpClient,
-			baseURL+SourceServiceReportRotationStepProcedure,
-			connect.WithSchema(sourceServiceMethods.ByName("ReportRotationStep")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// sourceServiceClient implements SourceServiceClient.
-type sourceServiceClient struct {
-	putSource           *connect.Client[v1.PutSourceRequest, v1.PutSourceResponse]
-	deleteSource        *connect.Client[v1.DeleteSourceRequest, v1.DeleteSourceResponse]
-	getSource           *connect.Client[v1.GetSourceRequest, v1.GetSourceResponse]
-	listSources         *connect.Client[v1.ListSourcesRequest, v1.ListSourcesResponse]
-	setSecretSchedule   *connect.Client[v1.SetSecretScheduleRequest, v1.SetSecretScheduleResponse]
-	startRotation       *connect.Client[v1.StartRotationRequest, v1.StartRotationResponse]
-	changeRotation      *connect.Client[v1.ChangeRotationRequest, v1.ChangeRotationResponse]
-	waitForRotationStep *connect.Client[v1.WaitForRotationStepRequest, v1.WaitForRotationStepResponse]
-	claimRotationStep   *connect.Client[v1.ClaimRotationStepRequest, v1.ClaimRotationStepResponse]
-	reportRotationStep  *connect.Client[v1.ReportRotationStepRequest, v1.ReportRotationStepResponse]
-}
-
-// PutSource calls warder.v1.SourceService.PutSource.
-func (c *sourceServiceClient) PutSource(ctx context.Context, req *v1.PutSourceRequest) (*v1.PutSourceResponse, error) {
-	response, err := c.putSource.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// DeleteSource calls warder.v1.SourceService.DeleteSource.
-func (c *sourceServiceClient) DeleteSource(ctx context.Context, req *v1.DeleteSourceRequest) (*v1.DeleteSourceResponse, error) {
-	response, err := c.deleteSource.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// GetSource calls warder.v1.SourceService.GetSource.
-func (c *sourceServiceClient) GetSource(ctx context.Context, req *v1.GetSourceRequest) (*v1.GetSourceResponse, error) {
-	response, err := c.getSource.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ListSources calls warder.v1.SourceService.ListSources.
-func (c *sourceServiceClient) ListSources(ctx context.Context, req *v1.ListSourcesRequest) (*v1.ListSourcesResponse, error) {
-	response, err := c.listSources.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// SetSecretSchedule calls warder.v1.SourceService.SetSecretSchedule.
-func (c *sourceServiceClient) SetSecretSchedule(ctx context.Context, req *v1.SetSecretScheduleRequest) (*v1.SetSecretScheduleResponse, error) {
-	response, err := c.setSecretSchedule.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// StartRotation calls warder.v1.SourceService.StartRotation.
-func (c *sourceServiceClient) StartRotation(ctx context.Context, req *v1.StartRotationRequest) (*v1.StartRotationResponse, error) {
-	response, err := c.startRotation.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ChangeRotation calls warder.v1.SourceService.ChangeRotation.
-func (c *sourceServiceClient) ChangeRotation(ctx context.Context, req *v1.ChangeRotationRequest) (*v1.ChangeRotationResponse, error) {
-	response, err := c.changeRotation.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// WaitForRotationStep calls warder.v1.SourceService.WaitForRotationStep.
-func (c *sourceServiceClient) WaitForRotationStep(ctx context.Context, req *v1.WaitForRotationStepRequest) (*v1.WaitForRotationStepResponse, error) {
-	response, err := c.waitForRotationStep.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ClaimRotationStep calls warder.v1.SourceService.ClaimRotationStep.
-func (c *sourceServiceClient) ClaimRotationStep(ctx context.Context, req *v1.ClaimRotationStepRequest) (*v1.ClaimRotationStepResponse, error) {
-	response, err := c.claimRotationStep.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ReportRotationStep calls warder.v1.SourceService.ReportRotationStep.
-func (c *sourceServiceClient) ReportRotationStep(ctx context.Context, req *v1.ReportRotationStepRequest) (*v1.ReportRotationStepResponse, error) {
-	response, err := c.reportRotationStep.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewSourceServiceClient constructs a client for the warder.v1.SourceService service. Multiple
+// service clients may share a single connect.Client.
+func NewSourceServiceClient(client *connect.Client) SourceServiceClient {
+	return &sourceServiceClient{client: client}
 }
 
 // SourceServiceHandler is an implementation of the warder.v1.SourceService service.
@@ -299,146 +189,269 @@ type SourceServiceHandler interface {
 	ReportRotationStep(context.Context, *v1.ReportRotationStepRequest) (*v1.ReportRotationStepResponse, error)
 }
 
-// NewSourceServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewSourceServiceHandler(svc SourceServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	sourceServiceMethods := v1.File_warder_v1_source_proto.Services().ByName("SourceService").Methods()
-	sourceServicePutSourceHandler := connect.NewUnaryHandlerSimple(
-		SourceServicePutSourceProcedure,
-		svc.PutSource,
-		connect.WithSchema(sourceServiceMethods.ByName("PutSource")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
+// RegisterSourceServiceHandler registers svc as the warder.v1.SourceService implementation on
+// server.
+func RegisterSourceServiceHandler(server *connect.Server, svc SourceServiceHandler) {
+	adapter := sourceServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: sourceServicePutSourceSpec(), Handler: adapter.putSource},
+		connect.Method{Spec: sourceServiceDeleteSourceSpec(), Handler: adapter.deleteSource},
+		connect.Method{Spec: sourceServiceGetSourceSpec(), Handler: adapter.getSource},
+		connect.Method{Spec: sourceServiceListSourcesSpec(), Handler: adapter.listSources},
+		connect.Method{Spec: sourceServiceSetSecretScheduleSpec(), Handler: adapter.setSecretSchedule},
+		connect.Method{Spec: sourceServiceStartRotationSpec(), Handler: adapter.startRotation},
+		connect.Method{Spec: sourceServiceChangeRotationSpec(), Handler: adapter.changeRotation},
+		connect.Method{Spec: sourceServiceWaitForRotationStepSpec(), Handler: adapter.waitForRotationStep},
+		connect.Method{Spec: sourceServiceClaimRotationStepSpec(), Handler: adapter.claimRotationStep},
+		connect.Method{Spec: sourceServiceReportRotationStepSpec(), Handler: adapter.reportRotationStep},
 	)
-	sourceServiceDeleteSourceHandler := connect.NewUnaryHandlerSimple(
-		SourceServiceDeleteSourceProcedure,
-		svc.DeleteSource,
-		connect.WithSchema(sourceServiceMethods.ByName("DeleteSource")),
-		connect.WithHandlerOptions(opts...),
-	)
-	sourceServiceGetSourceHandler := connect.NewUnaryHandlerSimple(
-		SourceServiceGetSourceProcedure,
-		svc.GetSource,
-		connect.WithSchema(sourceServiceMethods.ByName("GetSource")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	sourceServiceListSourcesHandler := connect.NewUnaryHandlerSimple(
-		SourceServiceListSourcesProcedure,
-		svc.ListSources,
-		connect.WithSchema(sourceServiceMethods.ByName("ListSources")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	sourceServiceSetSecretScheduleHandler := connect.NewUnaryHandlerSimple(
-		SourceServiceSetSecretScheduleProcedure,
-		svc.SetSecretSchedule,
-		connect.WithSchema(sourceServiceMethods.ByName("SetSecretSchedule")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	sourceServiceStartRotationHandler := connect.NewUnaryHandlerSimple(
-		SourceServiceStartRotationProcedure,
-		svc.StartRotation,
-		connect.WithSchema(sourceServiceMethods.ByName("StartRotation")),
-		connect.WithHandlerOptions(opts...),
-	)
-	sourceServiceChangeRotationHandler := connect.NewUnaryHandlerSimple(
-		SourceServiceChangeRotationProcedure,
-		svc.ChangeRotation,
-		connect.WithSchema(sourceServiceMethods.ByName("ChangeRotation")),
-		connect.WithHandlerOptions(opts...),
-	)
-	sourceServiceWaitForRotationStepHandler := connect.NewUnaryHandlerSimple(
-		SourceServiceWaitForRotationStepProcedure,
-		svc.WaitForRotationStep,
-		connect.WithSchema(sourceServiceMethods.ByName("WaitForRotationStep")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	sourceServiceClaimRotationStepHandler := connect.NewUnaryHandlerSimple(
-		SourceServiceClaimRotationStepProcedure,
-		svc.ClaimRotationStep,
-		connect.WithSchema(sourceServiceMethods.ByName("ClaimRotationStep")),
-		connect.WithHandlerOptions(opts...),
-	)
-	sourceServiceReportRotationStepHandler := connect.NewUnaryHandlerSimple(
-		SourceServiceReportRotationStepProcedure,
-		svc.ReportRotationStep,
-		connect.WithSchema(sourceServiceMethods.ByName("ReportRotationStep")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.SourceService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case SourceServicePutSourceProcedure:
-			sourceServicePutSourceHandler.ServeHTTP(w, r)
-		case SourceServiceDeleteSourceProcedure:
-			sourceServiceDeleteSourceHandler.ServeHTTP(w, r)
-		case SourceServiceGetSourceProcedure:
-			sourceServiceGetSourceHandler.ServeHTTP(w, r)
-		case SourceServiceListSourcesProcedure:
-			sourceServiceListSourcesHandler.ServeHTTP(w, r)
-		case SourceServiceSetSecretScheduleProcedure:
-			sourceServiceSetSecretScheduleHandler.ServeHTTP(w, r)
-		case SourceServiceStartRotationProcedure:
-			sourceServiceStartRotationHandler.ServeHTTP(w, r)
-		case SourceServiceChangeRotationProcedure:
-			sourceServiceChangeRotationHandler.ServeHTTP(w, r)
-		case SourceServiceWaitForRotationStepProcedure:
-			sourceServiceWaitForRotationStepHandler.ServeHTTP(w, r)
-		case SourceServiceClaimRotationStepProcedure:
-			sourceServiceClaimRotationStepHandler.ServeHTTP(w, r)
-		case SourceServiceReportRotationStepProcedure:
-			sourceServiceReportRotationStepHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedSourceServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedSourceServiceHandler struct{}
 
 func (UnimplementedSourceServiceHandler) PutSource(context.Context, *v1.PutSourceRequest) (*v1.PutSourceResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.SourceService.PutSource is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.SourceService.PutSource is not implemented")
 }
 
 func (UnimplementedSourceServiceHandler) DeleteSource(context.Context, *v1.DeleteSourceRequest) (*v1.DeleteSourceResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.SourceService.DeleteSource is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.SourceService.DeleteSource is not implemented")
 }
 
 func (UnimplementedSourceServiceHandler) GetSource(context.Context, *v1.GetSourceRequest) (*v1.GetSourceResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.SourceService.GetSource is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.SourceService.GetSource is not implemented")
 }
 
 func (UnimplementedSourceServiceHandler) ListSources(context.Context, *v1.ListSourcesRequest) (*v1.ListSourcesResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.SourceService.ListSources is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.SourceService.ListSources is not implemented")
 }
 
 func (UnimplementedSourceServiceHandler) SetSecretSchedule(context.Context, *v1.SetSecretScheduleRequest) (*v1.SetSecretScheduleResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.SourceService.SetSecretSchedule is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.SourceService.SetSecretSchedule is not implemented")
 }
 
 func (UnimplementedSourceServiceHandler) StartRotation(context.Context, *v1.StartRotationRequest) (*v1.StartRotationResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.SourceService.StartRotation is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.SourceService.StartRotation is not implemented")
 }
 
 func (UnimplementedSourceServiceHandler) ChangeRotation(context.Context, *v1.ChangeRotationRequest) (*v1.ChangeRotationResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.SourceService.ChangeRotation is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.SourceService.ChangeRotation is not implemented")
 }
 
 func (UnimplementedSourceServiceHandler) WaitForRotationStep(context.Context, *v1.WaitForRotationStepRequest) (*v1.WaitForRotationStepResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.SourceService.WaitForRotationStep is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.SourceService.WaitForRotationStep is not implemented")
 }
 
 func (UnimplementedSourceServiceHandler) ClaimRotationStep(context.Context, *v1.ClaimRotationStepRequest) (*v1.ClaimRotationStepResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.SourceService.ClaimRotationStep is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.SourceService.ClaimRotationStep is not implemented")
 }
 
 func (UnimplementedSourceServiceHandler) ReportRotationStep(context.Context, *v1.ReportRotationStepRequest) (*v1.ReportRotationStepResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.SourceService.ReportRotationStep is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.SourceService.ReportRotationStep is not implemented")
+}
+
+type sourceServiceClient struct {
+	client *connect.Client
+}
+
+func (c *sourceServiceClient) PutSource(ctx context.Context, req *v1.PutSourceRequest) (*v1.PutSourceResponse, error) {
+	var res v1.PutSourceResponse
+	if err := c.client.CallUnary(ctx, sourceServicePutSourceSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *sourceServiceClient) DeleteSource(ctx context.Context, req *v1.DeleteSourceRequest) (*v1.DeleteSourceResponse, error) {
+	var res v1.DeleteSourceResponse
+	if err := c.client.CallUnary(ctx, sourceServiceDeleteSourceSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *sourceServiceClient) GetSource(ctx context.Context, req *v1.GetSourceRequest) (*v1.GetSourceResponse, error) {
+	var res v1.GetSourceResponse
+	if err := c.client.CallUnary(ctx, sourceServiceGetSourceSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *sourceServiceClient) ListSources(ctx context.Context, req *v1.ListSourcesRequest) (*v1.ListSourcesResponse, error) {
+	var res v1.ListSourcesResponse
+	if err := c.client.CallUnary(ctx, sourceServiceListSourcesSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *sourceServiceClient) SetSecretSchedule(ctx context.Context, req *v1.SetSecretScheduleRequest) (*v1.SetSecretScheduleResponse, error) {
+	var res v1.SetSecretScheduleResponse
+	if err := c.client.CallUnary(ctx, sourceServiceSetSecretScheduleSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *sourceServiceClient) StartRotation(ctx context.Context, req *v1.StartRotationRequest) (*v1.StartRotationResponse, error) {
+	var res v1.StartRotationResponse
+	if err := c.client.CallUnary(ctx, sourceServiceStartRotationSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *sourceServiceClient) ChangeRotation(ctx context.Context, req *v1.ChangeRotationRequest) (*v1.ChangeRotationResponse, error) {
+	var res v1.ChangeRotationResponse
+	if err := c.client.CallUnary(ctx, sourceServiceChangeRotationSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *sourceServiceClient) WaitForRotationStep(ctx context.Context, req *v1.WaitForRotationStepRequest) (*v1.WaitForRotationStepResponse, error) {
+	var res v1.WaitForRotationStepResponse
+	if err := c.client.CallUnary(ctx, sourceServiceWaitForRotationStepSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *sourceServiceClient) ClaimRotationStep(ctx context.Context, req *v1.ClaimRotationStepRequest) (*v1.ClaimRotationStepResponse, error) {
+	var res v1.ClaimRotationStepResponse
+	if err := c.client.CallUnary(ctx, sourceServiceClaimRotationStepSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *sourceServiceClient) ReportRotationStep(ctx context.Context, req *v1.ReportRotationStepRequest) (*v1.ReportRotationStepResponse, error) {
+	var res v1.ReportRotationStepResponse
+	if err := c.client.CallUnary(ctx, sourceServiceReportRotationStepSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type sourceServiceHandler struct{ svc SourceServiceHandler }
+
+func (h sourceServiceHandler) putSource(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.PutSourceRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.PutSource(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h sourceServiceHandler) deleteSource(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.DeleteSourceRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.DeleteSource(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h sourceServiceHandler) getSource(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetSourceRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetSource(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h sourceServiceHandler) listSources(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListSourcesRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListSources(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h sourceServiceHandler) setSecretSchedule(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.SetSecretScheduleRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.SetSecretSchedule(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h sourceServiceHandler) startRotation(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.StartRotationRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.StartRotation(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h sourceServiceHandler) changeRotation(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ChangeRotationRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ChangeRotation(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h sourceServiceHandler) waitForRotationStep(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.WaitForRotationStepRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.WaitForRotationStep(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h sourceServiceHandler) claimRotationStep(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ClaimRotationStepRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ClaimRotationStep(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h sourceServiceHandler) reportRotationStep(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ReportRotationStepRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ReportRotationStep(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

@@ -7,49 +7,86 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// SystemServiceName is the fully-qualified name of the SystemService service.
 	SystemServiceName = "warder.v1.SystemService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// SystemServiceInitClusterProcedure is the fully-qualified name of the SystemService's InitCluster
-	// RPC.
+	// SystemServiceInitClusterProcedure is the procedure name of the SystemService's InitCluster RPC.
 	SystemServiceInitClusterProcedure = "/warder.v1.SystemService/InitCluster"
-	// SystemServiceJoinClusterProcedure is the fully-qualified name of the SystemService's JoinCluster
-	// RPC.
+	// SystemServiceJoinClusterProcedure is the procedure name of the SystemService's JoinCluster RPC.
 	SystemServiceJoinClusterProcedure = "/warder.v1.SystemService/JoinCluster"
-	// SystemServiceUnsealProcedure is the fully-qualified name of the SystemService's Unseal RPC.
+	// SystemServiceUnsealProcedure is the procedure name of the SystemService's Unseal RPC.
 	SystemServiceUnsealProcedure = "/warder.v1.SystemService/Unseal"
-	// SystemServiceSealProcedure is the fully-qualified name of the SystemService's Seal RPC.
+	// SystemServiceSealProcedure is the procedure name of the SystemService's Seal RPC.
 	SystemServiceSealProcedure = "/warder.v1.SystemService/Seal"
-	// SystemServiceIssueOperatorCertificateProcedure is the fully-qualified name of the SystemService's
+	// SystemServiceIssueOperatorCertificateProcedure is the procedure name of the SystemService's
 	// IssueOperatorCertificate RPC.
 	SystemServiceIssueOperatorCertificateProcedure = "/warder.v1.SystemService/IssueOperatorCertificate"
-	// SystemServiceGetStatusProcedure is the fully-qualified name of the SystemService's GetStatus RPC.
+	// SystemServiceGetStatusProcedure is the procedure name of the SystemService's GetStatus RPC.
 	SystemServiceGetStatusProcedure = "/warder.v1.SystemService/GetStatus"
+)
+
+var (
+	systemServiceInitClusterSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_system_proto.Services().ByName("SystemService").Methods().ByName("InitCluster"),
+			Procedure:  SystemServiceInitClusterProcedure,
+		}
+	})
+	systemServiceJoinClusterSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_system_proto.Services().ByName("SystemService").Methods().ByName("JoinCluster"),
+			Procedure:  SystemServiceJoinClusterProcedure,
+		}
+	})
+	systemServiceUnsealSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_system_proto.Services().ByName("SystemService").Methods().ByName("Unseal"),
+			Procedure:        SystemServiceUnsealProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	systemServiceSealSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_system_proto.Services().ByName("SystemService").Methods().ByName("Seal"),
+			Procedure:        SystemServiceSealProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	systemServiceIssueOperatorCertificateSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_system_proto.Services().ByName("SystemService").Methods().ByName("IssueOperatorCertificate"),
+			Procedure:  SystemServiceIssueOperatorCertificateProcedure,
+		}
+	})
+	systemServiceGetStatusSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_system_proto.Services().ByName("SystemService").Methods().ByName("GetStatus"),
+			Procedure:        SystemServiceGetStatusProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
 )
 
 // SystemServiceClient is a client for the warder.v1.SystemService service.
@@ -73,121 +110,10 @@ type SystemServiceClient interface {
 	GetStatus(context.Context, *v1.GetStatusRequest) (*v1.GetStatusResponse, error)
 }
 
-// NewSystemServiceClient constructs a client for the warder.v1.SystemService service. By default,
-// it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and
-// sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC()
-// or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewSystemServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) SystemServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	systemServiceMethods := v1.File_warder_v1_system_proto.Services().ByName("SystemService").Methods()
-	return &systemServiceClient{
-		initCluster: connect.NewClient[v1.InitClusterRequest, v1.InitClusterResponse](
-			httpClient,
-			baseURL+SystemServiceInitClusterProcedure,
-			connect.WithSchema(systemServiceMethods.ByName("InitCluster")),
-			connect.WithClientOptions(opts...),
-		),
-		joinCluster: connect.NewClient[v1.SystemServiceJoinClusterRequest, v1.SystemServiceJoinClusterResponse](
-			httpClient,
-			baseURL+SystemServiceJoinClusterProcedure,
-			connect.WithSchema(systemServiceMethods.ByName("JoinCluster")),
-			connect.WithClientOptions(opts...),
-		),
-		unseal: connect.NewClient[v1.UnsealRequest, v1.UnsealResponse](
-			httpClient,
-			baseURL+SystemServiceUnsealProcedure,
-			connect.WithSchema(systemServiceMethods.ByName("Unseal")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		seal: connect.NewClient[v1.SealRequest, v1.SealResponse](
-			httpClient,
-			baseURL+SystemServiceSealProcedure,
-			connect.WithSchema(systemServiceMethods.ByName("Seal")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		issueOperatorCertificate: connect.NewClient[v1.IssueOperatorCertificateRequest, v1.IssueOperatorCertificateResponse](
-			httpClient,
-			baseURL+SystemServiceIssueOperatorCertificateProcedure,
-			connect.WithSchema(systemServiceMethods.ByName("IssueOperatorCertificate")),
-			connect.WithClientOptions(opts...),
-		),
-		getStatus: connect.NewClient[v1.GetStatusRequest, v1.GetStatusResponse](
-			httpClient,
-			baseURL+SystemServiceGetStatusProcedure,
-			connect.WithSchema(systemServiceMethods.ByName("GetStatus")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// systemServiceClient implements SystemServiceClient.
-type systemServiceClient struct {
-	initCluster              *connect.Client[v1.InitClusterRequest, v1.InitClusterResponse]
-	joinCluster              *connect.Client[v1.SystemServiceJoinClusterRequest, v1.SystemServiceJoinClusterResponse]
-	unseal                   *connect.Client[v1.UnsealRequest, v1.UnsealResponse]
-	seal                     *connect.Client[v1.SealRequest, v1.SealResponse]
-	issueOperatorCertificate *connect.Client[v1.IssueOperatorCertificateRequest, v1.IssueOperatorCertificateResponse]
-	getStatus                *connect.Client[v1.GetStatusRequest, v1.GetStatusResponse]
-}
-
-// InitCluster calls warder.v1.SystemService.InitCluster.
-func (c *systemServiceClient) InitCluster(ctx context.Context, req *v1.InitClusterRequest) (*v1.InitClusterResponse, error) {
-	response, err := c.initCluster.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// JoinCluster calls warder.v1.SystemService.JoinCluster.
-func (c *systemServiceClient) JoinCluster(ctx context.Context, req *v1.SystemServiceJoinClusterRequest) (*v1.SystemServiceJoinClusterResponse, error) {
-	response, err := c.joinCluster.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// Unseal calls warder.v1.SystemService.Unseal.
-func (c *systemServiceClient) Unseal(ctx context.Context, req *v1.UnsealRequest) (*v1.UnsealResponse, error) {
-	response, err := c.unseal.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// Seal calls warder.v1.SystemService.Seal.
-func (c *systemServiceClient) Seal(ctx context.Context, req *v1.SealRequest) (*v1.SealResponse, error) {
-	response, err := c.seal.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// IssueOperatorCertificate calls warder.v1.SystemService.IssueOperatorCertificate.
-func (c *systemServiceClient) IssueOperatorCertificate(ctx context.Context, req *v1.IssueOperatorCertificateRequest) (*v1.IssueOperatorCertificateResponse, error) {
-	response, err := c.issueOperatorCertificate.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// GetStatus calls warder.v1.SystemService.GetStatus.
-func (c *systemServiceClient) GetStatus(ctx context.Context, req *v1.GetStatusRequest) (*v1.GetStatusResponse, error) {
-	response, err := c.getStatus.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewSystemServiceClient constructs a client for the warder.v1.SystemService service. Multiple
+// service clients may share a single connect.Client.
+func NewSystemServiceClient(client *connect.Client) SystemServiceClient {
+	return &systemServiceClient{client: client}
 }
 
 // SystemServiceHandler is an implementation of the warder.v1.SystemService service.
@@ -211,95 +137,169 @@ type SystemServiceHandler interface {
 	GetStatus(context.Context, *v1.GetStatusRequest) (*v1.GetStatusResponse, error)
 }
 
-// NewSystemServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewSystemServiceHandler(svc SystemServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	systemServiceMethods := v1.File_warder_v1_system_proto.Services().ByName("SystemService").Methods()
-	systemServiceInitClusterHandler := connect.NewUnaryHandlerSimple(
-		SystemServiceInitClusterProcedure,
-		svc.InitCluster,
-		connect.WithSchema(systemServiceMethods.ByName("InitCluster")),
-		connect.WithHandlerOptions(opts...),
+// RegisterSystemServiceHandler registers svc as the warder.v1.SystemService implementation on
+// server.
+func RegisterSystemServiceHandler(server *connect.Server, svc SystemServiceHandler) {
+	adapter := systemServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: systemServiceInitClusterSpec(), Handler: adapter.initCluster},
+		connect.Method{Spec: systemServiceJoinClusterSpec(), Handler: adapter.joinCluster},
+		connect.Method{Spec: systemServiceUnsealSpec(), Handler: adapter.unseal},
+		connect.Method{Spec: systemServiceSealSpec(), Handler: adapter.seal},
+		connect.Method{Spec: systemServiceIssueOperatorCertificateSpec(), Handler: adapter.issueOperatorCertificate},
+		connect.Method{Spec: systemServiceGetStatusSpec(), Handler: adapter.getStatus},
 	)
-	systemServiceJoinClusterHandler := connect.NewUnaryHandlerSimple(
-		SystemServiceJoinClusterProcedure,
-		svc.JoinCluster,
-		connect.WithSchema(systemServiceMethods.ByName("JoinCluster")),
-		connect.WithHandlerOptions(opts...),
-	)
-	systemServiceUnsealHandler := connect.NewUnaryHandlerSimple(
-		SystemServiceUnsealProcedure,
-		svc.Unseal,
-		connect.WithSchema(systemServiceMethods.ByName("Unseal")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	systemServiceSealHandler := connect.NewUnaryHandlerSimple(
-		SystemServiceSealProcedure,
-		svc.Seal,
-		connect.WithSchema(systemServiceMethods.ByName("Seal")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	systemServiceIssueOperatorCertificateHandler := connect.NewUnaryHandlerSimple(
-		SystemServiceIssueOperatorCertificateProcedure,
-		svc.IssueOperatorCertificate,
-		connect.WithSchema(systemServiceMethods.ByName("IssueOperatorCertificate")),
-		connect.WithHandlerOptions(opts...),
-	)
-	systemServiceGetStatusHandler := connect.NewUnaryHandlerSimple(
-		SystemServiceGetStatusProcedure,
-		svc.GetStatus,
-		connect.WithSchema(systemServiceMethods.ByName("GetStatus")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.SystemService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case SystemServiceInitClusterProcedure:
-			systemServiceInitClusterHandler.ServeHTTP(w, r)
-		case SystemServiceJoinClusterProcedure:
-			systemServiceJoinClusterHandler.ServeHTTP(w, r)
-		case SystemServiceUnsealProcedure:
-			systemServiceUnsealHandler.ServeHTTP(w, r)
-		case SystemServiceSealProcedure:
-			systemServiceSealHandler.ServeHTTP(w, r)
-		case SystemServiceIssueOperatorCertificateProcedure:
-			systemServiceIssueOperatorCertificateHandler.ServeHTTP(w, r)
-		case SystemServiceGetStatusProcedure:
-			systemServiceGetStatusHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedSystemServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedSystemServiceHandler struct{}
 
 func (UnimplementedSystemServiceHandler) InitCluster(context.Context, *v1.InitClusterRequest) (*v1.InitClusterResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.SystemService.InitCluster is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.SystemService.InitCluster is not implemented")
 }
 
 func (UnimplementedSystemServiceHandler) JoinCluster(context.Context, *v1.SystemServiceJoinClusterRequest) (*v1.SystemServiceJoinClusterResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.SystemService.JoinCluster is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.SystemService.JoinCluster is not implemented")
 }
 
 func (UnimplementedSystemServiceHandler) Unseal(context.Context, *v1.UnsealRequest) (*v1.UnsealResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.SystemService.Unseal is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.SystemService.Unseal is not implemented")
 }
 
 func (UnimplementedSystemServiceHandler) Seal(context.Context, *v1.SealRequest) (*v1.SealResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.SystemService.Seal is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.SystemService.Seal is not implemented")
 }
 
 func (UnimplementedSystemServiceHandler) IssueOperatorCertificate(context.Context, *v1.IssueOperatorCertificateRequest) (*v1.IssueOperatorCertificateResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.SystemService.IssueOperatorCertificate is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.SystemService.IssueOperatorCertificate is not implemented")
 }
 
 func (UnimplementedSystemServiceHandler) GetStatus(context.Context, *v1.GetStatusRequest) (*v1.GetStatusResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.SystemService.GetStatus is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.SystemService.GetStatus is not implemented")
+}
+
+type systemServiceClient struct {
+	client *connect.Client
+}
+
+func (c *systemServiceClient) InitCluster(ctx context.Context, req *v1.InitClusterRequest) (*v1.InitClusterResponse, error) {
+	var res v1.InitClusterResponse
+	if err := c.client.CallUnary(ctx, systemServiceInitClusterSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *systemServiceClient) JoinCluster(ctx context.Context, req *v1.SystemServiceJoinClusterRequest) (*v1.SystemServiceJoinClusterResponse, error) {
+	var res v1.SystemServiceJoinClusterResponse
+	if err := c.client.CallUnary(ctx, systemServiceJoinClusterSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *systemServiceClient) Unseal(ctx context.Context, req *v1.UnsealRequest) (*v1.UnsealResponse, error) {
+	var res v1.UnsealResponse
+	if err := c.client.CallUnary(ctx, systemServiceUnsealSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *systemServiceClient) Seal(ctx context.Context, req *v1.SealRequest) (*v1.SealResponse, error) {
+	var res v1.SealResponse
+	if err := c.client.CallUnary(ctx, systemServiceSealSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *systemServiceClient) IssueOperatorCertificate(ctx context.Context, req *v1.IssueOperatorCertificateRequest) (*v1.IssueOperatorCertificateResponse, error) {
+	var res v1.IssueOperatorCertificateResponse
+	if err := c.client.CallUnary(ctx, systemServiceIssueOperatorCertificateSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *systemServiceClient) GetStatus(ctx context.Context, req *v1.GetStatusRequest) (*v1.GetStatusResponse, error) {
+	var res v1.GetStatusResponse
+	if err := c.client.CallUnary(ctx, systemServiceGetStatusSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type systemServiceHandler struct{ svc SystemServiceHandler }
+
+func (h systemServiceHandler) initCluster(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.InitClusterRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.InitCluster(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h systemServiceHandler) joinCluster(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.SystemServiceJoinClusterRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.JoinCluster(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h systemServiceHandler) unseal(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.UnsealRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.Unseal(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h systemServiceHandler) seal(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.SealRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.Seal(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h systemServiceHandler) issueOperatorCertificate(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.IssueOperatorCertificateRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.IssueOperatorCertificate(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h systemServiceHandler) getStatus(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetStatusRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetStatus(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

@@ -7,42 +7,58 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// TokenServiceName is the fully-qualified name of the TokenService service.
 	TokenServiceName = "warder.v1.TokenService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// TokenServiceIssueTokenProcedure is the fully-qualified name of the TokenService's IssueToken RPC.
+	// TokenServiceIssueTokenProcedure is the procedure name of the TokenService's IssueToken RPC.
 	TokenServiceIssueTokenProcedure = "/warder.v1.TokenService/IssueToken"
-	// TokenServiceInspectTokenProcedure is the fully-qualified name of the TokenService's InspectToken
-	// RPC.
+	// TokenServiceInspectTokenProcedure is the procedure name of the TokenService's InspectToken RPC.
 	TokenServiceInspectTokenProcedure = "/warder.v1.TokenService/InspectToken"
-	// TokenServiceRevokeTokenProcedure is the fully-qualified name of the TokenService's RevokeToken
-	// RPC.
+	// TokenServiceRevokeTokenProcedure is the procedure name of the TokenService's RevokeToken RPC.
 	TokenServiceRevokeTokenProcedure = "/warder.v1.TokenService/RevokeToken"
+)
+
+var (
+	tokenServiceIssueTokenSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_token_proto.Services().ByName("TokenService").Methods().ByName("IssueToken"),
+			Procedure:        TokenServiceIssueTokenProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	tokenServiceInspectTokenSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_token_proto.Services().ByName("TokenService").Methods().ByName("InspectToken"),
+			Procedure:        TokenServiceInspectTokenProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	tokenServiceRevokeTokenSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_token_proto.Services().ByName("TokenService").Methods().ByName("RevokeToken"),
+			Procedure:        TokenServiceRevokeTokenProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
 )
 
 // TokenServiceClient is a client for the warder.v1.TokenService service.
@@ -56,73 +72,10 @@ type TokenServiceClient interface {
 	RevokeToken(context.Context, *v1.RevokeTokenRequest) (*v1.RevokeTokenResponse, error)
 }
 
-// NewTokenServiceClient constructs a client for the warder.v1.TokenService service. By default, it
-// uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and sends
-// uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC() or
-// connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewTokenServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) TokenServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	tokenServiceMethods := v1.File_warder_v1_token_proto.Services().ByName("TokenService").Methods()
-	return &tokenServiceClient{
-		issueToken: connect.NewClient[v1.IssueTokenRequest, v1.IssueTokenResponse](
-			httpClient,
-			baseURL+TokenServiceIssueTokenProcedure,
-			connect.WithSchema(tokenServiceMethods.ByName("IssueToken")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		inspectToken: connect.NewClient[v1.InspectTokenRequest, v1.InspectTokenResponse](
-			httpClient,
-			baseURL+TokenServiceInspectTokenProcedure,
-			connect.WithSchema(tokenServiceMethods.ByName("InspectToken")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		revokeToken: connect.NewClient[v1.RevokeTokenRequest, v1.RevokeTokenResponse](
-			httpClient,
-			baseURL+TokenServiceRevokeTokenProcedure,
-			connect.WithSchema(tokenServiceMethods.ByName("RevokeToken")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// tokenServiceClient implements TokenServiceClient.
-type tokenServiceClient struct {
-	issueToken   *connect.Client[v1.IssueTokenRequest, v1.IssueTokenResponse]
-	inspectToken *connect.Client[v1.InspectTokenRequest, v1.InspectTokenResponse]
-	revokeToken  *connect.Client[v1.RevokeTokenRequest, v1.RevokeTokenResponse]
-}
-
-// IssueToken calls warder.v1.TokenService.IssueToken.
-func (c *tokenServiceClient) IssueToken(ctx context.Context, req *v1.IssueTokenRequest) (*v1.IssueTokenResponse, error) {
-	response, err := c.issueToken.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// InspectToken calls warder.v1.TokenService.InspectToken.
-func (c *tokenServiceClient) InspectToken(ctx context.Context, req *v1.InspectTokenRequest) (*v1.InspectTokenResponse, error) {
-	response, err := c.inspectToken.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// RevokeToken calls warder.v1.TokenService.RevokeToken.
-func (c *tokenServiceClient) RevokeToken(ctx context.Context, req *v1.RevokeTokenRequest) (*v1.RevokeTokenResponse, error) {
-	response, err := c.revokeToken.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewTokenServiceClient constructs a client for the warder.v1.TokenService service. Multiple
+// service clients may share a single connect.Client.
+func NewTokenServiceClient(client *connect.Client) TokenServiceClient {
+	return &tokenServiceClient{client: client}
 }
 
 // TokenServiceHandler is an implementation of the warder.v1.TokenService service.
@@ -136,59 +89,93 @@ type TokenServiceHandler interface {
 	RevokeToken(context.Context, *v1.RevokeTokenRequest) (*v1.RevokeTokenResponse, error)
 }
 
-// NewTokenServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewTokenServiceHandler(svc TokenServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	tokenServiceMethods := v1.File_warder_v1_token_proto.Services().ByName("TokenService").Methods()
-	tokenServiceIssueTokenHandler := connect.NewUnaryHandlerSimple(
-		TokenServiceIssueTokenProcedure,
-		svc.IssueToken,
-		connect.WithSchema(tokenServiceMethods.ByName("IssueToken")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
+// RegisterTokenServiceHandler registers svc as the warder.v1.TokenService implementation on server.
+func RegisterTokenServiceHandler(server *connect.Server, svc TokenServiceHandler) {
+	adapter := tokenServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: tokenServiceIssueTokenSpec(), Handler: adapter.issueToken},
+		connect.Method{Spec: tokenServiceInspectTokenSpec(), Handler: adapter.inspectToken},
+		connect.Method{Spec: tokenServiceRevokeTokenSpec(), Handler: adapter.revokeToken},
 	)
-	tokenServiceInspectTokenHandler := connect.NewUnaryHandlerSimple(
-		TokenServiceInspectTokenProcedure,
-		svc.InspectToken,
-		connect.WithSchema(tokenServiceMethods.ByName("InspectToken")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	tokenServiceRevokeTokenHandler := connect.NewUnaryHandlerSimple(
-		TokenServiceRevokeTokenProcedure,
-		svc.RevokeToken,
-		connect.WithSchema(tokenServiceMethods.ByName("RevokeToken")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.TokenService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case TokenServiceIssueTokenProcedure:
-			tokenServiceIssueTokenHandler.ServeHTTP(w, r)
-		case TokenServiceInspectTokenProcedure:
-			tokenServiceInspectTokenHandler.ServeHTTP(w, r)
-		case TokenServiceRevokeTokenProcedure:
-			tokenServiceRevokeTokenHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedTokenServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedTokenServiceHandler struct{}
 
 func (UnimplementedTokenServiceHandler) IssueToken(context.Context, *v1.IssueTokenRequest) (*v1.IssueTokenResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.TokenService.IssueToken is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.TokenService.IssueToken is not implemented")
 }
 
 func (UnimplementedTokenServiceHandler) InspectToken(context.Context, *v1.InspectTokenRequest) (*v1.InspectTokenResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.TokenService.InspectToken is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.TokenService.InspectToken is not implemented")
 }
 
 func (UnimplementedTokenServiceHandler) RevokeToken(context.Context, *v1.RevokeTokenRequest) (*v1.RevokeTokenResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.TokenService.RevokeToken is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.TokenService.RevokeToken is not implemented")
+}
+
+type tokenServiceClient struct {
+	client *connect.Client
+}
+
+func (c *tokenServiceClient) IssueToken(ctx context.Context, req *v1.IssueTokenRequest) (*v1.IssueTokenResponse, error) {
+	var res v1.IssueTokenResponse
+	if err := c.client.CallUnary(ctx, tokenServiceIssueTokenSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *tokenServiceClient) InspectToken(ctx context.Context, req *v1.InspectTokenRequest) (*v1.InspectTokenResponse, error) {
+	var res v1.InspectTokenResponse
+	if err := c.client.CallUnary(ctx, tokenServiceInspectTokenSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *tokenServiceClient) RevokeToken(ctx context.Context, req *v1.RevokeTokenRequest) (*v1.RevokeTokenResponse, error) {
+	var res v1.RevokeTokenResponse
+	if err := c.client.CallUnary(ctx, tokenServiceRevokeTokenSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type tokenServiceHandler struct{ svc TokenServiceHandler }
+
+func (h tokenServiceHandler) issueToken(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.IssueTokenRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.IssueToken(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h tokenServiceHandler) inspectToken(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.InspectTokenRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.InspectToken(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h tokenServiceHandler) revokeToken(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.RevokeTokenRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.RevokeToken(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

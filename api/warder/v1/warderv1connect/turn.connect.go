@@ -7,36 +7,37 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// TurnServiceName is the fully-qualified name of the TurnService service.
 	TurnServiceName = "warder.v1.TurnService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// TurnServiceTakeTurnProcedure is the fully-qualified name of the TurnService's TakeTurn RPC.
+	// TurnServiceTakeTurnProcedure is the procedure name of the TurnService's TakeTurn RPC.
 	TurnServiceTakeTurnProcedure = "/warder.v1.TurnService/TakeTurn"
+)
+
+var (
+	turnServiceTakeTurnSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_turn_proto.Services().ByName("TurnService").Methods().ByName("TakeTurn"),
+			Procedure:  TurnServiceTakeTurnProcedure,
+		}
+	})
 )
 
 // TurnServiceClient is a client for the warder.v1.TurnService service.
@@ -45,38 +46,10 @@ type TurnServiceClient interface {
 	TakeTurn(context.Context, *v1.TakeTurnRequest) (*v1.TakeTurnResponse, error)
 }
 
-// NewTurnServiceClient constructs a client for the warder.v1.TurnService service. By default, it
-// uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and sends
-// uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC() or
-// connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewTurnServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) TurnServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	turnServiceMethods := v1.File_warder_v1_turn_proto.Services().ByName("TurnService").Methods()
-	return &turnServiceClient{
-		takeTurn: connect.NewClient[v1.TakeTurnRequest, v1.TakeTurnResponse](
-			httpClient,
-			baseURL+TurnServiceTakeTurnProcedure,
-			connect.WithSchema(turnServiceMethods.ByName("TakeTurn")),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// turnServiceClient implements TurnServiceClient.
-type turnServiceClient struct {
-	takeTurn *connect.Client[v1.TakeTurnRequest, v1.TakeTurnResponse]
-}
-
-// TakeTurn calls warder.v1.TurnService.TakeTurn.
-func (c *turnServiceClient) TakeTurn(ctx context.Context, req *v1.TakeTurnRequest) (*v1.TakeTurnResponse, error) {
-	response, err := c.takeTurn.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewTurnServiceClient constructs a client for the warder.v1.TurnService service. Multiple service
+// clients may share a single connect.Client.
+func NewTurnServiceClient(client *connect.Client) TurnServiceClient {
+	return &turnServiceClient{client: client}
 }
 
 // TurnServiceHandler is an implementation of the warder.v1.TurnService service.
@@ -85,32 +58,43 @@ type TurnServiceHandler interface {
 	TakeTurn(context.Context, *v1.TakeTurnRequest) (*v1.TakeTurnResponse, error)
 }
 
-// NewTurnServiceHandler builds an HTTP handler from the service implementation. It returns the path
-// on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewTurnServiceHandler(svc TurnServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	turnServiceMethods := v1.File_warder_v1_turn_proto.Services().ByName("TurnService").Methods()
-	turnServiceTakeTurnHandler := connect.NewUnaryHandlerSimple(
-		TurnServiceTakeTurnProcedure,
-		svc.TakeTurn,
-		connect.WithSchema(turnServiceMethods.ByName("TakeTurn")),
-		connect.WithHandlerOptions(opts...),
+// RegisterTurnServiceHandler registers svc as the warder.v1.TurnService implementation on server.
+func RegisterTurnServiceHandler(server *connect.Server, svc TurnServiceHandler) {
+	adapter := turnServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: turnServiceTakeTurnSpec(), Handler: adapter.takeTurn},
 	)
-	return "/warder.v1.TurnService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case TurnServiceTakeTurnProcedure:
-			turnServiceTakeTurnHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedTurnServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedTurnServiceHandler struct{}
 
 func (UnimplementedTurnServiceHandler) TakeTurn(context.Context, *v1.TakeTurnRequest) (*v1.TakeTurnResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.TurnService.TakeTurn is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.TurnService.TakeTurn is not implemented")
+}
+
+type turnServiceClient struct {
+	client *connect.Client
+}
+
+func (c *turnServiceClient) TakeTurn(ctx context.Context, req *v1.TakeTurnRequest) (*v1.TakeTurnResponse, error) {
+	var res v1.TakeTurnResponse
+	if err := c.client.CallUnary(ctx, turnServiceTakeTurnSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type turnServiceHandler struct{ svc TurnServiceHandler }
+
+func (h turnServiceHandler) takeTurn(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.TakeTurnRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.TakeTurn(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

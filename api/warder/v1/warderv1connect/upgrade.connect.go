@@ -7,40 +7,50 @@
 package warderv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 	v1 "warder/api/warder/v1"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// UpgradeServiceName is the fully-qualified name of the UpgradeService service.
 	UpgradeServiceName = "warder.v1.UpgradeService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// UpgradeServiceGetUpgradeStatusProcedure is the fully-qualified name of the UpgradeService's
+	// UpgradeServiceGetUpgradeStatusProcedure is the procedure name of the UpgradeService's
 	// GetUpgradeStatus RPC.
 	UpgradeServiceGetUpgradeStatusProcedure = "/warder.v1.UpgradeService/GetUpgradeStatus"
-	// UpgradeServiceSetUpgradeHoldProcedure is the fully-qualified name of the UpgradeService's
+	// UpgradeServiceSetUpgradeHoldProcedure is the procedure name of the UpgradeService's
 	// SetUpgradeHold RPC.
 	UpgradeServiceSetUpgradeHoldProcedure = "/warder.v1.UpgradeService/SetUpgradeHold"
+)
+
+var (
+	upgradeServiceGetUpgradeStatusSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_upgrade_proto.Services().ByName("UpgradeService").Methods().ByName("GetUpgradeStatus"),
+			Procedure:        UpgradeServiceGetUpgradeStatusProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	upgradeServiceSetUpgradeHoldSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_upgrade_proto.Services().ByName("UpgradeService").Methods().ByName("SetUpgradeHold"),
+			Procedure:        UpgradeServiceSetUpgradeHoldProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
 )
 
 // UpgradeServiceClient is a client for the warder.v1.UpgradeService service.
@@ -52,56 +62,10 @@ type UpgradeServiceClient interface {
 	SetUpgradeHold(context.Context, *v1.SetUpgradeHoldRequest) (*v1.SetUpgradeHoldResponse, error)
 }
 
-// NewUpgradeServiceClient constructs a client for the warder.v1.UpgradeService service. By default,
-// it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and
-// sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC()
-// or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewUpgradeServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) UpgradeServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	upgradeServiceMethods := v1.File_warder_v1_upgrade_proto.Services().ByName("UpgradeService").Methods()
-	return &upgradeServiceClient{
-		getUpgradeStatus: connect.NewClient[v1.GetUpgradeStatusRequest, v1.GetUpgradeStatusResponse](
-			httpClient,
-			baseURL+UpgradeServiceGetUpgradeStatusProcedure,
-			connect.WithSchema(upgradeServiceMethods.ByName("GetUpgradeStatus")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		setUpgradeHold: connect.NewClient[v1.SetUpgradeHoldRequest, v1.SetUpgradeHoldResponse](
-			httpClient,
-			baseURL+UpgradeServiceSetUpgradeHoldProcedure,
-			connect.WithSchema(upgradeServiceMethods.ByName("SetUpgradeHold")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// upgradeServiceClient implements UpgradeServiceClient.
-type upgradeServiceClient struct {
-	getUpgradeStatus *connect.Client[v1.GetUpgradeStatusRequest, v1.GetUpgradeStatusResponse]
-	setUpgradeHold   *connect.Client[v1.SetUpgradeHoldRequest, v1.SetUpgradeHoldResponse]
-}
-
-// GetUpgradeStatus calls warder.v1.UpgradeService.GetUpgradeStatus.
-func (c *upgradeServiceClient) GetUpgradeStatus(ctx context.Context, req *v1.GetUpgradeStatusRequest) (*v1.GetUpgradeStatusResponse, error) {
-	response, err := c.getUpgradeStatus.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// SetUpgradeHold calls warder.v1.UpgradeService.SetUpgradeHold.
-func (c *upgradeServiceClient) SetUpgradeHold(ctx context.Context, req *v1.SetUpgradeHoldRequest) (*v1.SetUpgradeHoldResponse, error) {
-	response, err := c.setUpgradeHold.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
+// NewUpgradeServiceClient constructs a client for the warder.v1.UpgradeService service. Multiple
+// service clients may share a single connect.Client.
+func NewUpgradeServiceClient(client *connect.Client) UpgradeServiceClient {
+	return &upgradeServiceClient{client: client}
 }
 
 // UpgradeServiceHandler is an implementation of the warder.v1.UpgradeService service.
@@ -113,46 +77,69 @@ type UpgradeServiceHandler interface {
 	SetUpgradeHold(context.Context, *v1.SetUpgradeHoldRequest) (*v1.SetUpgradeHoldResponse, error)
 }
 
-// NewUpgradeServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewUpgradeServiceHandler(svc UpgradeServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	upgradeServiceMethods := v1.File_warder_v1_upgrade_proto.Services().ByName("UpgradeService").Methods()
-	upgradeServiceGetUpgradeStatusHandler := connect.NewUnaryHandlerSimple(
-		UpgradeServiceGetUpgradeStatusProcedure,
-		svc.GetUpgradeStatus,
-		connect.WithSchema(upgradeServiceMethods.ByName("GetUpgradeStatus")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
+// RegisterUpgradeServiceHandler registers svc as the warder.v1.UpgradeService implementation on
+// server.
+func RegisterUpgradeServiceHandler(server *connect.Server, svc UpgradeServiceHandler) {
+	adapter := upgradeServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: upgradeServiceGetUpgradeStatusSpec(), Handler: adapter.getUpgradeStatus},
+		connect.Method{Spec: upgradeServiceSetUpgradeHoldSpec(), Handler: adapter.setUpgradeHold},
 	)
-	upgradeServiceSetUpgradeHoldHandler := connect.NewUnaryHandlerSimple(
-		UpgradeServiceSetUpgradeHoldProcedure,
-		svc.SetUpgradeHold,
-		connect.WithSchema(upgradeServiceMethods.ByName("SetUpgradeHold")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/warder.v1.UpgradeService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case UpgradeServiceGetUpgradeStatusProcedure:
-			upgradeServiceGetUpgradeStatusHandler.ServeHTTP(w, r)
-		case UpgradeServiceSetUpgradeHoldProcedure:
-			upgradeServiceSetUpgradeHoldHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedUpgradeServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedUpgradeServiceHandler struct{}
 
 func (UnimplementedUpgradeServiceHandler) GetUpgradeStatus(context.Context, *v1.GetUpgradeStatusRequest) (*v1.GetUpgradeStatusResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.UpgradeService.GetUpgradeStatus is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.UpgradeService.GetUpgradeStatus is not implemented")
 }
 
 func (UnimplementedUpgradeServiceHandler) SetUpgradeHold(context.Context, *v1.SetUpgradeHoldRequest) (*v1.SetUpgradeHoldResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("warder.v1.UpgradeService.SetUpgradeHold is not implemented"))
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.UpgradeService.SetUpgradeHold is not implemented")
+}
+
+type upgradeServiceClient struct {
+	client *connect.Client
+}
+
+func (c *upgradeServiceClient) GetUpgradeStatus(ctx context.Context, req *v1.GetUpgradeStatusRequest) (*v1.GetUpgradeStatusResponse, error) {
+	var res v1.GetUpgradeStatusResponse
+	if err := c.client.CallUnary(ctx, upgradeServiceGetUpgradeStatusSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *upgradeServiceClient) SetUpgradeHold(ctx context.Context, req *v1.SetUpgradeHoldRequest) (*v1.SetUpgradeHoldResponse, error) {
+	var res v1.SetUpgradeHoldResponse
+	if err := c.client.CallUnary(ctx, upgradeServiceSetUpgradeHoldSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type upgradeServiceHandler struct{ svc UpgradeServiceHandler }
+
+func (h upgradeServiceHandler) getUpgradeStatus(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetUpgradeStatusRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetUpgradeStatus(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h upgradeServiceHandler) setUpgradeHold(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.SetUpgradeHoldRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.SetUpgradeHold(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

@@ -31,14 +31,23 @@ const (
 	ChangeRefused
 )
 
-// announcing runs the handler of a granted request, and announces its change.
-func announcing[Response any](ctx context.Context, s *Server, handler func() (Response, error)) (Response, error) {
+// announcement is the function that an [Announcer] has returned. It is nil if there is nothing to announce.
+type announcement func(ChangeOutcome)
+
+// announce begins to announce the change of a granted request. Call it before the handler.
+func (s *Server) announce(ctx context.Context) announcement {
 	change := GrantOf(ctx).News()
 	if change == nil || s.Announce == nil {
-		return handler()
+		return nil
 	}
-	done := s.Announce(context.WithoutCancel(ctx), change) // a caller that disconnects must not prevent the message
-	response, err := handler()
+	return s.Announce(context.WithoutCancel(ctx), change) // a caller that disconnects must not prevent the message
+}
+
+// end reports the outcome of the change, which follows from the handler's error.
+func (done announcement) end(err error) {
+	if done == nil {
+		return
+	}
 	switch {
 	case err == nil:
 		done(ChangeMade)
@@ -47,7 +56,6 @@ func announcing[Response any](ctx context.Context, s *Server, handler func() (Re
 	default:
 		done(ChangeRefused)
 	}
-	return response, err
 }
 
 // LoosensHeader is the header in which the response to a change has each of its effects that loosens, percent-encoded.
@@ -88,7 +96,8 @@ func (e partlyDoneError) Unwrap() error { return e.error }
 
 func mayHaveChanged(err error) bool {
 	unknown := []warderv1.Reason{problem.OutcomeUnknown, problem.Canceled, problem.DeadlineExceeded, problem.ShuttingDown, warderv1.Reason_REASON_INTERNAL}
-	return slices.Contains(unknown, ReasonOf(err)) || errors.As(err, new(partlyDoneError))
+	_, isPartlyDone := errors.AsType[partlyDoneError](err)
+	return isPartlyDone || slices.Contains(unknown, ReasonOf(err))
 }
 
 // Rejudging returns the context for the one transaction with which a handler makes its change, if the row's Judge compares the old state

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2/connecthttp"
 
 	"warder/api/codec"
 )
@@ -21,21 +21,24 @@ const maxDirect = 16 << 10
 // plain unary protocol: a POST with one uncompressed message (https://connectrpc.com/docs/protocol).
 type FastPath struct {
 	method string
-	serve  func(ctx context.Context, s *Server, procedure string, header http.Header, format connect.Codec, body []byte) ([]byte, error)
+	serve  func(ctx context.Context, s *Server, procedure string, format codec.Codec, body []byte) ([]byte, error)
 }
 
 // NewFastPath returns the fast path of a method, for [Service.WithFastPaths]. The path decodes a request, runs the method and encodes the
 // response. It wipes the request's body, which may contain secrets.
 func NewFastPath[Request, Response any](name string, method func(context.Context, *Request) (*Response, error)) FastPath {
-	return FastPath{name, func(ctx context.Context, s *Server, procedure string, header http.Header, format connect.Codec, body []byte) ([]byte, error) {
+	return FastPath{name, func(ctx context.Context, s *Server, procedure string, format codec.Codec, body []byte) ([]byte, error) {
 		message := new(Request)
 		err := format.Unmarshal(body, message)
 		clear(body) // message has its own copy
 		if err != nil {
 			return nil, err
 		}
-		response, err := serveUnary(ctx, s, procedure, header, message, func() (*Response, error) { return method(ctx, message) })
-		if err != nil {
+		var response *Response
+		if err = s.beginUnary(ctx, procedure, message); err == nil {
+			response, err = method(ctx, message)
+		}
+		if err := s.endUnary(ctx, err); err != nil {
 			return nil, err
 		}
 		return format.Marshal(response)
@@ -44,7 +47,7 @@ func NewFastPath[Request, Response any](name string, method func(context.Context
 
 // handler passes the requests that the fast path cannot serve to connectHandler.
 func (f FastPath) handler(s *Server, procedure string, connectHandler http.Handler) http.HandlerFunc {
-	refusals := connect.NewErrorWriter()
+	refusals := connecthttp.NewErrorWriter()
 	return func(w http.ResponseWriter, r *http.Request) {
 		format, timeout, ok := parseFastPathHeaders(r)
 		if !ok {
@@ -63,7 +66,7 @@ func (f FastPath) handler(s *Server, procedure string, connectHandler http.Handl
 			ctx, cancel = context.WithTimeout(ctx, timeout)
 			defer cancel()
 		}
-		response, err := f.serve(ctx, s, procedure, r.Header, format, body)
+		response, err := f.serve(ctx, s, procedure, format, body)
 		if err != nil {
 			_ = refusals.Write(w, r, err) // an error means that the caller has disconnected
 			return
@@ -81,7 +84,7 @@ type replayedBody struct {
 }
 
 // parseFastPathHeaders returns a request's codec and timeout. timeout is 0 if the caller set none. ok is false if Connect's handler must serve the request.
-func parseFastPathHeaders(r *http.Request) (format connect.Codec, timeout time.Duration, ok bool) {
+func parseFastPathHeaders(r *http.Request) (format codec.Codec, timeout time.Duration, ok bool) {
 	kind := r.Header["Content-Type"]
 	version, versioned := r.Header["Connect-Protocol-Version"]
 	_, encoded := r.Header["Content-Encoding"]

@@ -7,7 +7,7 @@ import (
 	"log/slog"
 	"strings"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"warder/api/reason"
@@ -61,8 +61,9 @@ func (s *Server) toClientError(ctx context.Context, err error) error {
 		}
 	}
 	message := reason.Lookup(kind.Reason).Meaning
+	_, isDisclosed := errors.AsType[disclosedError](err)
 	switch {
-	case kind.Public || errors.As(err, new(disclosedError)):
+	case kind.Public || isDisclosed:
 		message = err.Error()
 	case !known:
 		s.Logger.Error("request failed with an internal error", "request", call.request.ID, "method", call.method, "error", err)
@@ -72,12 +73,21 @@ func (s *Server) toClientError(ctx context.Context, err error) error {
 	}
 	refused := reason.With(info, message)
 	if limited { // for clients that ignore Connect's error details (RFC 9110, section 10.2.3)
-		refused.Meta().Set("Retry-After", ratelimit.FormatRetryAfter(wait))
+		call.setErrorMetadata("Retry-After", ratelimit.FormatRetryAfter(wait))
 	}
 	if scheme, ok := call.request.Evidence.(interface{ Challenge(error) string }); ok && refused.Code() == connect.CodeUnauthenticated {
-		refused.Meta().Set("WWW-Authenticate", scheme.Challenge(err))
+		call.setErrorMetadata("WWW-Authenticate", scheme.Challenge(err))
 	}
 	return refused
+}
+
+// setErrorMetadata adds a value to an error response, at the place where the caller's protocol has an error's metadata.
+func (c *callState) setErrorMetadata(name, value string) {
+	if c.trailer != nil {
+		c.trailer.Set(name, value)
+		return
+	}
+	c.responseHeader.Set(name, value)
 }
 
 // ReasonText returns the name of an error's reason in the audit log and in metrics, such as "permission_denied".

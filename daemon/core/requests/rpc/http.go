@@ -1,7 +1,6 @@
 package rpc
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"connectrpc.com/connect/v2"
 	"google.golang.org/protobuf/proto"
 
 	warderv1 "warder/api/warder/v1"
@@ -39,9 +39,12 @@ type callState struct {
 	grant          *access.Grant // nil until the request is authorized
 	recorded       bool          // the decision about the request is in the audit log
 	isStep         bool          // see [Step]
+	announcement   announcement  // of a unary request's change
+	// trailer gets the metadata of an error. It is nil in Connect's unary protocol, which has that in the response's header.
+	trailer *connect.Header
 	// auditFailed means that the response is the error AUDIT_UNAVAILABLE, which needs no record.
 	auditFailed bool
-	// unread is the error from reading the request body, or nil.
+	// unread is set if the node was too overloaded to read the request body.
 	unread error
 	// reason is why the request was refused; unspecified if it was not.
 	reason warderv1.Reason
@@ -66,7 +69,7 @@ func (s *Server) Handler(evidence func(*http.Request) access.Evidence) http.Hand
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		remote, _ := netip.ParseAddrPort(r.RemoteAddr) // zero on the Unix socket
 		call := &callState{server: s, method: unknownMethod, request: access.Request{ID: listener.RequestID(r.Context()), Remote: remote, Evidence: evidence(r)}}
-		call.responseHeader = w.Header()
+		call.header, call.responseHeader = r.Header, w.Header()
 		ctx := context.WithValue(r.Context(), callContextKey{}, call)
 		r = r.WithContext(ctx)
 		if isRPCPath(r.URL.Path) || s.operations[r.URL.Path] != nil {
@@ -79,7 +82,7 @@ func (s *Server) Handler(evidence func(*http.Request) access.Evidence) http.Hand
 				}
 				s.Observe(call.method, reasonText(call.reason), time.Since(began))
 			}()
-			w, r.Body = response, &overloadReportingBody{ReadCloser: r.Body, server: s, ctx: ctx}
+			w, r.Body = response, &overloadNotingBody{ReadCloser: r.Body, call: call}
 		}
 		if path.Clean(r.URL.Path) != r.URL.Path { // http.ServeMux would redirect the caller
 			http.NotFound(w, r)
@@ -93,32 +96,47 @@ func isRPCPath(asked string) bool {
 	return strings.HasPrefix(asked, "/warder.v1.") || strings.HasPrefix(asked, "/grpc.reflection.") || path.Clean(asked) != asked
 }
 
-// serveUnary authorizes a request that has one message and one response, and runs its handler. The error is safe to send to the client.
-func serveUnary[Response any](ctx context.Context, s *Server, procedure string, header http.Header, message any, handler func() (Response, error)) (response Response, err error) {
-	err = s.authorize(ctx, procedure, header, message)
+// beginUnary authorizes a request that has one message and one response, and announces its change. It returns nil if the method may run.
+// Call endUnary afterwards, whatever the result.
+func (s *Server) beginUnary(ctx context.Context, procedure string, message any) error {
+	if err := s.authorize(ctx, procedure, message); err != nil {
+		return err
+	}
+	callFromContext(ctx).announcement = s.announce(ctx)
+	return nil
+}
+
+// endUnary takes the error of beginUnary or of the method. It returns nil if the response may be sent, and else an error that is safe to
+// send to the client.
+func (s *Server) endUnary(ctx context.Context, err error) error {
+	call := callFromContext(ctx)
+	if call.grant == nil && err == nil { // the handler has responded without receiving the request
+		err = errMethodUnknown
+	}
+	if call.grant == nil {
+		return s.toClientError(ctx, err)
+	}
+	call.announcement.end(err)
 	if err == nil {
-		response, err = announcing(ctx, s, handler)
-		if err == nil {
-			reportLoosening(ctx)
-		}
-		GrantOf(ctx).Release() // before the response is sent, because its caller may read slowly
+		reportLoosening(ctx)
 	}
+	call.grant.Release() // before the response is sent, because its caller may read slowly
 	if err != nil {
-		var none Response
-		return none, s.toClientError(ctx, err)
+		return s.toClientError(ctx, err)
 	}
-	return response, nil
+	return nil
 }
 
 // authorize returns nil if the handler of the method may run. The decision is in the audit log by then.
-func (s *Server) authorize(ctx context.Context, procedure string, header http.Header, message any) error {
+func (s *Server) authorize(ctx context.Context, procedure string, message any) error {
 	operation, known := s.operations[procedure]
 	content, ok := message.(proto.Message)
 	if !known || !ok {
 		return errMethodUnknown
 	}
 	call := callFromContext(ctx)
-	call.method, call.header = procedure, header
+	call.method = procedure
+	header := call.header
 	consistency := header[ConsistencyHeader]
 	isLinearizable := slices.Equal(consistency, []string{Linearizable})
 	request := &call.request
@@ -142,18 +160,16 @@ func (s *Server) authorize(ctx context.Context, procedure string, header http.He
 	return err
 }
 
-// overloadReportingBody is a request body whose Read returns the API error OVERLOADED when the listener's memory budget is used up.
-type overloadReportingBody struct {
+// overloadNotingBody is a request body that notes when the listener's memory budget is used up, so that the caller gets OVERLOADED.
+type overloadNotingBody struct {
 	io.ReadCloser
-	server *Server
-	ctx    context.Context //nolint:containedctx // the context has the same lifetime as the request
+	call *callState
 }
 
-func (b *overloadReportingBody) Read(p []byte) (int, error) {
+func (b *overloadNotingBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
 	if errors.Is(err, ratelimit.ErrOverloaded) {
-		callFromContext(b.ctx).unread = err
-		err = b.server.toClientError(b.ctx, err)
+		b.call.unread = err
 	}
 	return n, err
 }
@@ -203,7 +219,10 @@ func (a *auditedResponse) ensureAudited() bool {
 		return !a.blocked
 	}
 	a.begun = true
-	cause := cmp.Or(a.call.unread, errMethodUnknown)
+	cause := a.call.unread
+	if cause == nil {
+		cause = errMethodUnknown
+	}
 	err := a.server.Access.Refuse(context.WithoutCancel(a.ctx), unknownMethod, &a.call.request, cause)
 	a.blocked = errors.Is(err, access.ErrAudit) && !a.call.auditFailed
 	a.call.reason = ReasonOf(err)

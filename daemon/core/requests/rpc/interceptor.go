@@ -3,64 +3,103 @@ package rpc
 import (
 	"context"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 
 	"warder/api/reason"
 	warderv1 "warder/api/warder/v1"
 )
 
-// interceptor authorizes every request before its Connect handler runs.
-type interceptor struct{ server *Server }
-
-func (i interceptor) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
-	return func(ctx context.Context, request connect.AnyRequest) (connect.AnyResponse, error) {
-		return serveUnary(ctx, i.server, request.Spec().Procedure, request.Header(), request.Any(), func() (connect.AnyResponse, error) {
-			return next(ctx, request)
-		})
-	}
-}
-
-func (i interceptor) WrapStreamingClient(next connect.StreamingClientFunc) connect.StreamingClientFunc {
-	return next
-}
-
-// WrapStreamingHandler authorizes and records a stream's first message before the handler gets it. If the caller can send
-// several messages, each is treated as a separate request: authenticated, rate-limited and recorded.
-func (i interceptor) WrapStreamingHandler(next connect.StreamingHandlerFunc) connect.StreamingHandlerFunc {
-	return func(ctx context.Context, conn connect.StreamingHandlerConn) error {
-		if err := next(ctx, &authorizedStream{StreamingHandlerConn: conn, ctx: ctx, server: i.server, call: callFromContext(ctx)}); err != nil {
-			return i.server.toClientError(ctx, err)
+// intercept is Connect's interceptor. It authorizes and records each request when the generated handler receives it, so before the
+// method runs.
+func (s *Server) intercept(next connect.ServerFunc) connect.ServerFunc {
+	return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
+		call := callFromContext(ctx)
+		info, _ := connect.CallInfoForServerContext(ctx) // Connect sets it for every handler
+		if spec.StreamType != connect.StreamTypeUnary || info.Protocol != connect.ProtocolNameConnect {
+			call.trailer = info.ResponseTrailer()
+		}
+		if spec.StreamType == connect.StreamTypeUnary {
+			unary := &authorizedUnary{ServerStream: stream, ctx: ctx, call: call, procedure: spec.Procedure}
+			return unary.respond(next(ctx, spec, unary))
+		}
+		if err := next(ctx, spec, &authorizedStream{ServerStream: stream, ctx: ctx, call: call, procedure: spec.Procedure}); err != nil {
+			return s.toClientError(ctx, err)
 		}
 		return nil
 	}
 }
 
-// authorizedStream is a stream that ends when its caller loses the permission for it.
-type authorizedStream struct {
-	connect.StreamingHandlerConn
-	ctx    context.Context //nolint:containedctx // the context has the same lifetime as the stream
-	server *Server
-	call   *callState
+// authorizedUnary is a call with one request and one response. It holds the response back until the handler has returned.
+type authorizedUnary struct {
+	connect.ServerStream
+	ctx        context.Context //nolint:containedctx // the context has the same lifetime as the call
+	call       *callState
+	procedure  string
+	isReceived bool
+	response   any
 }
 
-// Receive implements connect.StreamingHandlerConn.
-func (a *authorizedStream) Receive(message any) error {
-	err := a.StreamingHandlerConn.Receive(message)
-	first := a.call.grant == nil
-	if err != nil && first && a.call.unread == nil {
-		return reason.New(warderv1.Reason_REASON_INVALID_ARGUMENT, "the stream must begin with one complete request message")
-	}
-	if err != nil || !first && a.Spec().StreamType != connect.StreamTypeBidi {
+// Receive implements connect.ServerStream.
+func (a *authorizedUnary) Receive(message any) error {
+	if err := a.ServerStream.Receive(message); err != nil {
 		return err
 	}
-	if err := a.server.authorize(a.ctx, a.Spec().Procedure, a.RequestHeader(), message); err != nil {
+	a.isReceived = true
+	if err := a.call.server.beginUnary(a.ctx, a.procedure, message); err != nil {
+		return err
+	}
+	return a.ctx.Err() // a caller that has given up must not cause a change
+}
+
+// Send implements connect.ServerStream.
+func (a *authorizedUnary) Send(message any) error {
+	a.response = message
+	return nil
+}
+
+// respond sends the response, or returns the error for the caller. handlerErr is the result of the generated handler.
+func (a *authorizedUnary) respond(handlerErr error) error {
+	s := a.call.server
+	if a.call.unread != nil && !a.isReceived {
+		return s.toClientError(a.ctx, a.call.unread)
+	}
+	if handlerErr != nil && !a.isReceived {
+		return handlerErr // Connect cannot read the request, and auditedResponse records the refusal
+	}
+	if err := s.endUnary(a.ctx, handlerErr); err != nil {
+		return err
+	}
+	return a.ServerStream.Send(a.response)
+}
+
+// authorizedStream is a stream that ends when its caller loses the permission for it. If the caller can send several messages, each
+// is treated as a separate request: authenticated, rate-limited and recorded.
+type authorizedStream struct {
+	connect.ServerStream
+	ctx       context.Context //nolint:containedctx // the context has the same lifetime as the stream
+	call      *callState
+	procedure string
+}
+
+// Receive implements connect.ServerStream.
+func (a *authorizedStream) Receive(message any) error {
+	switch err := a.ServerStream.Receive(message); {
+	case err == nil:
+	case a.call.unread != nil:
+		return a.call.unread
+	case a.call.grant == nil:
+		return reason.New(warderv1.Reason_REASON_INVALID_ARGUMENT, "the stream must begin with one complete request message")
+	default:
+		return err
+	}
+	if err := a.call.server.authorize(a.ctx, a.procedure, message); err != nil {
 		return err
 	}
 	a.call.grant.Release() // a long stream must not occupy a concurrency slot
 	return nil
 }
 
-// Send implements connect.StreamingHandlerConn.
+// Send implements connect.ServerStream.
 func (a *authorizedStream) Send(message any) error {
 	if a.call.grant == nil {
 		return errMethodUnknown
@@ -68,5 +107,5 @@ func (a *authorizedStream) Send(message any) error {
 	if err := a.call.grant.Reauthorize(a.ctx); err != nil {
 		return err
 	}
-	return a.StreamingHandlerConn.Send(message)
+	return a.ServerStream.Send(message)
 }

@@ -1,7 +1,8 @@
 package rpc
 
 import (
-	"connectrpc.com/grpcreflect"
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/grpcreflect/v2"
 
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/ratelimit"
@@ -15,10 +16,13 @@ const (
 	reflectionV1Alpha = "/" + grpcreflect.ReflectV1AlphaServiceName + "/ServerReflectionInfo"
 )
 
-// reflectionServices returns both versions of reflection, which describe the named services.
-func reflectionServices(names []string) []*Service {
+// registerReflection adds both versions of reflection, which describe the named services.
+func (s *Server) registerReflection(names []string) {
 	// Reflection gets the lowest rate limit. No policy restricts it, and it costs far more than other reads.
-	rows := Rows{"ServerReflectionInfo": {Callers: access.Registered, Open: true, Limit: ratelimit.Unauthenticated, Resolve: ClusterTarget}}
-	reflector := grpcreflect.NewStaticReflector(names...)
-	return []*Service{NewService(grpcreflect.NewHandlerV1, reflector, rows), NewService(grpcreflect.NewHandlerV1Alpha, reflector, rows)}
+	row := access.Operation{Callers: access.Registered, Open: true, Limit: ratelimit.Unauthenticated, Resolve: ClusterTarget}
+	s.addRow(reflectionV1, row)
+	s.addRow(reflectionV1Alpha, row)
+	rpcs := connect.NewServer(s.intercept)
+	grpcreflect.Register(rpcs, grpcreflect.WithNamer(grpcreflect.NamerFunc(func() []string { return names })))
+	HandlersOf(rpcs, MaxMessage).AddTo(s.mux)
 }

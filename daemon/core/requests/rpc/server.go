@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
@@ -64,57 +64,51 @@ func New(cfg Config) (*Server, error) {
 	if err := s.checkRows(names); err != nil {
 		return nil, fmt.Errorf("invalid table of RPCs: %w", err)
 	}
-	for _, service := range reflectionServices(names) {
-		if _, err := s.register(service); err != nil {
-			return nil, err
-		}
-	}
+	s.registerReflection(names)
 	return s, nil
 }
 
 // register adds a service's handlers and rows, and returns its name.
 func (s *Server) register(service *Service) (string, error) {
-	withLimit := func(size int) (string, http.Handler) {
-		return service.handler(append(codec.HandlerOptions(size), connect.WithInterceptors(interceptor{s}))...)
-	}
-	path, handler := withLimit(MaxMessage)
+	rpcs := connect.NewServer(s.intercept)
+	service.register(rpcs)
+	path := pathOf(rpcs)
 	for method, row := range service.rows {
 		if s.operations[path+method] != nil {
 			return "", fmt.Errorf("%s is registered twice", path+method)
 		}
-		row.Name, row.Approvals = path[1:]+method, cmp.Or(row.Approvals, s.Approvals)
-		row.Confirmations = s.Confirmations
-		for _, judges := range s.Judges {
-			if more := judges[path+method]; more != nil {
-				row.Judge = access.Both(row.Judge, more)
-			}
-		}
-		row.OnAsk = func(action policy.Action) { s.checkAsk(&row, action) }
-		s.operations[path+method] = &row
-		if row.IssuesTokens {
-			s.issueToken = &row
-		}
+		s.addRow(path+method, row)
 	}
-	s.mux.Handle(path, handler)
 	s.registerSteps(path, service.steps)
-	byMethod := map[string]http.Handler{}
+	handlers := HandlersOf(rpcs, MaxMessage)
 	for method, size := range service.sizeLimits {
-		_, byMethod[method] = withLimit(size)
+		handlers[path+method] = HandlersOf(rpcs, size)[path+method]
 	}
 	for _, fast := range service.fastPaths {
-		slow := byMethod[fast.method]
-		if slow == nil {
-			slow = handler
-		}
-		byMethod[fast.method] = fast.handler(s, path+fast.method, slow)
+		procedure := path + fast.method
+		handlers[procedure] = fast.handler(s, procedure, handlers[procedure])
 	}
-	for method, own := range byMethod {
-		s.mux.Handle(path+method, own)
-	}
+	handlers.AddTo(s.mux)
 	for pattern, route := range service.routes {
 		s.mux.Handle(pattern, route) // panics if the pattern is registered twice
 	}
 	return strings.Trim(path, "/"), nil
+}
+
+// addRow completes the row of an RPC, and adds it to the operations.
+func (s *Server) addRow(procedure string, row access.Operation) {
+	row.Name, row.Approvals = procedure[1:], cmp.Or(row.Approvals, s.Approvals)
+	row.Confirmations = s.Confirmations
+	for _, judges := range s.Judges {
+		if more := judges[procedure]; more != nil {
+			row.Judge = access.Both(row.Judge, more)
+		}
+	}
+	row.OnAsk = func(action policy.Action) { s.checkAsk(&row, action) }
+	s.operations[procedure] = &row
+	if row.IssuesTokens {
+		s.issueToken = &row
+	}
 }
 
 // methodsInSchema returns the RPCs of all .proto files in the program, by their paths.

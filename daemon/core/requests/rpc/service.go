@@ -2,8 +2,9 @@ package rpc
 
 import (
 	"net/http"
+	"path"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 
 	"warder/daemon/core/requests/access"
 )
@@ -13,7 +14,7 @@ type Rows map[string]access.Operation
 
 // Service is the handler of a Connect service with its rows.
 type Service struct {
-	handler    func(...connect.HandlerOption) (path string, handler http.Handler)
+	register   func(*connect.Server)
 	rows       Rows
 	fastPaths  []FastPath
 	steps      []Step
@@ -21,11 +22,15 @@ type Service struct {
 	routes     map[string]http.HandlerFunc
 }
 
-// NewService returns a service. newHandler is the generated constructor, and Methods its interface, which the call must name.
+// NewService returns a service. register is the generated function, and Methods its interface, which the call must name.
 // The server authorizes and audits each request by its row, before a method runs. If a method returns an error, the server discards its response.
-func NewService[Methods any](newHandler func(Methods, ...connect.HandlerOption) (string, http.Handler), methods Methods, rows Rows) *Service {
-	handler := func(options ...connect.HandlerOption) (string, http.Handler) { return newHandler(methods, options...) }
-	return &Service{handler: handler, rows: rows, sizeLimits: map[string]int{}, routes: map[string]http.HandlerFunc{}}
+func NewService[Methods any](register func(*connect.Server, Methods), methods Methods, rows Rows) *Service {
+	return &Service{
+		register:   func(rpcs *connect.Server) { register(rpcs, methods) },
+		rows:       rows,
+		sizeLimits: map[string]int{},
+		routes:     map[string]http.HandlerFunc{},
+	}
 }
 
 // WithRoute adds a public document, under a pattern of [http.ServeMux]. Its requests are neither authorized nor audited.
@@ -63,8 +68,17 @@ func (s *Service) Rows() Rows { return s.rows }
 
 // Path returns the prefix of the paths of the service's RPCs.
 func (s *Service) Path() string {
-	path, _ := s.handler()
-	return path
+	rpcs := connect.NewServer()
+	s.register(rpcs)
+	return pathOf(rpcs)
+}
+
+// pathOf returns the prefix of the paths in a server with one service.
+func pathOf(rpcs *connect.Server) string {
+	for spec := range rpcs.Specs() {
+		return path.Dir(spec.Procedure) + "/"
+	}
+	panic("rpc: a service has no methods")
 }
 
 // Operations returns the rows by the paths of their RPCs. The caller must not change them.

@@ -99,6 +99,8 @@ func IsGranted(ctx context.Context) bool {
 
 // Announcing runs the steps of a granted plan, and then tells the receivers once what the plan loosens.
 func Announcing(ctx context.Context, run func() error) error {
-	_, err := announcing(ctx, callFromContext(ctx).server, func() (struct{}, error) { return struct{}{}, run() })
+	announced := callFromContext(ctx).server.announce(ctx)
+	err := run()
+	announced.end(err)
 	return err
 }
