@@ -3,43 +3,69 @@ package codec
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"sync"
-	"time"
 
-	"buf.build/go/protovalidate"
 	"connectrpc.com/connect/v2"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/reflect/protoregistry"
 
 	"warder/api/reason"
 	warderv1 "warder/api/warder/v1"
-	"warder/internal/durationtext"
-	"warder/internal/lazy"
 )
 
 // Checker checks requests against the rules in the .proto files. It is safe for concurrent use.
-type Checker struct{ validator protovalidate.Validator }
+type Checker struct {
+	rules sync.Map // from protoreflect.MessageDescriptor to *messageRules
+}
 
-// NewChecker compiles the rules of the given messages. The rules of other messages are compiled when Check first sees them.
+// NewChecker compiles the rules of the given messages, or without arguments those of all requests of warder.v1. It returns an error if
+// it does not support one of the rules. The rules of other messages are compiled when Check first sees them.
 func NewChecker(messages ...proto.Message) (*Checker, error) {
 	if len(messages) == 0 {
 		return sharedChecker()
 	}
-	return newChecker(messages)
+	types := make([]protoreflect.MessageDescriptor, len(messages))
+	for i, message := range messages {
+		types[i] = message.ProtoReflect().Descriptor()
+	}
+	return newChecker(types)
 }
 
-// sharedChecker lets all servers of a process compile a message's rules once.
-var sharedChecker = sync.OnceValues(func() (*Checker, error) { return newChecker(nil) })
+// sharedChecker lets all servers of a process compile the rules once.
+var sharedChecker = sync.OnceValues(func() (*Checker, error) { return newChecker(requestTypes()) })
 
-func newChecker(messages []proto.Message) (*Checker, error) {
-	validator, err := protovalidate.New(protovalidate.WithMessages(messages...), protovalidate.WithFailFast())
-	if err != nil {
-		return nil, fmt.Errorf("compile the validation rules of warder.v1: %w", err)
+// requestTypes returns the request of each RPC of warder.v1.
+func requestTypes() []protoreflect.MessageDescriptor {
+	var files []protoreflect.FileDescriptor
+	protoregistry.GlobalFiles.RangeFilesByPackage("warder.v1", func(file protoreflect.FileDescriptor) bool {
+		files = append(files, file)
+		return true
+	})
+	var types []protoreflect.MessageDescriptor
+	for _, file := range files {
+		for i := range file.Services().Len() {
+			methods := file.Services().Get(i).Methods()
+			for j := range methods.Len() {
+				types = append(types, methods.Get(j).Input())
+			}
+		}
 	}
-	return &Checker{validator: validator}, nil
+	return types
+}
+
+func newChecker(types []protoreflect.MessageDescriptor) (*Checker, error) {
+	checker, compiler := &Checker{}, newCompiler()
+	for _, message := range types {
+		rules, err := compiler.compileMessage(message)
+		if err != nil {
+			return nil, fmt.Errorf("compile the validation rules of %w", err)
+		}
+		checker.rules.Store(message, rules)
+	}
+	return checker, nil
 }
 
 // Check returns nil if the request is valid. Otherwise the error has the reason TOO_LARGE, UNKNOWN_FIELD or
@@ -48,53 +74,27 @@ func (c *Checker) Check(request proto.Message) error {
 	if err := checkDecoding(request); err != nil {
 		return err
 	}
-	err := c.validator.Validate(request)
-	if err == nil {
-		return nil
-	}
-	invalid, ok := errors.AsType[*protovalidate.ValidationError](err)
-	if !ok || len(invalid.Violations) == 0 {
+	message := request.ProtoReflect()
+	rules, err := c.rulesOf(message.Descriptor())
+	if err != nil {
 		return reason.New(warderv1.Reason_REASON_INTERNAL, "cannot evaluate the validation rules of this request")
 	}
-	violation := invalid.Violations[0]
-	field, message := protovalidate.FieldPathString(violation.Proto.GetField()), violation.Proto.GetMessage()
-	switch rule := violation.Proto.GetRuleId(); {
-	case rule == "string.pattern" && patterns[violation.RuleValue.String()] != "":
-		message = "must be " + patterns[violation.RuleValue.String()]
-	case rule == "enum.not_in", rule == "enum.defined_only":
-		message = "must be " + enumForm(violation.FieldDescriptor.Enum())
-	case strings.HasPrefix(rule, "duration."):
-		message = seconds().ReplaceAllStringFunc(message, shortenDuration)
+	if broken := rules.check(message); broken != nil {
+		return newRequestError(warderv1.Reason_REASON_INVALID_ARGUMENT, broken.path, broken.path+": "+broken.message)
 	}
-	if isEmpty(violation.FieldValue) {
-		message += "; it is missing or empty"
-	}
-	if field == "" {
-		return newRequestError(warderv1.Reason_REASON_INVALID_ARGUMENT, "", "request: "+message)
-	}
-	return newRequestError(warderv1.Reason_REASON_INVALID_ARGUMENT, field, field+": "+message)
+	return nil
 }
 
-// isEmpty reports whether a value is a string or bytes without content.
-func isEmpty(value protoreflect.Value) bool {
-	switch content := value.Interface().(type) {
-	case string:
-		return content == ""
-	case []byte:
-		return len(content) == 0
+func (c *Checker) rulesOf(message protoreflect.MessageDescriptor) (*messageRules, error) {
+	if rules, ok := c.rules.Load(message); ok {
+		return rules.(*messageRules), nil
 	}
-	return false
-}
-
-var seconds = lazy.Regexp(`[0-9]+s\b`)
-
-// shortenDuration rewrites "3600s" as "1h".
-func shortenDuration(text string) string {
-	d, err := time.ParseDuration(text)
+	rules, err := newCompiler().compileMessage(message)
 	if err != nil {
-		return text
+		return nil, err
 	}
-	return durationtext.Format(d)
+	c.rules.Store(message, rules)
+	return rules, nil
 }
 
 // checkDecoding returns the error that a codec stored in the request, or an error if a field is unknown.

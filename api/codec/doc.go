@@ -5,4 +5,7 @@
 // The codecs of this package therefore never fail on a request's content. They store the error in the message, and
 // [Checker.Check] returns it. So a server must call Check for every request, after it has authenticated the caller and
 // before it uses the message.
+//
+// The rules are protovalidate's options, but this package checks them itself: protovalidate would link an interpreter for CEL into
+// every program. It supports only the rules that warder.v1 uses, and [NewChecker] refuses any other. Add a new one in valuerules.go.
 package codec

@@ -5,5 +5,6 @@ const MaxParts = maxParts
 var (
 	RemainingParts = remainingFieldBudget
 	CountJSONParts = countJSONFields
+	EnumForm       = enumForm
 	Patterns       = patterns
 )

@@ -50,7 +50,7 @@ type Server struct {
 func New(cfg Config) (*Server, error) {
 	checker, err := codec.NewChecker()
 	if err != nil {
-		return nil, fmt.Errorf("compile the validation rules of requests: %w", err)
+		return nil, err
 	}
 	s := &Server{Config: cfg, operations: map[string]*access.Operation{}, steps: map[protoreflect.FullName]Step{}, mux: http.NewServeMux(), checker: checker}
 	var names []string
