@@ -3,6 +3,7 @@ package daemon_test
 import (
 	"bytes"
 	"net/http"
+	"strings"
 	"testing"
 
 	"google.golang.org/protobuf/encoding/protojson"
@@ -117,4 +118,69 @@ func requestOf(t testing.TB, procedure, body string) []byte {
 		t.Fatal(err)
 	}
 	return wire
+}
+
+// TestErrorMetadataIsWhereEachProtocolHasIt uses the challenge for an invalid DPoP token. gRPC lacks it: HTTP forbids it in a trailer.
+func TestErrorMetadataIsWhereEachProtocolHasIt(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		n := testnode.Start(t)
+		stranger := overHTTP2(t, n.Caller(t, nil))
+		const unary, stream = "/warder.v1.ClusterService/ListMembers", "/warder.v1.AuditService/TailAudit"
+		plain := []byte("{}")
+		framed := testnode.Framed(0, plain)
+		for _, test := range []struct {
+			procedure, contentType string
+			body                   []byte
+			want                   string
+		}{
+			{unary, "application/json", plain, "header"},
+			{testnode.RevealRPC, "application/json", plain, "header"}, // a fast path
+			{unary, "application/grpc-web+json", framed, "header"},    // a response with only trailers
+			{stream, "application/connect+json", framed, "body"},
+		} {
+			request := n.Request(t.Context(), stranger, test.procedure, test.body)
+			request.Header.Set("Content-Type", test.contentType)
+			request.Header.Set("Authorization", "DPoP invalid")
+			got := stranger.Ask(t, request)
+			for place, isThere := range map[string]bool{
+				"header": got.Header.Get("WWW-Authenticate") != "",
+				"body":   bytes.Contains(got.Body, []byte(`"Www-Authenticate":["DPoP`)),
+			} {
+				if isThere != (place == test.want) {
+					t.Errorf("%s as %s: the %s has the challenge: %t; want it in the %s", test.procedure, test.contentType, place, isThere, test.want)
+				}
+			}
+		}
+	})
+}
+
+func TestGRPCHasRetryAfterInItsTrailer(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		n := testnode.Start(t)
+		stranger := overHTTP2(t, n.Caller(t, nil))
+		for range 20000 {
+			request := n.Request(t.Context(), stranger, "/warder.v1.DeviceService/EnrolDevice", testnode.Framed(0, nil))
+			request.Header.Set("Content-Type", "application/grpc")
+			got := stranger.Ask(t, request)
+			if got.Trailer.Get("Grpc-Status") != "8" { // resource exhausted
+				continue
+			}
+			if got.Trailer.Get("Retry-After") == "" || got.Header.Get("Retry-After") != "" {
+				t.Errorf("got the header %v and the trailer %v", got.Header, got.Trailer)
+			}
+			return
+		}
+		t.Error("no request was rate limited")
+	})
+}
+
+// TestUnknownMethodGetsAPlain404 matters during an upgrade: only then does a client try another node.
+func TestUnknownMethodGetsAPlain404(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		n := testnode.Start(t)
+		got := n.Operator.Ask(t, n.Request(t.Context(), n.Operator, "/warder.v1.ClusterService/MethodOfALaterRelease", []byte("{}")))
+		if got.Status != http.StatusNotFound || !strings.HasPrefix(got.Header.Get("Content-Type"), "text/plain") {
+			t.Errorf("got %d %s", got.Status, got.Body)
+		}
+	})
 }
