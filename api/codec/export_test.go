@@ -5,6 +5,7 @@ const MaxParts = maxParts
 var (
 	RemainingParts = remainingFieldBudget
 	CountJSONParts = countJSONFields
+	CheckDecoding  = checkDecoding
 	EnumForm       = enumForm
 	Patterns       = patterns
 )

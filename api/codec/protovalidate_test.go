@@ -57,7 +57,7 @@ func TestCheckerAgreesWithProtovalidate(t *testing.T) {
 	}
 }
 
-// BenchmarkCheck compares the whole of Check with only the part that protovalidate could do.
+// BenchmarkCheck compares Check with the same steps on top of protovalidate.
 func BenchmarkCheck(b *testing.B) {
 	checker, validator := newChecker(b), newValidator(b)
 	requests := map[string]proto.Message{
@@ -66,8 +66,10 @@ func BenchmarkCheck(b *testing.B) {
 		"sign":   validSign(),
 	}
 	checks := map[string]func(proto.Message) error{
-		"checker":       checker.Check,
-		"protovalidate": func(request proto.Message) error { return validator.Validate(request) },
+		"checker": checker.Check,
+		"protovalidate": func(request proto.Message) error {
+			return errors.Join(codec.CheckDecoding(request), validator.Validate(request))
+		},
 	}
 	for requestName, request := range requests {
 		for checkName, check := range checks {
