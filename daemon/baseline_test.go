@@ -18,7 +18,6 @@ import (
 	"warder/api/archive/storage"
 	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/testnode"
-	"warder/internal/version"
 )
 
 var recordBaseline = flag.Bool("record-baseline", false, "write the data of this release to testdata/releases; `make baseline` does this")
@@ -114,10 +113,10 @@ func TestBackupsOfEveryReleaseOpen(t *testing.T) {
 	}
 }
 
-func TestUpgradeCheckNamesTheUnsafeObjectsOfTheLastRelease(t *testing.T) {
+func TestUpgradeCheckNamesTheUnsafeObjectsOfRelease080(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.New(t, "one")
-		testnode.RunTar(t, "--no-same-owner", "-xzf", baselineArchive(version.OldestSupported), "-C", n.Config.DataDir)
+		testnode.RunTar(t, "--no-same-owner", "-xzf", baselineArchive("0.8.0"), "-C", n.Config.DataDir)
 		launchWithBaseline(t, n, n.Config.DataDir)
 		n.AwaitReady(t)
 		f := &testnode.Fixture{T: t, Dir: t.TempDir(), Node: n}

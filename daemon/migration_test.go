@@ -94,7 +94,7 @@ func TestStoppedClusterMigrates(t *testing.T) {
 		c.awaitProblem(c.nodes[0], "node three is stopped")
 		c.launch(c.nodes[2])
 		c.wantWhole(c.nodes...)
-		c.Warder("upgrade check", `release-0\.9\.0 .* is on`)
+		c.Warder("upgrade check", `release-0\.10\.0 .* is on`)
 		c.Warder("audit verify")
 		for _, n := range c.nodes {
 			if !savedIdentity(c.T, n).ProofsRequired {
@@ -167,7 +167,7 @@ func TestMigrationGoesOnAfterARestart(t *testing.T) {
 }
 
 func TestHeldClusterMigratesAfterItsHold(t *testing.T) {
-	for command, feature := range map[string]string{"upgrade finish --yes": "is on", "upgrade hold 0.8.0": "stays off"} {
+	for command, feature := range map[string]string{"upgrade finish --yes": "is on", "upgrade hold 0.9.0": "stays off"} {
 		t.Run(command, func(t *testing.T) {
 			withOlderCluster(t, heldAt070, func(c olderCluster) {
 				c.launch(c.nodes...)
@@ -180,7 +180,7 @@ func TestHeldClusterMigratesAfterItsHold(t *testing.T) {
 				c.Warder("approval approve " + testnode.PendingHash(c.T, refusal) + " --yes" + testnode.AsBob)
 				c.Warder(command)
 				c.wantWhole(c.nodes...)
-				c.Warder("upgrade check", `release-0\.9\.0 .* `+feature)
+				c.Warder("upgrade check", `release-0\.10\.0 .* `+feature)
 			})
 		})
 	}
@@ -229,7 +229,7 @@ func TestRestoreEndsTheHoldOfItsBackup(t *testing.T) {
 		c.StartEmptyNode("new")
 		c.Says("recovery run $SHARES --socket $SOCKET --from $DIR/backups --yes", "ends the backup's upgrade hold")
 		c.wantWhole(c.Node)
-		c.Warder("upgrade check", `hold +none`, `release-0\.9\.0 .* is on`)
+		c.Warder("upgrade check", `hold +none`, `release-0\.10\.0 .* is on`)
 	})
 }
 
@@ -237,7 +237,7 @@ func TestRestoreEndsTheHoldOfItsBackup(t *testing.T) {
 // due, and must leave the records as the release has stored them.
 func TestNodeThatWaitsForTheMigrationRunsNoJob(t *testing.T) {
 	t.Parallel()
-	for _, release := range []string{"0.2.0", "0.4.0", "0.6.0", "0.7.0"} {
+	for _, release := range []string{"0.2.0", "0.4.0", "0.6.0", "0.7.0", "0.8.0"} {
 		testnode.Subtest(t, release, func(t *testing.T) {
 			n := testnode.New(t, "one")
 			testnode.RunTar(t, "--no-same-owner", "-xzf", baselineArchive(release), "-C", n.Config.DataDir)

@@ -10,7 +10,6 @@ import (
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/effect"
 	"warder/daemon/devices/ca"
-	"warder/daemon/devices/delegation"
 	"warder/daemon/devices/fleet"
 	"warder/keystore/kv"
 )
@@ -77,7 +76,7 @@ func judgeImport(_ context.Context, _ *kv.Tx, change *access.Change) error {
 	return nil
 }
 
-func judgeState(_ context.Context, tx *kv.Tx, change *access.Change) error {
+func judgeState(_ context.Context, _ *kv.Tx, change *access.Change) error {
 	request := change.Message.(*warderv1.SetDeviceStateRequest)
 	state := states[request.GetState()]
 	switch state {
@@ -90,10 +89,8 @@ func judgeState(_ context.Context, tx *kv.Tx, change *access.Change) error {
 		change.AddQuoting("", effect.Loosens("ends the device's suspension").AsTyped())
 		return nil
 	}
-	canHold, err := delegation.CanHold(tx)
-	isHold := state == fleet.Suspended && canHold
-	if !isHold && !request.GetKeepReadings() {
+	if state != fleet.Suspended && !request.GetKeepReadings() {
 		change.Add(effect.Interrupts("voids the device's readings"))
 	}
-	return err
+	return nil
 }

@@ -159,18 +159,10 @@ func (s fleetService) SetDeviceState(ctx context.Context, request *warderv1.SetD
 	return response, kv.WrapPostCommitReadError(err)
 }
 
-// describeTokens says where a transition has not done the usual to the device's delegated tokens.
+// describeTokens says in the response if a transition may have missed some of the device's delegated tokens.
 func (s fleetService) describeTokens(tx *kv.Tx, t fleet.Transition, response *warderv1.SetDeviceStateResponse) error {
 	if t.KeepsReadings {
 		return nil
-	}
-	canHold, err := delegation.CanHold(tx)
-	if err != nil {
-		return err
-	}
-	if t.To == fleet.Suspended && !canHold {
-		response.Warnings = append(response.Warnings,
-			"until the cluster's upgrade is finished, a suspension voids a device's readings; after device resume, run warder feed token on it")
 	}
 	until, err := delegation.UnlistableUntil(tx, s.clock())
 	response.MissedTokensExpireAt = rpc.Timestamp(until)

@@ -12,16 +12,13 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/core/authorization/policy"
-	"warder/daemon/core/lifecycle/upgrade"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/signin/authn/endpointlogin"
 	"warder/daemon/signin/issuer"
 	"warder/daemon/signin/session"
-	"warder/internal/version"
 	"warder/keystore/keyring"
-	"warder/keystore/kv"
 )
 
 // endpointService serves "warder agent vault".
@@ -75,12 +72,7 @@ func (s endpointService) SignInThroughEndpoint(
 	login := caller.Proof.(*issuer.Login)
 	certificate, err := s.sessions.Start(ctx, session.Request{
 		Principal: caller.Principal, Epoch: caller.Epoch, CSR: request.GetCsr(), TTL: login.TTL, SignIn: caller.SignIn,
-		InTransaction: func(tx *kv.Tx) error {
-			if err := upgrade.Require(tx, version.Release090, "a sign-in through an endpoint"); err != nil {
-				return err
-			}
-			return login.Redeem(tx)
-		},
+		InTransaction: login.Redeem,
 	})
 	if err != nil {
 		return nil, err

@@ -116,9 +116,6 @@ func (s botService) PlanBot(ctx context.Context, request *warderv1.PlanBotReques
 	if err := limit.FitTo(of.Profile); err != nil {
 		return nil, err
 	}
-	if err := s.controls.Limits.CheckFormat(ctx, &limit); err != nil {
-		return nil, err
-	}
 	limit.Credential, limit.Currency = of.Credential, limit.CurrencyAt(of.Profile)
 	response := &warderv1.PlanBotResponse{Limit: fromLimit(limit), Warnings: notes, NeedsLowestPrice: limit.Unsellable(of.Profile)}
 	if proposed := bot.WithDrawdown(limit, wanted.Budget); proposed != nil {

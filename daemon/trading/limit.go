@@ -164,9 +164,7 @@ func (s riskService) keepExits(
 		canRead := profile.Account.ListsOpenOrders() && !s.leadership.isForLeader(profile)
 		account, _ = books.Status(reading, limit.Credential, canRead) // a limit must be changeable while the exchange is down
 	}
-	if account.Left, err = s.controls.Limits.LeftPositions(ctx, limit, previous); err != nil {
-		return account, err
-	}
+	account.Left = s.controls.Limits.LeftPositions(limit, previous)
 	if lost := limit.LostExits(previous, account); request.GetKeepExits() && len(lost) > 0 {
 		return account, fmt.Errorf("%w: %s", errLosesExits, strings.Join(lost, ". Also, "))
 	}

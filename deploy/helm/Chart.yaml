@@ -1,5 +1,5 @@
 apiVersion: v2
 name: warder
 description: A cluster of Warder nodes, which store secrets and keys
-version: 0.9.0
-appVersion: "0.9.0"
+version: 0.10.0
+appVersion: "0.10.0"

@@ -25,7 +25,7 @@ spec:
           type: RuntimeDefault
       initContainers:
         - name: warder-agent
-          image: registry.example.org/warder:0.9.0 # CHANGE
+          image: registry.example.org/warder:0.10.0 # CHANGE
           args:
             - agent
             - --sign-in=trading/kubernetes # CHANGE

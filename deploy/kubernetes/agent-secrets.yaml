@@ -51,7 +51,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: warder-agent
-          image: registry.example.org/warder:0.9.0 # CHANGE
+          image: registry.example.org/warder:0.10.0 # CHANGE
           args:
             - agent
             - kubernetes

@@ -95,7 +95,7 @@ spec:
                   app.kubernetes.io/name: warder
       containers:
         - name: warder
-          image: registry.example.org/warder-with-hsm:0.9.0 # CHANGE
+          image: registry.example.org/warder-with-hsm:0.10.0 # CHANGE
           env:
             - name: POD_NAME
               valueFrom:

@@ -35,7 +35,7 @@ spec:
       initContainers:
         # The program starts only when this has written the file.
         - name: warder-init
-          image: registry.example.org/warder:0.9.0 # CHANGE
+          image: registry.example.org/warder:0.10.0 # CHANGE
           args:
             - agent
             - secrets
@@ -59,7 +59,7 @@ spec:
             - {name: ca, mountPath: /etc/warder-ca, readOnly: true}
             - {name: files, mountPath: /run/web}
         - name: warder-agent
-          image: registry.example.org/warder:0.9.0 # CHANGE
+          image: registry.example.org/warder:0.10.0 # CHANGE
           # This makes the container a sidecar, which is stopped after the program.
           restartPolicy: Always
           args:

@@ -25,7 +25,7 @@ const (
 	keptSecret = "a secret from before the fault"
 )
 
-// repairTitle is the section that TestSharedTokenOfTheLastReleaseIsRepaired follows, in the suite seals.
+// repairTitle is the section that TestSharedTokenOfRelease080IsRepaired follows, in the suite seals.
 const repairTitle = "Repair a cluster from before 0.9.0"
 
 // TestOperationsPage runs every command in docs/operate, as it is written there. It sets up a cluster

@@ -188,10 +188,10 @@ func wantPhrases(t *testing.T, text string, phrases ...string) {
 
 // TestRollingUpgradeStopsUnderAnOlderHold upgrades one node of a cluster whose formats are held at the release before the last.
 func TestRollingUpgradeStopsUnderAnOlderHold(t *testing.T) {
-	earlier, old, next := testcluster.BuildCommit(t, "0149da5c3dc52d6b3686c72eeb1393b986073a03"), buildLastRelease(t), thisRelease()
+	earlier, old, next := testcluster.BuildRelease080(t), buildLastRelease(t), thisRelease()
 	t.Setenv(testcluster.BinaryEnv, earlier)
 	c := testcluster.New(t, testcluster.Options{RoundTrip: "150ms"})
-	c.Run(t, "upgrade", "hold", "0.7.0")
+	c.Run(t, "upgrade", "hold", "0.8.0")
 	install := func(n *testcluster.Node, program releaseProgram) {
 		n.Stop()
 		n.Program = program.path
@@ -204,7 +204,7 @@ func TestRollingUpgradeStopsUnderAnOlderHold(t *testing.T) {
 	wantPhrases(t, next.run(t, c, 2, "upgrade", "check"), "run warder upgrade finish")
 	first := c.Nodes[0]
 	install(first, next)
-	awaitMigrationProblem(t, c, first, "the formats are held at 0.7.0")
+	awaitMigrationProblem(t, c, first, "the formats are held at 0.8.0")
 
 	// The node runs no job, so it must not keep the leadership.
 	testcluster.Eventually(t, "the waiting node has led", time.Minute, func() error {

@@ -58,7 +58,7 @@ func startWaitingRotation(t *testing.T, c *testcluster.Cluster, program releaseP
 	run("database put shop/app --address " + r.server.Address + " --dbname shop --admin warder --password @$DIR/password --tls disable")
 	run("database role put shop/app --database app --rights-of app")
 	run("policy put shop/read $DIR/read.cedar")
-	run("secret put shop/db --generate password")
+	run("secret put shop/db --generate note")
 	run("identity create workload:shop/web --out $DIR/web")
 	run("secret allow shop/db workload:shop/web")
 	run("rotation source shop/db --database shop/app --overlap 1s")

@@ -49,10 +49,11 @@ func TestOtherVerifiersSeeHoldsAndRevocations(t *testing.T) {
 		s.run(t, feedJudges+`void held; counts 1 forgotten
 			warder device revoke plant/forgotten --yes; void forgotten; counts 1 bystander`)
 	})
-	t.Run("a backup of the last release", func(t *testing.T) {
-		s := newDeviceShellWith(t, old)
-		s.env = append(s.env, "OLD="+old)
-		s.run(t, feedJudges+`WARDER_E2E_BINARY=$OLD
+	t.Run("a backup of release 0.8.0", func(t *testing.T) { // that release chose each series at random
+		earlier := testcluster.BuildRelease080(t)
+		s := newDeviceShellWith(t, earlier)
+		s.env = append(s.env, "OLD="+old, "EARLIER="+earlier)
+		s.run(t, feedJudges+`WARDER_E2E_BINARY=$EARLIER
 			add known; add forgotten; sign known; set_up_backups; warder backup create; sign forgotten`)
 		s.restoreNewest(t)
 		s.run(t, feedJudges+`for d in known forgotten; do warder device revoke plant/$d --yes && exit 1 || test $? = 3; done

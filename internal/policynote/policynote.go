@@ -1,8 +1,6 @@
 // Package policynote reads and writes the comment with which a policy says that it names a missing entity on purpose:
 //
 //	// may be missing: Credential::"shop/db"
-//
-// It is no annotation, because a node of release 0.8.0 denies all requests that a policy with an unknown annotation decides.
 package policynote
 
 import "strings"

@@ -2,8 +2,12 @@ package version
 
 import "slices"
 
-// Release090 is the one feature for all formats that release 0.9.0 adds.
-const Release090 = "release-0.9.0"
+// Release0100 is the one feature for all formats that release 0.10.0 adds.
+const Release0100 = "release-0.10.0"
+
+// DerivedSeries is the required feature from which on no node chooses a random series for delegated tokens. A restore looks for it
+// in the backup.
+const DerivedSeries = "release-0.9.0"
 
 // PeerProofs is the required feature with which members begin to demand proofs of each other's HSM.
 const PeerProofs = "release-0.7.0"
@@ -26,7 +30,8 @@ var features = slices.Concat(
 	featuresOf("0.6.0", "release-0.6.0"),
 	featuresOf("0.7.0", PeerProofs),
 	featuresOf("0.8.0", "release-0.8.0"),
-	featuresOf("0.9.0", Release090),
+	featuresOf("0.9.0", DerivedSeries),
+	featuresOf("0.10.0", Release0100),
 )
 
 func featuresOf(release string, names ...string) (added []Feature) {

@@ -4,8 +4,8 @@
 package version
 
 // Release is the number of the release that this source builds, as MAJOR.MINOR.PATCH (semver.org). Its Git tag is "v" + Release.
-const Release = "0.9.0"
+const Release = "0.10.0"
 
 // OldestSupported is the oldest release whose nodes can serve a cluster together with this one. The data of an older cluster needs
 // the migration: see docs/operate/upgrade.md.
-const OldestSupported = "0.8.0"
+const OldestSupported = "0.9.0"

@@ -67,7 +67,7 @@ func randomSeriesLost(tx *kv.Tx) (at time.Time, err error) {
 
 // NoteRestore records whether nodes of release 0.8.0 may have chosen random series after the backup. Call it before the migration.
 func NoteRestore(tx *kv.Tx, now time.Time) error {
-	isUpgraded, err := upgrade.Enabled(tx, version.Release090)
+	isUpgraded, err := upgrade.Enabled(tx, version.DerivedSeries)
 	if err != nil {
 		return err
 	}

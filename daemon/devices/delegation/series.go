@@ -9,10 +9,8 @@ import (
 
 	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/identity/registry"
-	"warder/daemon/core/lifecycle/upgrade"
 	"warder/daemon/core/storage/kvread"
 	"warder/internal/slicesx"
-	"warder/internal/version"
 	"warder/keystore/keyring"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -107,10 +105,6 @@ func (s Series) Revoke(tx *kv.Tx, p identity.Principal) error {
 	return nil
 }
 
-// CanHold reports whether a suspension only holds a device's tokens. A node of release 0.8.0 would not publish a hold, so until all nodes
-// are upgraded, a suspension revokes the tokens.
-func CanHold(tx *kv.Tx) (bool, error) { return upgrade.Enabled(tx, version.Release090) }
-
 func isSuspendedDevice(i registry.Identity) bool {
 	return i.Principal.Kind == identity.Device && i.State == registry.Disabled
 }
@@ -121,9 +115,7 @@ func (s Series) FollowIdentity(tx *kv.Tx, before, after registry.Identity) error
 		return nil
 	}
 	if isSuspendedDevice(after) && !isSuspendedDevice(before) {
-		if canHold, err := CanHold(tx); err != nil || canHold {
-			return err
-		}
+		return nil
 	}
 	return s.Revoke(tx, after.Principal)
 }

@@ -29,21 +29,6 @@ func (p *Profile) BoundsEntries() bool {
 	return false
 }
 
-// UsesKeysOf090 reports whether the profile has a key or a form that releases before 0.9.0 cannot load.
-func (p *Profile) UsesKeysOf090() bool {
-	for _, market := range p.Markets {
-		if market.BoundsEntries || market.AdjustsToBand {
-			return true
-		}
-	}
-	for _, attributes := range p.Attributes {
-		if strings.Contains(attributes.PriceBound, editSeparator) || attributes.NewClientID != "" {
-			return true
-		}
-	}
-	return p.Account.OmitsWithdrawals
-}
-
 // CanBoundPrice reports whether an order of the request is a market order, with or without a trigger, to which the profile may be able
 // to add a limit price. index is its place in [Call.Orders].
 func (c *Call) CanBoundPrice(index int) bool {

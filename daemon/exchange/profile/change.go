@@ -7,11 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/lifecycle/upgrade"
 	"warder/daemon/core/requests/problem"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/exchange/broker"
-	"warder/internal/version"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -40,12 +38,6 @@ func (s *Store) Put(ctx context.Context, file, by string, now time.Time) (pin Pi
 	}
 	digest := Digest(file)
 	err = s.db.Update(ctx, func(tx *kv.Tx) error {
-		if p.UsesKeysOf090() && !p.ExtendsBuiltin() { // each node applies an addition to its own built-in profile
-			const what = "a profile with bounds_entries, adjusts_to_band, omits_withdrawals or several edits"
-			if err := upgrade.Require(tx, version.Release090, what); err != nil {
-				return err
-			}
-		}
 		all, err := readHistories(tx)
 		if err != nil {
 			return err

@@ -7,9 +7,7 @@ import (
 
 	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/identity/registry"
-	"warder/daemon/core/lifecycle/upgrade"
 	"warder/daemon/signin/session"
-	"warder/internal/version"
 	"warder/keystore/kv"
 )
 
@@ -31,14 +29,6 @@ func (s Session) wasEnded(tx *kv.Tx, holder identity.Principal, now time.Time) (
 	}
 	isSignedIn, err := session.HasLater(tx, holder, s.Ends)
 	return !isSignedIn && err == nil, err
-}
-
-// ifStorable returns the session, or none while the cluster has nodes that would ignore it.
-func (s Session) ifStorable(tx *kv.Tx) (Session, error) {
-	if isOn, err := upgrade.Enabled(tx, version.Release090); !isOn {
-		return Session{}, err
-	}
-	return s, nil
 }
 
 // EndUnpermitted marks the users whose holders may no longer connect, so that [Store.Sweep] ends them. In doubt, mayConnect must

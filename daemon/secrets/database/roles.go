@@ -89,7 +89,7 @@ func (s *Store) PutRole(ctx context.Context, r Role, by registry.Identity) (_ Ro
 	if err != nil && !errors.Is(err, ErrNoRole) {
 		return r, nil, err
 	}
-	if r.TLS, err = s.chooseTLS(ctx, r, stored, d); err != nil {
+	if r.TLS, err = chooseTLS(r, stored, d); err != nil {
 		return r, nil, err
 	}
 	if kvwrite.Rehearsal(ctx) == nil {

@@ -6,11 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"warder/daemon/core/lifecycle/upgrade"
-	"warder/daemon/core/storage/kvread"
 	"warder/daemon/secrets/database/engine"
-	"warder/internal/version"
-	"warder/keystore/kv"
 )
 
 // The values of Role.TLS that are no modes.
@@ -41,7 +37,7 @@ func (r Role) Protection(d Database) Protection {
 }
 
 // chooseTLS returns the value to store for r. stored is zero for a new role.
-func (s *Store) chooseTLS(ctx context.Context, r, stored Role, d Database) (engine.TLS, error) {
+func chooseTLS(r, stored Role, d Database) (engine.TLS, error) {
 	switch {
 	case r.TLS == UnsetTLS:
 		return "", nil
@@ -50,15 +46,7 @@ func (s *Store) chooseTLS(ctx context.Context, r, stored Role, d Database) (engi
 	case r.TLS == engine.VerifyCA && d.CA == "": // anybody can get a certificate from the system's CAs
 		return "", fmt.Errorf("%w: verify-ca needs a database with its own CA certificate", ErrSettings)
 	}
-	return kvread.View(ctx, s.cfg.DB, func(tx *kv.Tx) (engine.TLS, error) { // a feature never goes off again
-		if r.TLS != "" {
-			return r.TLS, upgrade.Require(tx, version.Release090, "a role's TLS mode")
-		}
-		if isOn, err := upgrade.Enabled(tx, version.Release090); !isOn {
-			return "", err
-		}
-		return InheritTLS, nil
-	})
+	return cmp.Or(r.TLS, InheritTLS), nil
 }
 
 // tryTLS logs in as the programs will. An address that this node cannot reach is only a warning, such as a pooler beside each program.

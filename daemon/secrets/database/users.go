@@ -155,9 +155,6 @@ func (s *Store) CreateUser(ctx context.Context, role ID, holder Holder, name str
 	if err != nil {
 		return login, err
 	}
-	if holder.Session, err = kvread.View(ctx, s.cfg.DB, holder.Session.ifStorable); err != nil {
-		return login, err
-	}
 	err = s.withConn(ctx, &d, ErrUnavailable, func(conn engine.Conn) error {
 		u, password := s.newUser(r, holder.Identity, name), rand.Text()
 		u.Expires, u.Session, u.SignIn = holder.limit(u.Expires), holder.Session, holder.SignIn

@@ -2,7 +2,7 @@ package group
 
 import "encoding/json"
 
-// This file has the stored form of a member, which release 0.8.0 reads and writes too.
+// This file has the stored form of a member.
 
 // UnmarshalText reads the verdict "late" of release 0.8.0 as [Suspected].
 func (v *Verdict) UnmarshalText(text []byte) error {

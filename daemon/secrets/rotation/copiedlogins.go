@@ -8,10 +8,8 @@ import (
 	"time"
 
 	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/lifecycle/upgrade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/database"
-	"warder/internal/version"
 	"warder/keystore/kv"
 )
 
@@ -46,12 +44,6 @@ func CopiedLogins(tx *kv.Tx, h credential.Handle) ([]database.KnownLogin, error)
 // Retire notes that a secret has had the logins of others.
 func (Manager) Retire(tx *kv.Tx, h credential.Handle, now time.Time) error {
 	copied, _ := CopiedLogins(tx, h) // a damaged record must not keep anybody from replacing a leaked value
-	if len(copied) == 0 {
-		return nil
-	}
-	if isEnabled, err := upgrade.Enabled(tx, version.Release090); !isEnabled {
-		return err
-	}
 	for _, login := range copied {
 		copies := map[string]time.Time{}
 		maps.Copy(copies, login.Copies)

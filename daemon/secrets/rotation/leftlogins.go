@@ -6,11 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"warder/daemon/core/lifecycle/upgrade"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/database"
-	"warder/internal/version"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -34,9 +32,8 @@ func (l leftLogin) key() kv.Key {
 
 // leaveLogins hands the logins of a secret that is being deleted to [Store.RevokeLeftLogins]. The record needs no values.
 func (r *Record) leaveLogins(tx *kv.Tx) error {
-	isEnabled, err := upgrade.Enabled(tx, version.Release090)
-	if !isEnabled || !r.isDatabase() {
-		return err
+	if !r.isDatabase() {
+		return nil
 	}
 	logins, err := database.Logins(tx, r.Secret.Namespace)
 	for _, k := range logins {

@@ -15,11 +15,9 @@ import (
 	"warder/daemon/core/authorization/identity/registry"
 	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/custody/backup"
-	"warder/daemon/core/lifecycle/upgrade"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/core/storage/kvwrite"
 	"warder/internal/sockets"
-	"warder/internal/version"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -89,11 +87,6 @@ func (s *Store) put(ctx context.Context, issuer Issuer, update func(tx *kv.Tx, s
 	issuer.AddedAt, issuer.Registration = s.cfg.Clock().UTC(), rand.Text()
 	var stored *Issuer
 	err := kvwrite.Update(ctx, s.cfg.DB, func(tx *kv.Tx) error {
-		if issuer.Preset == AppRole {
-			if err := upgrade.Require(tx, version.Release090, "the preset approle"); err != nil {
-				return err
-			}
-		}
 		others, err := kvjson.List[*Issuer](tx, kv.K(issuerPrefix, issuer.ID.Namespace.String()))
 		if err != nil {
 			return err

@@ -4,35 +4,23 @@ import (
 	"context"
 	"slices"
 
-	"warder/daemon/core/lifecycle/upgrade"
-	"warder/daemon/core/storage/kvwrite"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/reader/snapshot"
 	"warder/daemon/trading/risk/book"
-	"warder/internal/version"
-	"warder/keystore/kv"
 )
 
 // A position keeps its exit when its symbol or its market leaves a limit. On spot, the bot's own coins bound that exit. In futures, the
 // book remembers how large the position was.
 
-// LeftPositions returns the futures positions that a previous limit allows, and l does not. It returns none while the cluster cannot
-// store them.
-func (s *LimitStore) LeftPositions(ctx context.Context, l, previous *Limit) (left []book.LeftPosition, err error) {
+// LeftPositions returns the futures positions that a previous limit allows, and l does not.
+func (s *LimitStore) LeftPositions(l, previous *Limit) (left []book.LeftPosition) {
 	for _, p := range s.accounts.ledger.Known(l.Credential).FuturesPositions(s.accounts.clock()) {
 		if l.takesAway(previous, p.Symbol, p.Kind) {
 			p.Owner = l.Identity
 			left = append(left, p)
 		}
 	}
-	if len(left) == 0 {
-		return nil, nil
-	}
-	canStore, err := kvwrite.View(ctx, s.db, func(tx *kv.Tx) (bool, error) { return upgrade.Enabled(tx, version.Release090) })
-	if !canStore {
-		return nil, err
-	}
-	return left, nil
+	return left
 }
 
 // takesAway reports whether the limit refuses a symbol in a market, and a previous one has not.

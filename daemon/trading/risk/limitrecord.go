@@ -1,8 +1,6 @@
 package risk
 
 import (
-	"warder/daemon/core/lifecycle/upgrade"
-	"warder/internal/version"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -18,12 +16,4 @@ func decodeLimit(text []byte, revision uint64) (Limit, error) {
 	l, err := kvjson.Decode[Limit](text)
 	l.Revision = revision
 	return l.WithPairs(), err
-}
-
-// checkFormat returns an error if the limit has a field that some nodes do not know yet.
-func (l *Limit) checkFormat(tx *kv.Tx) error {
-	if !l.hasLowestPrices() {
-		return nil
-	}
-	return upgrade.Require(tx, version.Release090, "a lowest price")
 }

@@ -34,9 +34,6 @@ func (s *LimitStore) Set(ctx context.Context, l Limit, expected *uint64) (Limit,
 	}
 	l.KnowsEffects = true
 	err := kvwrite.Update(ctx, s.db, func(tx *kv.Tx) error {
-		if err := l.checkFormat(tx); err != nil {
-			return err
-		}
 		key := l.limitScope().key(limitPrefix)
 		if expected != nil {
 			tx.ExpectRevision(key, *expected)
@@ -56,11 +53,6 @@ func (s *LimitStore) Set(ctx context.Context, l Limit, expected *uint64) (Limit,
 	}
 	stored, err := s.Get(ctx, l.Credential, l.Identity)
 	return stored, kv.WrapPostCommitReadError(err)
-}
-
-// CheckFormat returns an error if the cluster has nodes that could not read a limit.
-func (s *LimitStore) CheckFormat(ctx context.Context, l *Limit) error {
-	return s.db.View(ctx, l.checkFormat)
 }
 
 // checkLimitCount returns ErrTooMany if a namespace can have no more limits.

@@ -45,7 +45,7 @@ func TestRotationsOfTheLastReleaseContinue(t *testing.T) {
 	for _, step := range steps {
 		name := nameOf(step)
 		proxy := s.putDatabase(name, server)
-		s.run(strings.ReplaceAll(`warder secret put shop/NAME --generate password
+		s.run(strings.ReplaceAll(`warder secret put shop/NAME --generate note
 			warder rotation source shop/NAME --database NAME --overlap 1s; warder rotation start shop/NAME`, "NAME", name))
 		before[name] = active(name)
 		proxy.intercept(func() filter {

@@ -203,18 +203,21 @@ func (f sharedFixture) removeAndChangePIN(removed *testcluster.Node) {
 	f.fails(exposure, "revoked +shared HSM token")
 }
 
-func TestSharedTokenOfTheLastReleaseIsRepaired(t *testing.T) {
-	old := testcluster.BuildLastRelease(t)
+func TestSharedTokenOfRelease080IsRepaired(t *testing.T) {
+	old := testcluster.BuildRelease080(t)
 	f := newSharedFixture(t, "", old, old, old)
 	f.run("operator rotate data --yes --no-wait")
 	f.await("operator status", "waiting for +n. n.")
 
 	t.Log("the upgrade ends the rotation")
 	for _, n := range f.Nodes {
-		n.Program = os.Getenv(testcluster.BinaryEnv)
-		f.restart(n)
-		f.serve(f.Nodes...)
+		n.Stop()
 	}
+	for _, n := range f.Nodes {
+		n.Program = os.Getenv(testcluster.BinaryEnv)
+		n.Start(t)
+	}
+	f.serve(f.Nodes...)
 	f.await("operator status", "phase +done")
 	f.await("status", "n1, n2, n3 have the same node key")
 	f.rotate()
@@ -250,7 +253,7 @@ func TestLastReleaseSharesATokenWithNewNodes(t *testing.T) {
 	for _, n := range f.Nodes {
 		f.restart(n)
 	}
-	f.run("operator rotate root --yes --no-wait") // the old node may use another one's root key, and then delays the rotation
+	f.run("operator rotate root --yes --no-wait")
 	f.serve(f.Nodes...)
 	f.Nodes[0].Program = os.Getenv(testcluster.BinaryEnv)
 	f.restart(f.Nodes[0])

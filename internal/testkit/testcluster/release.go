@@ -11,8 +11,8 @@ import (
 const (
 	FirstRelease       = "0.1.0"
 	firstReleaseCommit = "12c7dcfbdc470bbbd40d70ff63c3811fe6261433"
-	LastRelease        = "0.8.0"
-	LastReleaseCommit  = "d7c1ff672538cb30003e94059f6204d5c6f3efdf"
+	LastRelease        = "0.9.0"
+	LastReleaseCommit  = "386b5a892ae62881342bb05098ffef2053436e83"
 )
 
 // BuildFirstRelease builds the program of [FirstRelease] from the Git history, and returns its path.
@@ -27,10 +27,10 @@ func BuildLastRelease(t testing.TB) (path string) {
 	return BuildCommit(t, LastReleaseCommit)
 }
 
-// BuildRelease060 builds the program of release 0.6.0, which knows neither trials nor reports for pods, and returns its path.
-func BuildRelease060(t testing.TB) (path string) {
+// BuildRelease080 builds the program of release 0.8.0, whose cluster needs the migration, and returns its path.
+func BuildRelease080(t testing.TB) (path string) {
 	t.Helper()
-	return BuildCommit(t, "514bf4cbdc1e9828c656a3b70a83a29f9f8c97af")
+	return BuildCommit(t, "d7c1ff672538cb30003e94059f6204d5c6f3efdf")
 }
 
 // BuildCommit builds the program of a commit from the Git history, and returns its path.

@@ -4,9 +4,7 @@ import (
 	"errors"
 	"strings"
 
-	"warder/daemon/core/lifecycle/upgrade"
 	"warder/daemon/core/requests/problem"
-	"warder/internal/version"
 	"warder/keystore/kv"
 )
 
@@ -32,7 +30,8 @@ func (d Document) isGrant() bool {
 func (w Write) followDisallowed(tx *kv.Tx, old []byte) error {
 	key := kv.K(disallowedPrefix, w.Namespace.String(), w.ID.String())
 	if w.Deletes {
-		return w.noteDisallowed(tx, key, old)
+		w.noteDisallowed(tx, key, old)
+		return nil
 	}
 	_, _, err := tx.Get(key)
 	switch {
@@ -47,17 +46,13 @@ func (w Write) followDisallowed(tx *kv.Tx, old []byte) error {
 	return nil
 }
 
-func (w Write) noteDisallowed(tx *kv.Tx, key kv.Key, old []byte) error {
+func (w Write) noteDisallowed(tx *kv.Tx, key kv.Key, old []byte) {
 	if w.IsStep { // the folder has lost the file, and a revert may bring it back
-		return nil
+		return
 	}
 	stored, _ := decode(kv.Item{Key: w.key(), Value: old}) // a damaged policy has no text
 	if !stored.isGrant() || !stored.End().IsZero() {       // no export writes a file for access that ends
-		return nil
+		return
 	}
-	isEnabled, err := upgrade.Enabled(tx, version.Release090)
-	if isEnabled {
-		tx.Put(key, []byte("{}"))
-	}
-	return err
+	tx.Put(key, []byte("{}"))
 }

@@ -7,10 +7,6 @@ import (
 
 	"github.com/cedar-policy/cedar-go"
 	"github.com/cedar-policy/cedar-go/x/exp/ast"
-
-	"warder/daemon/core/lifecycle/upgrade"
-	"warder/internal/version"
-	"warder/keystore/kv"
 )
 
 // This file has two rules that count only in a policy that release 0.9.0 or later has stored, so that an upgrade adds no power:
@@ -34,28 +30,17 @@ func (s statement) testsVaultPath() bool {
 	return false
 }
 
-// needsSecretChanges reports whether earlier releases may refuse the statement.
-func (s statement) needsSecretChanges() bool {
-	if permitsWorkloads(s.policy, CredentialDelete) {
+// dependsOnSecretChanges reports whether the two rules make a difference to a statement.
+func (s statement) dependsOnSecretChanges() bool {
+	if permitsWorkloads(s.policy, CredentialDelete) || s.testsVaultPath() {
 		return true
 	}
-	return s.mentions.vaultPath && !s.testsVaultPath() && slices.ContainsFunc(secretChanges, s.namesAction)
+	return s.mentions.vaultPath && slices.ContainsFunc(secretChanges, s.namesAction)
 }
 
-// dependsOnSecretChanges reports whether the two rules make a difference to a policy.
+// dependsOnSecretChanges reports whether a policy that is stored now needs the mark [Stored.HasSecretChanges].
 func (d *compiledDocument) dependsOnSecretChanges() bool {
-	return slices.ContainsFunc(d.statements, func(s statement) bool { return s.needsSecretChanges() || s.testsVaultPath() })
-}
-
-// getsSecretChanges reports whether a policy that is stored now needs the mark [Stored.HasSecretChanges].
-func (d *compiledDocument) getsSecretChanges(tx *kv.Tx) (bool, error) {
-	if slices.ContainsFunc(d.statements, statement.needsSecretChanges) {
-		return true, upgrade.Require(tx, version.Release090, "a workload's permit to delete, or context.vault_path in a write")
-	}
-	if !d.dependsOnSecretChanges() {
-		return false, nil
-	}
-	return upgrade.Enabled(tx, version.Release090)
+	return slices.ContainsFunc(d.statements, statement.dependsOnSecretChanges)
 }
 
 // withoutPathInChanges returns the statement as earlier releases read it: "context has vault_path" is false for a change of a secret.

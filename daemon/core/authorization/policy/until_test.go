@@ -3,30 +3,12 @@
 package policy_test
 
 import (
-	"errors"
 	"testing"
 	"time"
 
 	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
-	"warder/daemon/core/lifecycle/upgrade"
-	"warder/keystore/keystoretest"
 )
-
-func TestNewPolicyTextsWaitForTheirFeature(t *testing.T) {
-	db, _ := keystoretest.Open(t)
-	store := policy.New(db, nil)
-	for _, text := range []string{
-		`@until("9999-01-01T00:00:00Z") permit (principal, action, resource);`,
-		`@only("secret") permit (principal, action == Action::"credential.read", resource in Namespace::"shop");`,
-		`forbid (principal, action == Action::"plan.check", resource);`,
-	} {
-		document := policy.Document{Namespace: identity.MustName("shop"), ID: identity.MustName("p"), Text: text}
-		if _, err := store.Put(t.Context(), document, nil); !errors.Is(err, upgrade.ErrFeatureOff) {
-			t.Errorf("%s: %v", text, err)
-		}
-	}
-}
 
 func TestOnlyEndedGrantsOfTheCommandsAreCleanedUp(t *testing.T) {
 	const grant, permit = "// warder policy grant x\n", "permit (principal, action, resource);\n"

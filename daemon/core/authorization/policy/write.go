@@ -103,9 +103,6 @@ func (s *Store) writeAll(tx *kv.Tx, writes []Write, compiled []*compiledDocument
 		if err := w.followDisallowed(tx, old); err != nil {
 			return WriteError{err, i}
 		}
-		if err := compiled[i].requireFeature(tx); err != nil {
-			return w.failed(err, i)
-		}
 		grown := growth[w.Namespace]
 		if exists {
 			grown = usage{grown.documents - 1, grown.bytes - len(old)}
@@ -113,11 +110,8 @@ func (s *Store) writeAll(tx *kv.Tx, writes []Write, compiled []*compiledDocument
 		if w.Deletes {
 			tx.Delete(w.key())
 		} else {
-			hasSecretChanges, err := compiled[i].getsSecretChanges(tx)
-			if err != nil {
-				return w.failed(err, i)
-			}
-			size := w.put(tx, time.Now(), record{IsForWorkloads: compiled[i].permitsWorkloadActions(), HasSecretChanges: hasSecretChanges})
+			marks := record{IsForWorkloads: compiled[i].permitsWorkloadActions(), HasSecretChanges: compiled[i].dependsOnSecretChanges()}
+			size := w.put(tx, time.Now(), marks)
 			grown = usage{grown.documents + 1, grown.bytes + size}
 		}
 		growth[w.Namespace] = grown

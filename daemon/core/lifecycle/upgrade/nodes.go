@@ -25,7 +25,7 @@ type Description struct {
 	Applied     uint64   `json:"applied,omitempty"`       // the last log index that the node has applied
 	// HasSales means that the node has passed sales without quorum, and has not merged them.
 	HasSales bool `json:"has_sales,omitempty"`
-	// Fit means that the node would run the cluster's jobs as the leader. Otherwise WhyUnfit says why not. Release 0.8.0 sets neither.
+	// Fit means that the node would run the cluster's jobs as the leader. Otherwise WhyUnfit says why not.
 	Fit      bool   `json:"fit,omitempty"`
 	WhyUnfit string `json:"why_unfit,omitempty"`
 }
@@ -39,7 +39,8 @@ func ParseDescription(text []byte) (Description, bool) {
 	return description, true
 }
 
-// IsFit reports whether the node would run the cluster's jobs as the leader. A node that does not say so must at least be ready.
+// IsFit reports whether the node would run the cluster's jobs as the leader. A node before release 0.9.0 says only that it is ready.
+// It counts as fit, so that a node that was upgraded too early leaves the leadership to it.
 func (d Description) IsFit() bool {
 	if d.WhyUnfit != "" {
 		return false

@@ -163,19 +163,20 @@ func TestTooOldNodeNeitherReadsNorWrites(t *testing.T) {
 
 func TestWhatTheMigrationWaitsFor(t *testing.T) {
 	current := version.Current()
-	last, older := version.Build{Release: "0.8.0", Features: current.Required()}, version.Build{Release: "0.7.0"}
+	required := current.Required()
+	last, older := version.Build{Release: "0.9.0", Features: required}, version.Build{Release: "0.8.0", Features: required[:len(required)-1]}
 	for name, c := range map[string]struct {
 		answer      []byte
 		hold, fault string
 	}{
 		"this release":           {answer: describe(current, true)},
 		"the last release":       {answer: describe(last, true)},
-		"a hold that allows it":  {answer: describe(current, true), hold: "0.8.0"},
-		"an older node":          {answer: describe(older, true), fault: "node second runs release 0.7.0: stop all nodes"},
-		"an older node, held":    {answer: describe(older, true), hold: "0.7.0", fault: "node second runs release 0.7.0"},
+		"a hold that allows it":  {answer: describe(current, true), hold: "0.9.0"},
+		"an older node":          {answer: describe(older, true), fault: "node second runs release 0.8.0: stop all nodes"},
+		"an older node, held":    {answer: describe(older, true), hold: "0.8.0", fault: "node second runs release 0.8.0"},
 		"no answer":              {fault: "node second is stopped"},
 		"a node that is unready": {answer: describe(current, false), fault: "node second is not ready"},
-		"an older hold":          {answer: describe(last, true), hold: "0.7.0", fault: "held at 0.7.0: run warder upgrade finish"},
+		"an older hold":          {answer: describe(last, true), hold: "0.8.0", fault: "held at 0.8.0: run warder upgrade finish"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withFixture(t, func(f *fixture) {

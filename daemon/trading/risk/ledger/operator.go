@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/lifecycle/upgrade"
 	"warder/daemon/core/requests/problem"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
@@ -15,7 +14,6 @@ import (
 	"warder/daemon/trading/reader/snapshot"
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/timing"
-	"warder/internal/version"
 	"warder/keystore/kv"
 )
 
@@ -115,10 +113,6 @@ func BookIn(tx *kv.Tx, of credential.Handle) (*book.Book, error) {
 
 // NoteRestore tells the books of a restored state that they lack the orders since the backup.
 func NoteRestore(tx *kv.Tx, now time.Time) error {
-	canSearch, err := upgrade.Enabled(tx, version.Release090)
-	if err != nil {
-		return err
-	}
 	texts := map[kv.Key][]byte{}
 	for item, err := range tx.Scan(kv.K(prefix)) {
 		if err != nil {
@@ -129,9 +123,7 @@ func NoteRestore(tx *kv.Tx, now time.Time) error {
 			return err
 		}
 		b.NoteRestore(now)
-		if canSearch {
-			b.SearchSinceBackup(now)
-		}
+		b.SearchSinceBackup(now)
 		if texts[item.Key], err = b.Encode(); err != nil {
 			return err
 		}

@@ -203,9 +203,6 @@ func (r *replica) updateInTurn(ctx context.Context, change func(*book.Book) erro
 			b.Resume()
 		}
 		r.addOwnState(b)
-		if err := dropEarlyExits(tx, b.Nodes[r.process]); err != nil {
-			return err
-		}
 		merged = r.localSales() // after the facts, because a local sale has its answer before they do
 		b.Merge(merged, r.now())
 		refusal = change(b)
