@@ -46,7 +46,7 @@ var ErrUnreachable = errors.New("no endpoint reached")
 type Error struct {
 	// Reason is the server's reason. It is REASON_UNSPECIFIED if no server gave one.
 	Reason warderv1.Reason
-	// Cause tells some errors of one reason apart. Nodes before release 0.9.0 give none.
+	// Cause tells some errors of one reason apart.
 	Cause warderv1.ErrorCause
 	// Message says what happened. It contains no secrets.
 	Message string

@@ -26,7 +26,7 @@ const (
 // It has the status that the bot gets if no other node takes the request.
 const StatusHeader = "Warder-Status"
 
-// The headers of a node's response with [Unsent]. Nodes before release 0.9.0 send neither.
+// The headers of a node's response with [Unsent].
 const (
 	NodeHeader = "Warder-Node" // the node's name
 	// LeaderHeader is the leader's endpoint, as https://HOST:PORT#NODE. A follower sends it if only the leader can send the request.

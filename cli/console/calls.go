@@ -46,7 +46,7 @@ func rpcs(c *client.Client) map[string]call {
 		"ListBots":          forward(c.Bots.ListBots),
 		"ListBotStatuses":   forward(client.Service(c, warderv1connect.NewBotStatusServiceClient).ListBotStatuses),
 		"ListConsumers":     forward(c.Consumers.ListConsumers),
-		"ListCredentials":   forward(listCredentials(c)),
+		"ListCredentials":   forward(c.Credentials.ListCredentials),
 		"ListDeviceCAs":     forward(authorities.ListDeviceCAs),
 		"ListDevices":       forward(fleet.ListDevices),
 		"ListFills":         forward(journal.ListFills),
@@ -115,18 +115,6 @@ func calls(nodes *cluster) map[string]call {
 		}
 	}
 	return all
-}
-
-// listCredentials also works with a node that does not know without_secrets. The page then leaves the secrets out itself.
-func listCredentials(c *client.Client) func(context.Context, *warderv1.ListCredentialsRequest) (*warderv1.ListCredentialsResponse, error) {
-	return func(ctx context.Context, request *warderv1.ListCredentialsRequest) (*warderv1.ListCredentialsResponse, error) {
-		response, err := c.Credentials.ListCredentials(ctx, request)
-		if client.Reason(err) != warderv1.Reason_REASON_UNKNOWN_FIELD {
-			return response, err
-		}
-		request.WithoutSecrets = false
-		return c.Credentials.ListCredentials(ctx, request)
-	}
 }
 
 func forward[Request, Response proto.Message](rpc func(context.Context, Request) (Response, error)) call {

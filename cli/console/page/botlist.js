@@ -24,7 +24,7 @@ export async function findBots() {
   const [all, orders] = await Promise.all([namespaces(), may("audit.read") ? read("orders").catch(() => undefined) : undefined]); // the panel of orders shows the error
   const lists = await Promise.all(all.map(async (namespace) => {
     const pages = await readPages("ListCredentials", { namespace, withoutSecrets: true }, seldom).catch(ignoreDenial);
-    const credentials = (pages ?? []).flatMap((page) => page.credentials).filter(({ profile }) => profile !== "static");
+    const credentials = (pages ?? []).flatMap((page) => page.credentials);
     if (!credentials.length) return [];
     const [limited, identityPages, added, listed] = await Promise.all([
       read("ListLimits", { namespace }).catch(ignoreDenial),

@@ -126,7 +126,6 @@ type result struct {
 	KeptGroups []string `json:"keptGroups,omitempty"`
 	Error      string   `json:"error,omitempty"`
 
-	warnings                 []string
 	missedTokensExpire       *timestamppb.Timestamp // see [checkNoTokenMissed]
 	missedCertificateExpires *timestamppb.Timestamp // see [checkNoCertificateMissed]
 }
@@ -166,13 +165,9 @@ func (b batch) run(c *session.Client, do func(*warderv1.Device, *result) error) 
 	for _, d := range b.skipped {
 		report["skipped"] = append(report["skipped"], result{Device: fullName(d), ID: d.GetId(), State: output.Enum(d.GetState())})
 	}
-	var warnings []string
 	for _, r := range results {
 		sayKeptGroups(c, r.Device, r.KeptGroups)
-		warnings = append(warnings, r.warnings...)
 	}
-	slices.Sort(warnings)
-	c.LogWarnings(slices.Compact(warnings))
 	err := c.Show(report, func(t *output.Table) {
 		for _, r := range results {
 			t.Row(r.Device, r.ID, strings.TrimSpace(r.State+" "+r.Token+" "+r.Error))

@@ -70,7 +70,7 @@ func setState(c *session.Client, d *warderv1.Device, request *warderv1.SetDevice
 	request.Namespace, request.Name = d.GetNamespace(), d.GetName()
 	reply, err := fleetService(c).SetDeviceState(c.Context(), request)
 	r.ID, r.State = cmp.Or(reply.GetDevice().GetId(), r.ID), output.Enum(reply.GetDevice().GetState())
-	r.warnings, r.missedTokensExpire = reply.GetWarnings(), reply.GetMissedTokensExpireAt()
+	r.missedTokensExpire = reply.GetMissedTokensExpireAt()
 	r.missedCertificateExpires = reply.GetMissedCertificateExpiresAt()
 	return err
 }

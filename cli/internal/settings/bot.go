@@ -28,8 +28,6 @@ type BotFile struct {
 	LoginGrant string `json:"loginGrant,omitempty"`
 	// FIXGateway is set if the bot can trade only over FIX. It is "HOST:PORT" if the credential has the address.
 	FIXGateway string `json:"fixGateway,omitempty"`
-	// RefusesRealKeys is for the agents of releases before 0.9.0, which refuse requests with a real key only if it is set.
-	RefusesRealKeys bool `json:"refusesRealKeys,omitempty"`
 	// ForModel means that the bot is an MCP server, or another tool of a language model.
 	ForModel bool `json:"forModel,omitempty"`
 	// Agent is the agent's address in the printed lines. Bots from releases before 0.3.0 have none.

@@ -460,7 +460,7 @@ func (r *botAdder) issueCertificate(ctx context.Context) error {
 func (r *botAdder) botFile() settings.BotFile {
 	file := settings.BotFile{Bot: r.bot.String(), Credential: r.bot.fullCredential(), Exchange: r.broker.GetName(), Markets: r.plan.GetLimit().GetMarkets(), KeyType: r.options.keyType}
 	file.TakesStakes, file.ExperimentalNote = r.broker.GetTakesStakes(), r.broker.GetExperimentalNote()
-	file.LoginGrant, file.RefusesRealKeys, file.Agent = r.broker.GetLoginGrant(), true, agentAddress
+	file.LoginGrant, file.Agent = r.broker.GetLoginGrant(), agentAddress
 	if r.options.mcp {
 		file.ForModel, file.Agent = true, modelAddress(file.Bot)
 	}

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"connectrpc.com/connect/v2"
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/proto"
 
@@ -168,13 +167,13 @@ func (o *closeOptions) scope(c *session.Client) (*warderv1.HaltScope, error) {
 }
 
 // findCredential returns the bot's credential. If the node does not list the bot, or will not say, it returns the bot's name, which
-// "bot add" gives the credential. A node of an earlier release cannot say.
+// "bot add" gives the credential.
 func (b tradingBot) findCredential(c *session.Client) (string, error) {
 	if c.Cmd.Flags().Changed("socket") {
 		return b.name, nil
 	}
 	listed, err := b.lookUp(c.Context(), c)
-	if errors.Is(err, client.ErrPermissionDenied) || connect.CodeOf(err) == connect.CodeUnimplemented {
+	if errors.Is(err, client.ErrPermissionDenied) {
 		return b.name, nil
 	}
 	return cmp.Or(listed.GetCredential(), b.name), err

@@ -109,10 +109,6 @@ func prepareLimitUpdate(ctx context.Context, c *session.Client, owner *warderv1.
 // askAndSetLimit stores a limit. It asks first if the limit would refuse the exit of an open trade.
 func askAndSetLimit(c *session.Client, request *warderv1.SetLimitRequest, yes bool) (*warderv1.SetLimitResponse, error) {
 	request.KeepExits = !yes && slices.ContainsFunc([]string{"symbols", "markets", "observe"}, c.Cmd.Flags().Changed)
-	if limit := request.GetLimit(); slices.Contains(request.GetDefaults(), "bound_market_entries") {
-		// A node before 0.9.0 ignores the defaults, and a limit with a pattern needs this one.
-		limit.BoundMarketEntries = slices.ContainsFunc(limit.GetSymbols(), func(name string) bool { return strings.HasPrefix(name, "*") })
-	}
 	reply, err := c.Risk.SetLimit(c.Context(), request)
 	refused, isRefused := errors.AsType[*client.Error](err)
 	if !isRefused || refused.Cause != warderv1.ErrorCause_ERROR_CAUSE_LOST_EXIT {

@@ -2,10 +2,7 @@ package bots_test
 
 import (
 	"bytes"
-	"encoding/json"
 	"net/http"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -41,9 +38,6 @@ func TestTheAgentReportsOrRefusesARealKey(t *testing.T) {
 		u.run("alert ack " + alert)
 
 		u.run("bot add grid --out DIR/a --credential " + s.credential + " --symbols BTC/USDT --budget 1000")
-		if text, err := os.ReadFile(filepath.Join(u.dir, "a", "bot.json")); !strings.Contains(string(text), `"refusesRealKeys": true`) {
-			t.Errorf("bot.json is %s, %v", text, err)
-		}
 		refusing := s.startAgent(func(c *botproxy.Config) { c.RefuseRealKeys = true })
 		for _, m := range loadTwinMarkets(t) {
 			got := order(withRealKey(t, m, refusing.Addr().String()))
@@ -76,19 +70,10 @@ func TestTheAgentReportsOrRefusesARealKey(t *testing.T) {
 	})
 }
 
-func TestAgentOfABotFromBefore030RefusesARealKey(t *testing.T) {
+func TestAgentOfABotRefusesARealKey(t *testing.T) {
 	withNode(t, func(t *testing.T, f *fixture) {
 		s, u := f.newSessionAt(t, "binance")
 		u.run("bot add grid --out DIR/a --credential " + s.credential + " --symbols BTC/USDT --budget 1000")
-		file := filepath.Join(u.dir, "a", "bot.json")
-		text, err := os.ReadFile(file)
-		must(t, err)
-		var fields map[string]any
-		must(t, json.Unmarshal(text, &fields))
-		delete(fields, "refusesRealKeys")
-		text, err = json.Marshal(fields)
-		must(t, err)
-		must(t, os.WriteFile(file, text, 0o600))
 
 		const address = "127.0.0.1:8100"
 		ended := make(chan struct{})
