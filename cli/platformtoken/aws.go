@@ -1,24 +1,24 @@
 package platformtoken
 
 import (
-	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/xml"
 	"errors"
 	"fmt"
 	"net/http"
-	"net/url"
 	"strings"
 
-	"github.com/minio/minio-go/v7/pkg/signer"
+	"github.com/aws/aws-sdk-go-v2/feature/ec2/imds"
+	"github.com/aws/aws-sdk-go-v2/service/sts"
+	"github.com/aws/smithy-go"
+	smithyhttp "github.com/aws/smithy-go/transport/http"
 
+	"warder/internal/awsconfig"
 	"warder/internal/lazy"
 	"warder/internal/sockets"
 )
 
 // awsTokenSeconds is short, because STS refuses a token that would outlast the role's session.
-const awsTokenSeconds = "120"
+const awsTokenSeconds int32 = 120
 
 var awsRegion = lazy.Regexp(`^[a-z]+(-[a-z]+)+-\d+$`)
 
@@ -32,52 +32,56 @@ var stsRemedies = map[string]string{
 	"SignatureDoesNotMatch":                 "check this machine's clock and the access key",
 }
 
-// AWS returns the token of sts:GetWebIdentityToken for the role of a Lambda function, an ECS task or an EC2 instance
-// (https://docs.aws.amazon.com/STS/latest/APIReference/API_GetWebIdentityToken.html).
-// It uses the signer and the credentials of the S3 library, because clients do not contain AWS's SDK.
-func AWS(ctx context.Context, network sockets.Network, audience string, getenv func(string) string) (string, error) {
-	role, err := findAWSRole(ctx, network, getenv)
+// AWS returns the token of sts:GetWebIdentityToken for the program's role
+// (https://docs.aws.amazon.com/STS/latest/APIReference/API_GetWebIdentityToken.html). AWS's SDK reads the variables of the process itself.
+func AWS(ctx context.Context, network sockets.Network, audience string, _ func(string) string) (string, error) {
+	options := awsconfig.Options{IgnoresDefaultProfile: true} // a person's own keys must not replace the role of the machine
+	if network.DialFunc != nil {
+		options.HTTPClient = &http.Client{
+			Transport:     newTransport(network, nil),
+			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+		}
+	}
+	settings, err := awsconfig.Load(ctx, options)
 	if err != nil {
 		return "", fmt.Errorf("get the credentials of the role: %w", err)
 	}
-	if role.AccessKeyID == "" || role.SecretAccessKey == "" {
-		return "", errors.New("the credentials of the role have no access key, or no secret for it")
-	}
-	region := findAWSRegion(ctx, network, getenv)
-	if !awsRegion().MatchString(region) { // STS's global endpoint lacks the action
+	settings.Region = findAWSRegion(ctx, settings)
+	if !awsRegion().MatchString(settings.Region) { // STS's global endpoint lacks the action
 		return "", errors.New("set $AWS_REGION to a region, such as eu-west-1")
 	}
-	regional := "https://sts." + region + ".amazonaws.com"
-	if strings.HasPrefix(region, "cn-") {
-		regional += ".cn"
-	}
-	form := url.Values{
-		"Action": {"GetWebIdentityToken"}, "Version": {"2011-06-15"},
-		"Audience.member.1": {audience}, "SigningAlgorithm": {"ES384"}, "DurationSeconds": {awsTokenSeconds},
-	}.Encode()
-	address := cmp.Or(getenv("AWS_ENDPOINT_URL_STS"), getenv("AWS_ENDPOINT_URL"), regional)
-	post, err := http.NewRequestWithContext(ctx, http.MethodPost, address, strings.NewReader(form))
+	answer, err := sts.NewFromConfig(settings.Config).GetWebIdentityToken(ctx, &sts.GetWebIdentityTokenInput{
+		Audience: []string{audience}, SigningAlgorithm: new("ES384"), DurationSeconds: new(awsTokenSeconds),
+	})
 	if err != nil {
-		return "", fmt.Errorf("invalid address of STS: %w", err)
+		return "", explainSTS(err)
 	}
-	post.URL.Path = cmp.Or(post.URL.Path, "/") // the signature covers the path as it is sent
-	post.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	post.Header.Set("X-Amz-Content-Sha256", fmt.Sprintf("%x", sha256.Sum256([]byte(form))))
-	post = signer.SignV4WithServiceType(*post, role.AccessKeyID, role.SecretAccessKey, role.SessionToken, region, signer.ServiceTypeSTS)
-	status, body, err := roundTrip(network, post, http.ProxyFromEnvironment)
+	if answer.WebIdentityToken == nil {
+		return "", errors.New("the response of STS contains no token")
+	}
+	return *answer.WebIdentityToken, nil
+}
+
+// findAWSRegion returns the configured region, or else that of the instance whose role is used. The result may be no valid region.
+func findAWSRegion(ctx context.Context, settings awsconfig.Config) string {
+	if settings.Region != awsconfig.GlobalRegion || !settings.IsMachineRole() {
+		return settings.Region
+	}
+	instance, err := imds.NewFromConfig(settings.Config).GetRegion(ctx, nil)
 	if err != nil {
-		return "", err
+		return ""
 	}
-	var answer struct {
-		Token string `xml:"GetWebIdentityTokenResult>WebIdentityToken"`
-		Code  string `xml:"Error>Code"`
+	return instance.Region
+}
+
+func explainSTS(err error) error {
+	if refusal, ok := errors.AsType[smithy.APIError](err); ok {
+		if remedy := stsRemedies[strings.TrimSuffix(refusal.ErrorCode(), "Exception")]; remedy != "" {
+			return fmt.Errorf("STS answered %s: %s", refusal.ErrorCode(), remedy)
+		}
 	}
-	err = xml.Unmarshal(body, &answer)
-	if remedy := stsRemedies[strings.TrimSuffix(answer.Code, "Exception")]; remedy != "" {
-		return "", fmt.Errorf("%s answered %s: %s", post.URL.Host, answer.Code, remedy)
+	if response, ok := errors.AsType[*smithyhttp.ResponseError](err); ok && response.HTTPStatusCode() != 0 {
+		return fmt.Errorf("STS answered with status %d and no token", response.HTTPStatusCode())
 	}
-	if err != nil || status != http.StatusOK || answer.Token == "" {
-		return "", fmt.Errorf("%s answered with status %d and no token", post.URL.Host, status)
-	}
-	return answer.Token, nil
+	return fmt.Errorf("ask STS for a token: %s", awsconfig.Describe(err))
 }

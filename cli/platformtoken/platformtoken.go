@@ -1,6 +1,7 @@
 // Package platformtoken gets a workload's identity token from the platform on which the workload runs.
 //
-// Each function takes the token's audience, and a function that reads environment variables. No error contains a token.
+// Each function takes the token's audience, and a function that reads environment variables, which [AWS] does not use.
+// No error contains a token.
 package platformtoken
 
 import (
@@ -22,7 +23,7 @@ import (
 const GitHubURLVariable = "ACTIONS_ID_TOKEN_REQUEST_URL"
 
 const (
-	metadataAddress = "169.254.169.254" // of the metadata services of AWS, Google Cloud and Azure
+	metadataAddress = "169.254.169.254" // of the metadata services of Google Cloud and Azure
 	maxResponse     = 64 << 10          // bytes
 )
 
@@ -57,9 +58,8 @@ func Azure(ctx context.Context, network sockets.Network, audience string, getenv
 	}.send(ctx, network)
 }
 
-// request is a request for a token or for a metadata value.
+// request is a request for a token.
 type request struct {
-	method  string // the default is GET
 	address string
 	query   url.Values // added to the query of address
 	header  http.Header
@@ -68,7 +68,7 @@ type request struct {
 }
 
 func (r request) send(ctx context.Context, network sockets.Network) (string, error) {
-	call, err := http.NewRequestWithContext(ctx, r.method, r.address, nil)
+	call, err := http.NewRequestWithContext(ctx, http.MethodGet, r.address, nil)
 	if err != nil {
 		return "", fmt.Errorf("invalid address of the token service: %w", err)
 	}

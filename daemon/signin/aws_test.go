@@ -29,12 +29,17 @@ func (f *workloadFixture) serveSTS() {
 		fmt.Fprintf(w, "<GetWebIdentityTokenResponse><GetWebIdentityTokenResult><WebIdentityToken>%s</WebIdentityToken>"+
 			"</GetWebIdentityTokenResult></GetWebIdentityTokenResponse>", token)
 	}))
-	f.env["AWS_ENDPOINT_URL_STS"], f.env["AWS_REGION"], f.env["AWS_EC2_METADATA_DISABLED"] = server.URL, "eu-west-1", "true"
-	f.env["AWS_SECRET_ACCESS_KEY"] = "secret"
+	for name, value := range map[string]string{
+		"AWS_ENDPOINT_URL_STS": server.URL, "AWS_REGION": "eu-west-1", "AWS_EC2_METADATA_DISABLED": "true",
+		"AWS_SECRET_ACCESS_KEY": "secret", "AWS_PROFILE": "", "AWS_CA_BUNDLE": "",
+	} {
+		f.t.Setenv(name, value)
+	}
 }
 
+// The test cannot run in parallel with others, because AWS's SDK reads the variables of the process.
 func TestRoleAtAWSSignsInAndRenews(t *testing.T) {
-	testnode.Test(t, func(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
 		f := newWorkloadFixture(t, testnode.Start(t))
 		f.serveSTS()
 		f.write("keys.json", f.issuer.JWKS())
@@ -45,9 +50,10 @@ func TestRoleAtAWSSignsInAndRenews(t *testing.T) {
 			"--url https://a.tokens.sts.global.api.aws.invalid", "other users of aws could sign in")
 
 		const signIn = " $CA --sign-in trading/aws --proof "
-		f.env["AWS_ACCESS_KEY_ID"] = "other"
+		t.Setenv("AWS_ACCESS_KEY_ID", "other")
 		f.warder(2, revealPassword+signIn+"aws", "refused")
-		f.env["AWS_ACCESS_KEY_ID"], f.env["ID_TOKEN"] = "bot", f.issuer.Token(workloadAudience, stubissuer.AWS("bot"))
+		t.Setenv("AWS_ACCESS_KEY_ID", "bot")
+		f.env["ID_TOKEN"] = f.issuer.Token(workloadAudience, stubissuer.AWS("bot"))
 		f.warder(0, revealPassword+signIn+"aws", testnode.CanarySecret)
 		f.warder(2, revealPassword+signIn+"aws:another-audience", "refused")
 		f.warder(0, revealPassword+signIn+"env:ID_TOKEN", testnode.CanarySecret)

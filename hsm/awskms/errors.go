@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/url"
 	"slices"
 
 	"github.com/aws/aws-sdk-go-v2/service/kms"
@@ -12,7 +11,7 @@ import (
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
 	"warder/hsm"
-	"warder/internal/lazy"
+	"warder/internal/awsconfig"
 )
 
 // The codes of KMS's errors.
@@ -75,7 +74,8 @@ func call[In, Out any](
 	case "InvalidCiphertextException":
 		kind, advice = hsm.ErrBadInput, "the ciphertext is not for this key"
 	}
-	described := fmt.Errorf("%w: AWS KMS in %s, called as %s: %s: %s", kind, t.config.Region, t.credentials, describe(err), advice)
+	described := fmt.Errorf("%w: AWS KMS in %s, called as %s: %s: %s",
+		kind, t.config.Region, t.credentials, awsconfig.Describe(err), advice)
 	answer, ok := errors.AsType[*smithyhttp.ResponseError](err)
 	return nil, refusal{described, codeOf(err), ok && answer.HTTPStatusCode()/100 == 4}
 }
@@ -85,27 +85,4 @@ func codeOf(err error) string {
 		return answer.ErrorCode()
 	}
 	return ""
-}
-
-// An error may go on to quote a program's output, a file, a response or the signed request, and each of them can contain credentials.
-// These patterns match the part before that: of any error of the SDK, and of the message of a service or a connection.
-var (
-	errorStart   = lazy.Regexp(`^((KMS|get identity|get credentials|provider error|StatusCode): |[^:="'{\n])*`)
-	messageStart = lazy.Regexp(`^[^"{\n]*`)
-)
-
-// describe leaves out what an error quotes. It also leaves out the request's ID, so that a node logs a lasting failure once.
-func describe(err error) string {
-	cause := errorStart().FindString(err.Error())
-	if answer, ok := errors.AsType[smithy.APIError](err); ok && answer.ErrorCode() != "" {
-		cause = answer.ErrorCode() + ": " + messageStart().FindString(answer.ErrorMessage())
-	} else if errors.Is(err, context.DeadlineExceeded) {
-		cause = "no answer in time"
-	} else if failed, ok := errors.AsType[*url.Error](err); ok {
-		cause = failed.URL + ": " + messageStart().FindString(failed.Err.Error())
-	}
-	if operation, ok := errors.AsType[*smithy.OperationError](err); ok {
-		cause = operation.Operation() + ": " + cause
-	}
-	return fmt.Sprintf("%.600s", cause)
 }

@@ -15,14 +15,12 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/config"
 	"github.com/aws/aws-sdk-go-v2/service/kms"
 	"github.com/aws/aws-sdk-go-v2/service/sts"
-	"github.com/aws/smithy-go/logging"
 
 	"warder/hsm"
+	"warder/internal/awsconfig"
 	"warder/internal/kmsnames"
-	"warder/internal/usertext"
 )
 
 // Config says which keys form the token, and how to reach them.
@@ -79,31 +77,19 @@ func connect(ctx context.Context, c Config) (*token, error) {
 	c.Timeout = cmp.Or(c.Timeout, 10*time.Second)
 	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
 	defer cancel()
-	options := []func(*config.LoadOptions) error{config.WithRegion(c.Region), config.WithHTTPClient(c.HTTPClient), config.WithLogger(logging.Nop{})}
-	if c.CredentialsFile != "" { // a named profile must exist, and comes before the environment
-		options = append(options, config.WithSharedCredentialsFiles([]string{c.CredentialsFile}),
-			config.WithSharedConfigFiles([]string{}), config.WithSharedConfigProfile("default"))
-	}
-	var credentials aws.Credentials
-	settings, err := config.LoadDefaultConfig(ctx, options...)
-	if err == nil {
-		credentials, err = settings.Credentials.Retrieve(ctx)
-	}
+	settings, err := awsconfig.Load(ctx, awsconfig.Options{Region: c.Region, CredentialsFile: c.CredentialsFile, HTTPClient: c.HTTPClient})
 	if err != nil {
-		if cause := usertext.WhyNotPlain(c.CredentialsFile); cause != nil {
-			return nil, fmt.Errorf("%w: no credentials for AWS KMS: %w", hsm.ErrUnavailable, cause)
-		}
-		return nil, fmt.Errorf("%w: no credentials for AWS KMS (%s): give the node an IAM role, or a credentials file that it can read",
-			hsm.ErrUnavailable, describe(err))
+		return nil, fmt.Errorf("%w: no credentials for AWS KMS (%w): give the node an IAM role, or a credentials file that it can read",
+			hsm.ErrUnavailable, err)
 	}
 	t := &token{config: c, notes: notes, prefix: kmsnames.AliasPrefix(c.TrustDomain, c.Node), creating: make(chan struct{}, 1)}
 	t.descriptions = map[string]string{}
-	t.client = operationsOf(kms.NewFromConfig(settings, func(o *kms.Options) {
+	t.client = operationsOf(kms.NewFromConfig(settings.Config, func(o *kms.Options) {
 		if c.Endpoint != "" {
 			o.BaseEndpoint = &c.Endpoint
 		}
 	}))
-	t.credentials = fmt.Sprintf("%s, from %s", t.owner(ctx, settings, credentials), credentials.Source)
+	t.credentials = fmt.Sprintf("%s, from %s", t.owner(ctx, settings.Config, settings.Current), settings.Current.Source)
 	return t, nil
 }
 

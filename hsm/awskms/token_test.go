@@ -219,6 +219,13 @@ func TestErrorsQuoteNoCredentials(t *testing.T) {
 	defer agent.Close()
 	t.Setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", agent.URL)
 	must(t, os.WriteFile(c.CredentialsFile, []byte("[default]\n"), 0o600))
+	check("the profile has no access key")
+	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", c.CredentialsFile)
+	for _, name := range []string{"AWS_ACCESS_KEY_ID", "AWS_PROFILE", "AWS_WEB_IDENTITY_TOKEN_FILE"} {
+		t.Setenv(name, "")
+	}
+	t.Setenv("AWS_CONFIG_FILE", os.DevNull)
+	c.CredentialsFile, c.HTTPClient = "", nil
 	check("failed to load credentials")
 }
 

@@ -36,7 +36,7 @@ func parseS3Options(query string) (endpoint *url.URL, region string, err error) 
 			return nil, "", errS3Location
 		}
 	}
-	address := cmp.Or(options.Get("endpoint"), AWSEndpoint("s3", options.Get("region")))
+	address := cmp.Or(options.Get("endpoint"), awsEndpoint(options.Get("region")))
 	if address == "" && IsEnabled("AWS_USE_FIPS_ENDPOINT") {
 		return nil, "", errors.New("AWS_USE_FIPS_ENDPOINT needs a region: add ?region=REGION to the S3 location")
 	}

@@ -19,7 +19,7 @@ import (
 	"warder/internal/testkit/usertexttest"
 )
 
-// cloud responds to all HTTP requests of the process, so that none opens a socket. It records their hosts and access keys.
+// cloud responds to all HTTP requests of a store, so that none opens a socket. It records their hosts and access keys.
 type cloud struct{ requests []string }
 
 var accessKey = regexp.MustCompile(`=\w+`)
@@ -44,15 +44,19 @@ func (c *cloud) RoundTrip(r *http.Request) (*http.Response, error) {
 		w.WriteHeader(http.StatusNoContent)
 	case r.Method == http.MethodDelete:
 		w.WriteHeader(http.StatusForbidden)
+	case r.Method == http.MethodPost && key != "":
+		fmt.Fprint(w, `<AssumeRoleResponse><AssumeRoleResult><Credentials><AccessKeyId>ASSUMED</AccessKeyId><SecretAccessKey>s</SecretAccessKey>
+<SessionToken>t</SessionToken><Expiration>2100-01-01T00:00:00Z</Expiration></Credentials></AssumeRoleResult></AssumeRoleResponse>`)
 	case r.Method == http.MethodPost:
 		fmt.Fprint(w, `<AssumeRoleWithWebIdentityResponse xmlns="https://sts.amazonaws.com/doc/2011-06-15/"><AssumeRoleWithWebIdentityResult>
-<Credentials><AccessKeyId>WEB</AccessKeyId><SecretAccessKey>s</SecretAccessKey><Expiration>2100-01-01T00:00:00Z</Expiration></Credentials>
-</AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>`)
+<Credentials><AccessKeyId>WEB</AccessKeyId><SecretAccessKey>s</SecretAccessKey><Expiration>2100-01-01T00:00:00Z</Expiration>
+<SessionToken>t</SessionToken></Credentials></AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>`)
 	case r.URL.Path == "/broken":
 		w.WriteHeader(http.StatusBadRequest)
 	case strings.HasSuffix(r.URL.Path, "/role"):
 		fmt.Fprint(w, `{"Code": "Success", "AccessKeyId": "ROLE", "SecretAccessKey": "s", "Expiration": "2100-01-01T00:00:00Z"}`)
 	default: // the metadata service's token, or its list of roles
+		w.Header().Set("X-Aws-Ec2-Metadata-Token-Ttl-Seconds", "300")
 		fmt.Fprint(w, "role")
 	}
 	return w.Result(), nil
@@ -62,9 +66,8 @@ const profile = "[default]\naws_access_key_id = FILE\naws_secret_access_key = hi
 
 // newCloud also replaces AWS's variables, and changes to a folder with the files "profile" and "damaged".
 func newCloud(t *testing.T, variables string) *cloud {
-	c, transport, newTransport := &cloud{}, http.DefaultTransport, minio.DefaultTransport
-	t.Cleanup(func() { http.DefaultTransport, minio.DefaultTransport = transport, newTransport })
-	http.DefaultTransport = c
+	c, newTransport := &cloud{}, minio.DefaultTransport
+	t.Cleanup(func() { minio.DefaultTransport = newTransport })
 	minio.DefaultTransport = func(bool) (*http.Transport, error) {
 		local := &http.Transport{Protocols: &http.Protocols{}}
 		local.Protocols.SetHTTP1(true)
@@ -95,11 +98,16 @@ func write(t *testing.T, name, text string) {
 	}
 }
 
+func (c *cloud) open(cfg storage.Config) (storage.Store, error) {
+	cfg.CredentialsClient = &http.Client{Transport: c}
+	return storage.Open(cfg)
+}
+
 // want deletes a file twice. The pattern must match the requests, followed by the first error.
 func (c *cloud) want(t *testing.T, cfg storage.Config, pattern string) {
 	t.Helper()
 	c.requests = nil
-	store, err := storage.Open(cfg)
+	store, err := c.open(cfg)
 	for i := 0; i < 2 && err == nil; i++ {
 		err = store.Delete(t.Context(), "file")
 	}
@@ -147,7 +155,7 @@ func TestHostOfS3(t *testing.T) {
 const localBucket = "?region=eu-west-1&endpoint=http://localhost"
 
 func TestCredentialsForS3(t *testing.T) {
-	const pod, web = "CONTAINER_CREDENTIALS_FULL_URI=http://127.0.0.1:2", "ENDPOINT_URL_STS=http://127.0.0.1:3 WEB_IDENTITY_TOKEN_FILE="
+	const pod, web = "CONTAINER_CREDENTIALS_FULL_URI=http://127.0.0.1:2", "ENDPOINT_URL_STS=http://127.0.0.1:3 ROLE_ARN=web WEB_IDENTITY_TOKEN_FILE="
 	for _, c := range []struct{ variables, want string }{
 		{"", "(127.0.0.1:1 )+localhost=ROLE localhost=ROLE; <nil>"},
 		{"EC2_METADATA_DISABLED=true", "localhost; .*no credentials.*AWS_EC2_METADATA_DISABLED"},
@@ -158,7 +166,7 @@ func TestCredentialsForS3(t *testing.T) {
 		{web + "missing", "; .*no credentials.*missing"},
 		{web + "missing ACCESS_KEY_ID=ENV SECRET_ACCESS_KEY=s", "localhost=ENV"},
 		{"SHARED_CREDENTIALS_FILE=profile PROFILE=mistyped EC2_METADATA_DISABLED=true", "; .*no credentials.*mistyped"},
-		{"ACCESS_KEY_ID=ENV", "localhost; .*no credentials.*environment.*AWS_SECRET_ACCESS_KEY"},
+		{"ACCESS_KEY_ID=ENV", "; .*no credentials.*environment.*AWS_SECRET_ACCESS_KEY"},
 	} {
 		t.Run(c.variables, func(t *testing.T) {
 			newCloud(t, c.variables).want(t, storage.Config{Location: "s3://backups" + localBucket}, c.want)
@@ -168,15 +176,37 @@ func TestCredentialsForS3(t *testing.T) {
 }
 
 func TestARefusalNamesTheSourceOfTheCredentials(t *testing.T) {
-	c := newCloud(t, "CONTAINER_CREDENTIALS_FULL_URI=http://127.0.0.1:2/role SHARED_CREDENTIALS_FILE=roles PROFILE=backup")
-	write(t, "roles", "[backup]\nrole_arn = arn:aws:iam::123456789012:role/backup\n")
+	c := newCloud(t, "CONTAINER_CREDENTIALS_FULL_URI=http://127.0.0.1:2/role")
 	c.want(t, storage.Config{Location: "s3://backups" + localBucket}, "127.0.0.1:2 localhost=ROLE localhost=ROLE; <nil>")
-	store, err := storage.Open(storage.Config{Location: "s3://closed" + localBucket})
+	store, err := c.open(storage.Config{Location: "s3://closed" + localBucket})
 	if err == nil {
 		err = store.Delete(t.Context(), "file")
 	}
-	if !errors.Is(err, fs.ErrPermission) || !regexp.MustCompile("Pod Identity.*AWS_PROFILE.*role_arn").MatchString(err.Error()) {
+	if !errors.Is(err, fs.ErrPermission) || !strings.Contains(err.Error(), "Pod Identity") {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestAProfileCanAssumeARole(t *testing.T) {
+	c := newCloud(t, "SHARED_CREDENTIALS_FILE=roles PROFILE=backup")
+	write(t, "roles", profile+"[backup]\nrole_arn = arn:aws:iam::123456789012:role/backup\nsource_profile = default\n")
+	c.want(t, storage.Config{Location: "s3://backups" + localBucket}, "sts.eu-west-1.amazonaws.com=FILE (localhost=ASSUMED ?){2}; <nil>")
+}
+
+func TestAChangedCredentialsFileAppliesToTheNextRequest(t *testing.T) {
+	c := newCloud(t, "")
+	store, err := c.open(storage.Config{Location: "s3://backups" + localBucket, CredentialsFile: "profile"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, key := range []string{"OLD", "NEW"} {
+		write(t, "profile", strings.Replace(profile, "FILE", key, 1))
+		if err := store.Delete(t.Context(), "file"); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got := strings.Join(c.requests, " "); got != "localhost=OLD localhost=NEW" {
+		t.Errorf("got the requests %q", got)
 	}
 }
 
@@ -195,16 +225,16 @@ func TestCredentialsFileForS3(t *testing.T) {
 	c.want(t, with("missing"), "; .*no credentials.*no such file")
 	c.want(t, with("damaged"), "; .*no credentials.*damaged")
 	write(t, "empty", "[default]\n")
-	c.want(t, with("empty"), "localhost; .*no credentials.*empty")
+	c.want(t, with("empty"), "; .*no credentials.*empty")
 }
 
 func TestFailureIsFinal(t *testing.T) {
-	const web, keys = "ENDPOINT_URL_STS=http://127.0.0.1:3 WEB_IDENTITY_TOKEN_FILE=", " SHARED_CREDENTIALS_FILE=profile"
+	const web, keys = "ENDPOINT_URL_STS=http://127.0.0.1:3 ROLE_ARN=web WEB_IDENTITY_TOKEN_FILE=", " SHARED_CREDENTIALS_FILE=profile"
 	for _, c := range []struct{ variables, bucket, want string }{
 		{web + "profile" + keys, "no-tokens" + localBucket, "127.0.0.1:3 localhost=WEB; .*credentials are from.*web identity"},
 		{web + "missing" + keys, "backups" + localBucket, "; .*no credentials.*web identity.*missing"},
-		{web + "missing", "public" + localBucket, "; .*no credentials.*AWS_ENDPOINT_URL_STS"},
-		{"PROFILE=mistyped" + keys, "backups" + localBucket, "; .*no credentials.*AWS_PROFILE.*mistyped"},
+		{web + "missing", "public" + localBucket, "; .*no credentials.*web identity"},
+		{"PROFILE=mistyped" + keys, "backups" + localBucket, "; .*no credentials.*profile, mistyped"},
 		{"PROFILE=mistyped EC2_METADATA_DISABLED=true", "public" + localBucket, "; .*no credentials"},
 		{"ENDPOINT_URL=http://localhost" + keys, "closed?region=eu-west-1", "localhost=FILE; .*host is from AWS_ENDPOINT_URL"},
 		{keys, "ipv6?region=eu-west-1", `(ipv6.s3.eu-west-1.amazonaws.com=FILE ?)+; .*unreachable`},
@@ -216,8 +246,8 @@ func TestFailureIsFinal(t *testing.T) {
 }
 
 func TestDeniedWebIdentityDoesNotLeadToTheProfile(t *testing.T) {
-	c := newCloud(t, "ENDPOINT_URL_STS=http://127.0.0.1:3 WEB_IDENTITY_TOKEN_FILE=profile SHARED_CREDENTIALS_FILE=profile")
-	store, err := storage.Open(storage.Config{Location: "s3://for-keys" + localBucket})
+	c := newCloud(t, "ENDPOINT_URL_STS=http://127.0.0.1:3 ROLE_ARN=web WEB_IDENTITY_TOKEN_FILE=profile SHARED_CREDENTIALS_FILE=profile")
+	store, err := c.open(storage.Config{Location: "s3://for-keys" + localBucket})
 	if err == nil {
 		err = store.Delete(t.Context(), "file")
 	}

@@ -38,14 +38,14 @@ func openBucket(cfg Config) (Store, error) {
 	}
 	region, regionVariable := chooseRegion(endpoint, givenRegion)
 	b := &bucket{
-		signer:         &awsCredentials{file: cfg.CredentialsFile, region: givenRegion},
+		signer:         newAWSCredentials(cfg, givenRegion),
 		unusable:       checkRegion(endpoint, region, location.Host),
 		regionVariable: regionVariable,
 		name:           location.Host,
 		prefix:         strings.TrimPrefix(strings.Trim(location.Path, "/")+"/", "/"),
 	}
 	if !location.Query().Has("endpoint") {
-		b.hostVariable = s3location.EndpointVariable("s3")
+		b.hostVariable = s3location.EndpointVariable()
 	}
 	b.client, err = minio.New(endpoint.Host, &minio.Options{
 		Creds: credentials.New(b.signer), Secure: endpoint.Scheme == "https", Region: region, MaxRetries: 5,

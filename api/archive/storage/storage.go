@@ -9,6 +9,8 @@ import (
 	"io"
 	"strings"
 	"syscall"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
 )
 
 // MaxFileSize is the size of the largest file that a Store reads completely, in bytes.
@@ -46,8 +48,10 @@ type Config struct {
 	// Location is the path of a folder, or s3://BUCKET/PREFIX?endpoint=URL&region=REGION. The default endpoint is Amazon's.
 	Location string
 	// CredentialsFile contains the S3 credentials, in the format of ~/.aws/credentials. If it is empty, they come from the
-	// variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, from ~/.aws/credentials, or from the machine's IAM role.
+	// environment, a web identity, ~/.aws, or the role of the container or the machine.
 	CredentialsFile string
+	// CredentialsClient sends the requests for a role's credentials. If it is nil, the client of AWS's SDK does.
+	CredentialsClient aws.HTTPClient
 	// Reserve is the number of bytes that must stay free on a folder's disk.
 	Reserve uint64
 }

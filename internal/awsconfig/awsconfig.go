@@ -1,0 +1,151 @@
+// Package awsconfig finds the credentials for AWS with the chain of AWS's SDK: the environment, a web identity, a profile, and the role
+// of the container or the machine. The seal, the backups and the sign-in all call [Load].
+//
+// The first source that is configured is final, because the next source would act as a principal that nobody has chosen.
+package awsconfig
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"os"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
+	"github.com/aws/aws-sdk-go-v2/config"
+	"github.com/aws/aws-sdk-go-v2/credentials/ec2rolecreds"
+	"github.com/aws/aws-sdk-go-v2/credentials/endpointcreds"
+	"github.com/aws/aws-sdk-go-v2/credentials/stscreds"
+	"github.com/aws/smithy-go/logging"
+
+	"warder/internal/usertext"
+)
+
+// GlobalRegion is the region of a [Config] if nothing names one. A web identity then goes to the global endpoint of STS.
+const GlobalRegion = "aws-global"
+
+// ErrNoRole means that no source is configured, and that the machine's metadata service has no credentials either.
+var ErrNoRole = errors.New("the environment has none, and no role of the machine is available")
+
+// Options narrow the search. The zero value searches like AWS's own tools.
+type Options struct {
+	Region          string // replaces the region of the environment and of the profile
+	CredentialsFile string // like ~/.aws/credentials; if it is set, it is the only source
+	Profile         string // the profile in CredentialsFile; empty means "default"
+	// IgnoresDefaultProfile leaves ~/.aws unread, unless AWS_PROFILE names a profile.
+	IgnoresDefaultProfile bool
+	HTTPClient            aws.HTTPClient // nil means the SDK's own
+}
+
+// Config is the configuration for the SDK's clients, which renew the credentials by themselves.
+type Config struct {
+	aws.Config
+	Current aws.Credentials // the credentials that Load has found
+	Source  string          // where they are from, for messages
+}
+
+// Load finds credentials. Its errors contain no secrets, and wrap nothing but [ErrNoRole].
+func Load(ctx context.Context, o Options) (Config, error) {
+	if err := o.check(); err != nil {
+		return Config{}, err
+	}
+	settings, err := config.LoadDefaultConfig(ctx, o.forSDK()...)
+	if err != nil {
+		return Config{}, fmt.Errorf("%s: %s", cmp.Or(o.CredentialsFile, "the environment or ~/.aws"), Describe(err))
+	}
+	source := sourceOf(settings.Credentials)
+	if o.CredentialsFile != "" {
+		if source == containerRole || source == machineRole { // the SDK has passed over the file
+			return Config{}, fmt.Errorf("%s: the profile has no access key", o.CredentialsFile)
+		}
+		source = o.CredentialsFile
+	}
+	if source == machineRole && strings.EqualFold(os.Getenv("AWS_EC2_METADATA_DISABLED"), "true") {
+		return Config{}, fmt.Errorf("%w: AWS_EC2_METADATA_DISABLED is set", ErrNoRole)
+	}
+	current, err := settings.Credentials.Retrieve(ctx)
+	switch {
+	case err != nil && source == machineRole:
+		return Config{}, fmt.Errorf("%w: %s", ErrNoRole, Describe(err))
+	case err != nil:
+		return Config{}, fmt.Errorf("%s: %s", source, Describe(err))
+	case !current.HasKeys():
+		return Config{}, fmt.Errorf("%s: the answer has no access key, or no secret for it", source)
+	}
+	return Config{Config: settings, Current: current, Source: source}, nil
+}
+
+// check finds the mistakes that the SDK would pass over, or explain badly.
+func (o Options) check() error {
+	if o.CredentialsFile == "" {
+		if os.Getenv("AWS_ACCESS_KEY_ID") != "" && cmp.Or(os.Getenv("AWS_SECRET_ACCESS_KEY"), os.Getenv("AWS_SECRET_KEY")) == "" {
+			return errors.New("the environment has AWS_ACCESS_KEY_ID, but no secret in AWS_SECRET_ACCESS_KEY")
+		}
+		return nil
+	}
+	if _, err := os.Stat(o.CredentialsFile); err != nil {
+		return errors.New(err.Error()) // not wrapped, because a missing file would look like a missing backup
+	}
+	return usertext.WhyNotPlain(o.CredentialsFile)
+}
+
+func (o Options) forSDK() []func(*config.LoadOptions) error {
+	client := o.HTTPClient
+	if client == nil {
+		client = awshttp.NewBuildableClient().WithTransportOptions(func(t *http.Transport) { t.Proxy = chooseProxy })
+	}
+	options := []func(*config.LoadOptions) error{
+		config.WithRegion(o.Region),
+		config.WithDefaultRegion(GlobalRegion),
+		config.WithLogger(logging.Nop{}),
+		config.WithHTTPClient(client),
+		config.WithEndpointCredentialOptions(func(container *endpointcreds.Options) { container.HTTPClient = client }),
+	}
+	switch {
+	case o.CredentialsFile != "": // a named profile must exist, and comes before the environment
+		return append(options, config.WithSharedCredentialsFiles([]string{o.CredentialsFile}), config.WithSharedConfigFiles([]string{}),
+			config.WithSharedConfigProfile(cmp.Or(o.Profile, "default")))
+	case o.IgnoresDefaultProfile && os.Getenv("AWS_PROFILE") == "":
+		return append(options, config.WithSharedCredentialsFiles([]string{}), config.WithSharedConfigFiles([]string{}))
+	}
+	return options
+}
+
+// metadataIPv6 has the addresses of the metadata service and of EKS Pod Identity. In IPv4, they are link-local.
+var metadataIPv6 = netip.MustParsePrefix("fd00:ec2::/32")
+
+// chooseProxy uses no proxy for a metadata service, because the proxy would get the credentials of its own machine.
+func chooseProxy(request *http.Request) (*url.URL, error) {
+	address, _ := netip.ParseAddr(request.URL.Hostname()) // a name gives the zero address
+	if address.IsLinkLocalUnicast() || metadataIPv6.Contains(address) {
+		return nil, nil
+	}
+	return http.ProxyFromEnvironment(request)
+}
+
+const (
+	containerRole = "the endpoint of Pod Identity or ECS"
+	machineRole   = "the machine's role"
+)
+
+// IsMachineRole reports whether the credentials are from the metadata service of an EC2 instance.
+func (c Config) IsMachineRole() bool { return c.Source == machineRole }
+
+func sourceOf(provider aws.CredentialsProvider) string {
+	switch {
+	case aws.IsCredentialsProvider(provider, (*ec2rolecreds.Provider)(nil)):
+		return machineRole
+	case aws.IsCredentialsProvider(provider, (*endpointcreds.Provider)(nil)):
+		return containerRole
+	case aws.IsCredentialsProvider(provider, (*stscreds.WebIdentityRoleProvider)(nil)):
+		return "the web identity"
+	case cmp.Or(os.Getenv("AWS_ACCESS_KEY_ID"), os.Getenv("AWS_ACCESS_KEY")) != "":
+		return "the environment"
+	}
+	return "the profile in ~/.aws"
+}
