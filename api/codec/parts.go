@@ -55,7 +55,7 @@ func tooManyJSONFields(data []byte, limit int) bool {
 }
 
 // countJSONFields counts the characters outside strings that start an object or a list or separate their elements. The
-// result is at least the number of fields and elements.
+// result is at least the number of fields and elements. Counting the tokens of a jsontext.Decoder takes 40 % longer or more.
 func countJSONFields(data []byte) (parts int) {
 	inString, escaped := false, false
 	for _, c := range data {

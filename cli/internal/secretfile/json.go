@@ -3,8 +3,8 @@ package secretfile
 import (
 	"bytes"
 	"encoding/json"
+	"encoding/json/jsontext"
 	"errors"
-	"fmt"
 	"slices"
 )
 
@@ -18,44 +18,43 @@ func parseJSON(text []byte) (entries []Entry, err error) {
 	if syntax, isInvalid := errors.AsType[*json.SyntaxError](json.Unmarshal(text, new(json.RawMessage))); isInvalid {
 		return nil, lineError(lineAt(max(0, syntax.Offset-1)), "invalid JSON: check quotes, commas and brackets")
 	}
-	decoder := json.NewDecoder(bytes.NewReader(text))
-	decoder.UseNumber()
-	next := func() json.Token {
-		token, _ := decoder.Token() // the text is valid
+	decoder := jsontext.NewDecoder(bytes.NewBuffer(text), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
+	next := func() jsontext.Token {
+		token, _ := decoder.ReadToken() // the text is valid
 		return token
 	}
-	if next() != json.Delim('{') {
+	if next().Kind() != '{' {
 		return nil, errNoKeys
 	}
 	for path := []string{}; ; {
-		key, isKey := next().(string)
-		if !isKey && len(path) == 0 {
+		key := next()
+		if key.Kind() == '}' && len(path) == 0 {
 			return entries, nil
 		}
-		if !isKey {
+		if key.Kind() == '}' {
 			path = path[:len(path)-1]
 			continue
 		}
-		path = append(path, key)
-		switch value := next(); {
+		path = append(path, key.String())
+		value := next()
+		entry := Entry{Path: slices.Clone(path), Line: lineAt(decoder.InputOffset())}
+		switch kind := value.Kind(); {
 		case len(entries) >= maxValues:
 			return nil, errTooManyValues
-		case value == json.Delim('['):
-			entries = append(entries, Entry{Path: slices.Clone(path), Line: lineAt(decoder.InputOffset()), isList: true})
-			for decoder.More() {
-				_ = decoder.Decode(new(json.RawMessage)) // the text is valid
+		case kind == '[':
+			entry.isList = true
+			for decoder.PeekKind() != ']' {
+				_ = decoder.SkipValue() // the text is valid
 			}
 			next()
-			path = path[:len(path)-1]
 		case len(path) > maxDepth:
-			return nil, depthError(lineAt(decoder.InputOffset()))
-		case value != json.Delim('{'):
-			if value == nil {
-				value = ""
-			}
-			entries = append(entries, Entry{Path: slices.Clone(path), Value: fmt.Sprint(value), Line: lineAt(decoder.InputOffset())})
-			path = path[:len(path)-1]
+			return nil, depthError(entry.Line)
+		case kind == '{':
+			continue
+		case kind != 'n': // null is the empty value
+			entry.Value = value.String()
 		}
+		entries, path = append(entries, entry), path[:len(path)-1]
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"encoding/json/jsontext"
 	"iter"
 	"slices"
 	"strconv"
@@ -51,6 +52,9 @@ type JSON struct {
 
 // ParseJSON parses a JSON text. It refuses a text that two parsers could read differently, such as an object with two members of
 // the same name.
+//
+// The standard library validates the text, and [JSON.add] only walks it. With a jsontext.Decoder, the walk needs more code, saves
+// nothing on an order in JSON, and is 5 % slower on a FIX message.
 func ParseJSON(text []byte) (*JSON, error) {
 	if !utf8.Valid(text) || !json.Valid(text) {
 		return nil, Malformedf("the JSON text is invalid")
@@ -141,9 +145,8 @@ func (x *JSON) readString(start int) (text string, end int) {
 	}
 	end++
 	if isEscaped {
-		var decoded string
-		_ = json.Unmarshal(x.Text[start:end], &decoded) // cannot fail, because the text is valid
-		return decoded, end
+		decoded, _ := jsontext.AppendUnquote(nil, x.Text[start:end]) // in a valid text, the error is about half a surrogate pair: U+FFFD
+		return string(decoded), end
 	}
 	return x.source[start+1 : end-1], end
 }
