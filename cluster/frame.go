@@ -99,7 +99,7 @@ func encodeResponse(body []byte, err error) (status byte, responseBody []byte) {
 	if err == nil {
 		return statusDone, body
 	}
-	if failure := queryError(""); errors.As(err, &failure) {
+	if failure, ok := errors.AsType[queryError](err); ok {
 		return statusQueryFailed, []byte(failure)
 	}
 	if status, ok := statusOf(err); ok {

@@ -90,10 +90,13 @@ func (s caService) DeleteDeviceCA(ctx context.Context, request *warderv1.DeleteD
 func (s caService) ListDeviceCAs(ctx context.Context, _ *warderv1.ListDeviceCAsRequest) (*warderv1.ListDeviceCAsResponse, error) {
 	namespace, response := rpc.AuthorizedResource(ctx).Namespace, &warderv1.ListDeviceCAsResponse{}
 	err := s.db.View(ctx, func(tx *kv.Tx) error {
-		cas, caErr := ca.List(tx, namespace)
+		cas, err := ca.List(tx, namespace)
+		if err != nil {
+			return err
+		}
 		profiles, err := ca.ListProfiles(tx, namespace)
 		response.Cas, response.Profiles = rpc.ConvertAll(cas, fromCA), rpc.ConvertAll(profiles, fromProfile)
-		return cmp.Or(caErr, err)
+		return err
 	})
 	slices.SortFunc(response.Cas, func(a, b *warderv1.DeviceCA) int { return cmp.Compare(a.GetName(), b.GetName()) })
 	slices.SortFunc(response.Profiles, func(a, b *warderv1.DeviceProfile) int { return cmp.Compare(a.GetName(), b.GetName()) })
@@ -196,8 +199,11 @@ func (s caService) CountDependentDevices(ctx context.Context, request *warderv1.
 		return &warderv1.CountDependentDevicesResponse{Cas: fromCounts(counts.ByCA), Profiles: fromCounts(counts.ByProfile)}, err
 	}
 	enrolled, ofClusterCA, err := s.devices.CountEnrolled()
-	holders, tokenErr := s.tokens.CountDevices(ctx)
-	return &warderv1.CountDependentDevicesResponse{Enrolled: enrolled, OfClusterCa: ofClusterCA, TokenHolders: holders}, cmp.Or(err, tokenErr)
+	if err != nil {
+		return nil, err
+	}
+	holders, err := s.tokens.CountDevices(ctx)
+	return &warderv1.CountDependentDevicesResponse{Enrolled: enrolled, OfClusterCa: ofClusterCA, TokenHolders: holders}, err
 }
 
 func fromCounts(counts map[identity.Name]uint64) (messages []*warderv1.DeviceCount) {

@@ -1,7 +1,6 @@
 package devices
 
 import (
-	"cmp"
 	"context"
 	"crypto/x509"
 	"fmt"
@@ -67,7 +66,10 @@ func addSigning(target *access.Target, level signingkey.Level, digest []byte, ch
 		target.Notes[verify.NoteDigest] = fmt.Sprintf("%x", digest)
 	}
 	target.Check = func(caller access.Caller) error {
-		if err := cmp.Or(checkOwner(caller), checkPurpose(key)); err != nil {
+		if err := checkOwner(caller); err != nil {
+			return err
+		}
+		if err := checkPurpose(key); err != nil {
 			return err
 		}
 		return check()
@@ -92,7 +94,12 @@ func (s firmwareService) imageTarget(ctx context.Context, caller access.Caller, 
 	}
 	request := message.(*warderv1.SignImageRequest)
 	image, invalid := firmware.NewImage(target.Object.(signingkey.Key), request.GetImage(), imageSchemes[request.GetScheme()], request.GetUpdateBootRecord())
-	addSigning(&target, signingkey.LevelExact, image.Digest, func() error { return cmp.Or(invalid, s.signer.CheckImage(ctx, image)) })
+	addSigning(&target, signingkey.LevelExact, image.Digest, func() error {
+		if invalid != nil {
+			return invalid
+		}
+		return s.signer.CheckImage(ctx, image)
+	})
 	target.Object, target.Context["image_version"], target.Context["security_counter"] = image, image.Version.String(), int64(image.SecurityCounter)
 	return target, nil
 }
@@ -148,7 +155,10 @@ func (s firmwareService) SignWithGrant(ctx context.Context, _ *warderv1.SignWith
 func (s firmwareService) authorizedKey(ctx context.Context) (signingkey.Key, error) {
 	at := rpc.AuthorizedResource(ctx)
 	key, err := s.keys.Get(ctx, at.Namespace, at.Name)
-	return key, cmp.Or(err, checkPurpose(key))
+	if err != nil {
+		return key, err
+	}
+	return key, checkPurpose(key)
 }
 
 func (s firmwareService) ListSignatures(ctx context.Context, request *warderv1.ListSignaturesRequest) (*warderv1.ListSignaturesResponse, error) {

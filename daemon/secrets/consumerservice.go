@@ -106,10 +106,16 @@ func (s consumerService) ListConsumers(ctx context.Context, _ *warderv1.ListCons
 	secret, caller := AuthorizedCredential(ctx), rpc.CallerOf(ctx)
 	rpc.Release(ctx)
 	status, err := s.consumers.Status(ctx, secret)
+	if err != nil {
+		return nil, err
+	}
 	verdict, rotation := s.sources.store.Verdict(ctx, secret, status)
-	expired, expiredErr := s.consumers.Expired(ctx, secret)
-	latest, versionErr := s.consumers.Versions.Active(ctx, secret)
-	if err := cmp.Or(err, expiredErr, versionErr); err != nil {
+	expired, err := s.consumers.Expired(ctx, secret)
+	if err != nil {
+		return nil, err
+	}
+	latest, err := s.consumers.Versions.Active(ctx, secret)
+	if err != nil {
 		return nil, err
 	}
 	if latest.Version != status.Active {

@@ -120,7 +120,13 @@ func (s databaseService) PutDatabase(ctx context.Context, request *warderv1.PutD
 
 func (s databaseService) ListDatabases(ctx context.Context, _ *warderv1.ListDatabasesRequest) (*warderv1.ListDatabasesResponse, error) {
 	databases, err := s.store.Databases(ctx, rpc.AuthorizedResource(ctx).Namespace)
-	roles, failure := s.store.Roles(ctx, rpc.AuthorizedResource(ctx).Namespace)
+	if err != nil {
+		return nil, err
+	}
+	roles, err := s.store.Roles(ctx, rpc.AuthorizedResource(ctx).Namespace)
+	if err != nil {
+		return nil, err
+	}
 	slices.SortFunc(databases, func(a, b database.Database) int { return cmp.Compare(a.Name.String(), b.Name.String()) })
 	slices.SortFunc(roles, func(a, b database.Role) int { return cmp.Compare(a.Name.String(), b.Name.String()) })
 	for _, d := range databases {
@@ -131,7 +137,7 @@ func (s databaseService) ListDatabases(ctx context.Context, _ *warderv1.ListData
 		describe = namesOfDatabase
 	}
 	response := &warderv1.ListDatabasesResponse{Databases: rpc.ConvertAll(databases, describe), Roles: rpc.ConvertAll(roles, fromDatabaseRole)}
-	return response, cmp.Or(err, failure)
+	return response, nil
 }
 
 // namesOfDatabase returns only what the settings of a role depend on.

@@ -1,7 +1,6 @@
 package secrets
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -227,7 +226,12 @@ func AddSigning(target *access.Target, level signingkey.Level) {
 	key := target.Object.(signingkey.Key)
 	target.Context["level"], target.Notes = string(level), map[string]string{}
 	version, unusable := key.Signing()
-	target.Check = func(caller access.Caller) error { return cmp.Or(key.Spec.CheckSigner(caller.Principal), unusable) }
+	target.Check = func(caller access.Caller) error {
+		if err := key.Spec.CheckSigner(caller.Principal); err != nil {
+			return err
+		}
+		return unusable
+	}
 	if unusable == nil {
 		target.Notes[verify.NoteKeyVersion] = fmt.Sprint(version.Number)
 	}

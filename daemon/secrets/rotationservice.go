@@ -130,7 +130,10 @@ func (s rotationService) addSources(ctx context.Context, namespace string, respo
 			appendOrCount(&response.DatabaseSchedules, s.fromDatabaseSchedule(d), &response.Omitted)
 		}
 	}
-	return cmp.Or(listErr, err)
+	if listErr != nil {
+		return listErr
+	}
+	return err
 }
 
 func (s rotationService) SetDatabaseSchedule(

@@ -1,7 +1,6 @@
 package signin
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"time"
@@ -183,12 +182,22 @@ func (s factorService) RemoveFactor(ctx context.Context, request *warderv1.Remov
 	}
 	operator := rpc.AuthorizedObject[identity.Principal](ctx)
 	// The sessions end even if the factor is missing, so that the caller can repeat an interrupted removal.
-	return &warderv1.RemoveFactorResponse{}, cmp.Or(s.factors.Remove(ctx, operator, name), s.sessions.EndByFactor(ctx, operator, name))
+	removeErr := s.factors.Remove(ctx, operator, name)
+	endErr := s.sessions.EndByFactor(ctx, operator, name)
+	if removeErr != nil {
+		return nil, removeErr
+	}
+	return &warderv1.RemoveFactorResponse{}, endErr
 }
 
 func (s factorService) ResetFactors(ctx context.Context, _ *warderv1.ResetFactorsRequest) (*warderv1.ResetFactorsResponse, error) {
 	operator := rpc.AuthorizedObject[identity.Principal](ctx)
-	return &warderv1.ResetFactorsResponse{}, cmp.Or(s.factors.Reset(ctx, operator), s.sessions.EndByFactor(ctx, operator, identity.Name{}))
+	resetErr := s.factors.Reset(ctx, operator)
+	endErr := s.sessions.EndByFactor(ctx, operator, identity.Name{}) // even if the reset has failed
+	if resetErr != nil {
+		return nil, resetErr
+	}
+	return &warderv1.ResetFactorsResponse{}, endErr
 }
 
 func (s factorService) SignInWithFactor(ctx context.Context, request *warderv1.SignInWithFactorRequest) (*warderv1.SignInWithFactorResponse, error) {

@@ -1,7 +1,6 @@
 package trading
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -123,7 +122,10 @@ func haltTarget(_ context.Context, _ access.Caller, message any) (access.Target,
 }
 
 func toHaltScope(message *warderv1.HaltScope) (scope risk.Scope, err error) {
-	if err := cmp.Or(scope.Namespace.UnmarshalText([]byte(message.GetNamespace())), scope.Credential.UnmarshalText([]byte(message.GetCredential()))); err != nil {
+	if err := scope.Namespace.UnmarshalText([]byte(message.GetNamespace())); err != nil {
+		return risk.Scope{}, err
+	}
+	if err := scope.Credential.UnmarshalText([]byte(message.GetCredential())); err != nil {
 		return risk.Scope{}, err
 	}
 	if scope.Namespace.IsZero() && !scope.Credential.IsZero() {

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -52,7 +51,10 @@ credential.reveal to see which fields have changed.`,
 				rotateErr = failure.Refusal("take the next step of each exposed row, and repeat the command", "something is still exposed")
 			}
 			result := map[string]any{"node": c.Args[0], "keys": output.MessageListJSON(keys)}
-			return cmp.Or(c.Show(result, func(t *output.Table) { addExposureRows(t, keys) }), rotateErr)
+			if err := c.Show(result, func(t *output.Table) { addExposureRows(t, keys) }); err != nil {
+				return err
+			}
+			return rotateErr
 		}),
 	}
 	cmd.Flags().BoolVar(&rotates, "rotate", false, "take the next steps that need no person")
@@ -112,8 +114,8 @@ func rotateExposed(c *session.Client) (first error) {
 				isBusy = isBusy || time.Since(lastStep) < time.Minute
 			default:
 				c.Noticef("replacing the %s", what)
-				if err := takeStep(c, k); err != nil {
-					first = cmp.Or(first, fmt.Errorf("replace the %s: %w", what, err))
+				if err := takeStep(c, k); err != nil && first == nil {
+					first = fmt.Errorf("replace the %s: %w", what, err)
 				}
 				taken[what], isBusy, lastStep = true, true, time.Now()
 			}

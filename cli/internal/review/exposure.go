@@ -45,10 +45,19 @@ command could not see everything.`,
 				e, err = askExposure(c, who)
 			}
 			if err != nil {
-				return cmp.Or(rotateErr, err)
+				if rotateErr != nil {
+					return rotateErr
+				}
+				return err
 			}
 			result := map[string]any{"identity": output.Principal(who), "exposures": output.MessageListJSON(e.items), "coverage": e.coverage}
-			return cmp.Or(c.Show(result, e.addRows), rotateErr, e.check())
+			if err := c.Show(result, e.addRows); err != nil {
+				return err
+			}
+			if rotateErr != nil {
+				return rotateErr
+			}
+			return e.check()
 		}),
 	}
 	cmd.Flags().BoolVar(&rotates, "rotate", false, "rotate the exposed secrets that have a source")

@@ -82,8 +82,11 @@ func readChanges(c *session.Client, deleted []string, approval string) (changes 
 			return nil, failure.New(usage, "the policy %s has no file", pair[0])
 		}
 		text, err := c.ReadLongText("policy", strings.TrimPrefix(pair[1], "@"), input.MaxPolicy)
-		if err != nil || len(text) == 0 {
-			return nil, cmp.Or(err, failure.New(usage, "the file of the policy %s is empty", pair[0]))
+		if err != nil {
+			return nil, err
+		}
+		if len(text) == 0 {
+			return nil, failure.New(usage, "the file of the policy %s is empty", pair[0])
 		}
 		add(pair[0], string(text))
 		last := changes[len(changes)-1]

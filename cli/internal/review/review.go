@@ -33,7 +33,10 @@ You need audit.read, or policy.review in the namespace. If a node does not answe
 			if err != nil {
 				return err
 			}
-			return cmp.Or(c.Show(r, r.addRows), r.Coverage.check())
+			if err := c.Show(r, r.addRows); err != nil {
+				return err
+			}
+			return r.Coverage.check()
 		}),
 	}
 	cmd.Flags().StringVar(&since, "since", "", "count the requests since this time, given as an age or a date in UTC (default 90d)")

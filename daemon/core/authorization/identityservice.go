@@ -1,7 +1,6 @@
 package authorization
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -144,7 +143,10 @@ func (s identityService) ListIdentities(
 		principal, _ := identity.ParsePrincipal(name) // the name of a registered identity
 		one, err := s.identities.Get(principal)
 		if err != nil {
-			return nil, cmp.Or(s.identities.Problem(), err)
+			if problem := s.identities.Problem(); problem != nil {
+				return nil, problem
+			}
+			return nil, err
 		}
 		response.Identities = append(response.Identities, FromIdentity(s.trustDomain, one))
 	}
