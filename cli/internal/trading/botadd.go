@@ -298,7 +298,10 @@ func (r *botAdder) check(ctx context.Context) (err error) {
 	} else if err = r.askForOpenTrades(ctx); err == nil && r.CheckInterrupted() == nil {
 		err = r.askForOpenOrders(ctx)
 	}
-	if err := cmp.Or(r.CheckInterrupted(), err); err != nil {
+	if interrupted := r.CheckInterrupted(); interrupted != nil {
+		return interrupted
+	}
+	if err != nil {
 		return err
 	}
 	if err := r.askAboutLosses(ctx); err != nil {

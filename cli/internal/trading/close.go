@@ -95,7 +95,10 @@ func (o *closeOptions) run(c *session.Client) error {
 			return err
 		}
 		if o.dryRun {
-			return cmp.Or(showClosing(c, plan), closingFailure(plan, "the command could not close everything for"))
+			if err := showClosing(c, plan); err != nil {
+				return err
+			}
+			return closingFailure(plan, "the command could not close everything for")
 		}
 		showPlan(c, plan)
 		if err := c.Confirm(false, "halt the entries of %s, cancel these orders, and close these positions at the market's price", halts.ScopeText(scope)); err != nil {
@@ -108,7 +111,10 @@ func (o *closeOptions) run(c *session.Client) error {
 	} else if err != nil {
 		return fmt.Errorf("%w (positions may be open; the command is safe to repeat)", err)
 	}
-	return cmp.Or(showClosing(c, reply), closingFailure(reply, "entries are halted, but something remains for"))
+	if err := showClosing(c, reply); err != nil {
+		return err
+	}
+	return closingFailure(reply, "entries are halted, but something remains for")
 }
 
 // explainNotFound says what to do about a symbol that matches nothing, and about a credential whose name the command has guessed.

@@ -139,7 +139,11 @@ func applyLimitFlags(flags *pflag.FlagSet, limit *warderv1.TradingLimit) error {
 		limit.Currency = "" // otherwise the node checks that the new symbols have the currency of the old amounts
 	}
 	var first error
-	flags.Visit(func(f *pflag.Flag) { first = cmp.Or(first, applyLimitFlag(f, limit)) })
+	flags.Visit(func(f *pflag.Flag) {
+		if first == nil {
+			first = applyLimitFlag(f, limit)
+		}
+	})
 	return first
 }
 
@@ -181,13 +185,19 @@ func applyLimitFlag(flag *pflag.Flag, limit *warderv1.TradingLimit) (err error) 
 }
 
 func applyRateFlag(flag *pflag.Flag, limit *warderv1.TradingLimit) error {
-	kind, kindErr := input.ParseEnum[warderv1.TradingRateKind](flag.Name, flag.Name)
+	kind, err := input.ParseEnum[warderv1.TradingRateKind](flag.Name, flag.Name)
+	if err != nil {
+		return err
+	}
 	bound, err := parseBound(flag.Name, flag.Value.String())
+	if err != nil {
+		return err
+	}
 	limit.Rates = slices.DeleteFunc(limit.Rates, func(r *warderv1.TradingRate) bool { return r.GetKind() == kind })
 	if bound != "" {
 		limit.Rates = append(limit.Rates, &warderv1.TradingRate{Kind: kind, Limit: bound})
 	}
-	return cmp.Or(kindErr, err)
+	return nil
 }
 
 // parseBound returns the value of a flag as the API expects it, or "" for none, which removes the bound. It refuses an empty value and 0,

@@ -164,7 +164,10 @@ func (s *Store) tryRole(ctx context.Context, conn engine.Conn, d Database, r Rol
 	if failure == nil && len(unfinished) > 0 {
 		failure = fmt.Errorf("a new user could not be ended: %s", unfinished[0].Failure)
 	}
-	return warnings, cmp.Or(serverError(ErrSettings, failure), err)
+	if failure != nil {
+		return warnings, serverError(ErrSettings, failure)
+	}
+	return warnings, err
 }
 
 // DeleteRole deletes a role, and ends its users.
@@ -172,9 +175,11 @@ func (s *Store) DeleteRole(ctx context.Context, id ID) (Outcome, error) {
 	r, d, err := s.role(ctx, id)
 	if err == nil {
 		err = s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
-			_, err := roleTx(tx, id)
+			if _, err := roleTx(tx, id); err != nil {
+				return err
+			}
 			tx.Delete(id.key(rolePrefix))
-			return cmp.Or(err, s.cfg.CheckUnused(tx, id))
+			return s.cfg.CheckUnused(tx, id)
 		})
 	}
 	if err != nil {

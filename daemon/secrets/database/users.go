@@ -1,7 +1,6 @@
 package database
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -183,8 +182,12 @@ func (s *Store) CreateUser(ctx context.Context, role ID, holder Holder, name str
 // changeUser modifies a user's record after a change at d's address. It returns ErrNoUser if the user must end.
 func (s *Store) changeUser(ctx context.Context, d Database, u User, modify func(*User)) error {
 	return s.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
-		if isCurrent, err := isAt(tx, d); !isCurrent {
-			return cmp.Or(err, ErrChanged)
+		isCurrent, err := isAt(tx, d)
+		if err != nil {
+			return err
+		}
+		if !isCurrent {
+			return ErrChanged
 		}
 		u, err := kvread.Require[User](tx, u.key(), ErrNoUser)
 		if err != nil {
@@ -193,8 +196,12 @@ func (s *Store) changeUser(ctx context.Context, d Database, u User, modify func(
 		modified := u
 		modify(&modified)
 		for _, version := range []User{u, modified} {
-			if isDue, err := mustEnd(tx, version, s.cfg.Clock()); isDue || err != nil {
-				return cmp.Or(err, ErrNoUser)
+			isDue, err := mustEnd(tx, version, s.cfg.Clock())
+			if err != nil {
+				return err
+			}
+			if isDue {
+				return ErrNoUser
 			}
 		}
 		return kvjson.Put(tx, u.key(), modified)
@@ -211,9 +218,13 @@ func (s *Store) Renew(ctx context.Context, role ID, holder Holder, name string, 
 		return Lease{}, err
 	}
 	u, _, err := kvread.Find[User](ctx, s.cfg.DB, User{Database: d.ID, Name: name}.key())
+	if err != nil {
+		return Lease{}, err
+	}
 	now := s.cfg.Clock()
-	if err != nil || u.State != Active || u.Role != r.Name || u.Holder != holder.Principal || u.Epoch != holder.Epoch || !now.Before(u.Expires) {
-		return Lease{}, cmp.Or(err, ErrNoUser)
+	isOwn := u.Role == r.Name && u.Holder == holder.Principal && u.Epoch == holder.Epoch
+	if !isOwn || u.State != Active || !now.Before(u.Expires) {
+		return Lease{}, ErrNoUser
 	}
 	if !u.Session.Ends.IsZero() && u.Session.Key != holder.Session.Key { // she has signed in again
 		if err := s.changeUser(ctx, d, u, func(u *User) { u.Session = holder.Session }); err != nil {
