@@ -37,6 +37,8 @@ linters:
       forbid:
         - pattern: ^rapid\.(Check|MakeCheck)$
           msg: rapid chooses a new seed for each run; call seedtest.Check
+        - pattern: ^errors\.As$
+          msg: call errors.AsType, whose type the compiler checks
     staticcheck:
       # Quick fixes are only about style.
       checks: ["all", "-QF*", "-ST1000", "-ST1003", "-ST1005", "-ST1016", "-ST1020", "-ST1021", "-ST1022"]

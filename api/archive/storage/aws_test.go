@@ -155,7 +155,8 @@ func TestHostOfS3(t *testing.T) {
 const localBucket = "?region=eu-west-1&endpoint=http://localhost"
 
 func TestCredentialsForS3(t *testing.T) {
-	const pod, web = "CONTAINER_CREDENTIALS_FULL_URI=http://127.0.0.1:2", "ENDPOINT_URL_STS=http://127.0.0.1:3 ROLE_ARN=web WEB_IDENTITY_TOKEN_FILE="
+	const pod = "CONTAINER_CREDENTIALS_FULL_URI=http://127.0.0.1:2"
+	const web = "ENDPOINT_URL_STS=http://127.0.0.1:3 ROLE_ARN=web WEB_IDENTITY_TOKEN_FILE="
 	for _, c := range []struct{ variables, want string }{
 		{"", "(127.0.0.1:1 )+localhost=ROLE localhost=ROLE; <nil>"},
 		{"EC2_METADATA_DISABLED=true", "localhost; .*no credentials.*AWS_EC2_METADATA_DISABLED"},

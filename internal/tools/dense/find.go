@@ -15,6 +15,9 @@ import (
 
 const maxTerms = 3
 
+const overErrorsAdvice = "cmp.Or over errors runs every step, also after a failure: " +
+	"return at the first error, or use errors.Join if all steps must run"
+
 // finding is a dense expression.
 type finding struct {
 	file   string
@@ -59,8 +62,7 @@ func check(node ast.Node, ancestors []ast.Node) string {
 		}
 	case *ast.CallExpr:
 		if types.ExprString(n.Fun) == "cmp.Or" && isOverErrors(n, ancestors) {
-			return "cmp.Or over errors runs every step, also after a failure: " +
-				"return at the first error, or use errors.Join if all steps must run"
+			return overErrorsAdvice
 		}
 	}
 	return ""

@@ -37,6 +37,8 @@ func run(root, base string, out io.Writer) error {
 	if err != nil {
 		return err
 	}
+	// The tree has no cmp.Or over errors left, so an old one excuses nothing.
+	old = slices.DeleteFunc(old, func(f finding) bool { return f.advice == overErrorsAdvice })
 	added := subtract(current, old)
 	for _, f := range added {
 		fmt.Fprintf(out, "%s:%d: %s\n", f.file, f.line, f.advice)

@@ -94,6 +94,17 @@ func TestMissingHistoryFails(t *testing.T) {
 	}
 }
 
+func TestAnOldUseOfOrOverErrorsExcusesNothing(t *testing.T) {
+	const statement = "return 0, cmp.Or(check(), write())"
+	root := t.TempDir()
+	_, err := git(root, "init")
+	must(t, err)
+	writeFiles(t, root, map[string]string{"old.go": goFile(statement)})
+	base := stage(t, root)
+	writeFiles(t, root, map[string]string{"old.go": goFile("g()\n" + statement)})
+	wantReport(t, root, base, "old.go:4")
+}
+
 func wantReport(t *testing.T, root, base, want string) {
 	t.Helper()
 	var report strings.Builder
