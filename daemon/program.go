@@ -54,6 +54,8 @@ type Program struct {
 	ClusterTiming cluster.Timing
 	// MaintenanceInterval replaces the second after which a node checks its keyring, certificates and features although no record has changed.
 	MaintenanceInterval time.Duration
+	// NoCompaction sets [kv.StoreConfig].NoCompaction for the node's state.
+	NoCompaction bool
 	// LimiterClock replaces Clock in the limits on callers' rates. Unlike time.Now, a Clock that a test sets back is not monotonic.
 	LimiterClock func() time.Time
 	// RunningClock replaces time.Now where the node measures its running time, so that a test can let days pass at once.

@@ -98,6 +98,7 @@ func (e *environment) openAudit(saved seal.NodeIdentity) (*audit.Log, error) {
 func (s *storage) openState() (*kv.Store, error) {
 	config := s.stateConfig
 	config.Dir, config.Logger, config.ConvertBatch = s.dataPath(stateFolder), s.logger, format0.Batch
+	config.NoCompaction = s.program.NoCompaction
 	if config.Free == nil {
 		config.Free = s.freeBytes
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"os"
 	"runtime/debug"
 	"slices"
@@ -38,6 +39,11 @@ func badgerOptions(dir string, l *badgerLog) badger.Options {
 		WithVerifyValueChecksum(true).
 		WithChecksumVerificationMode(options.OnBlockRead).
 		WithMetricsEnabled(false)
+}
+
+// withoutCompactors also lifts the number of tables at which Badger stops writing until a compactor has run.
+func withoutCompactors(opt badger.Options) badger.Options {
+	return opt.WithNumCompactors(0).WithNumLevelZeroTablesStall(math.MaxInt32)
 }
 
 // writeMode says when Badger writes to the disk.

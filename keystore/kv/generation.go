@@ -3,7 +3,6 @@ package kv
 import (
 	"errors"
 	"fmt"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"sync/atomic"
@@ -35,15 +34,19 @@ func generationDir(dir string, number uint64) string {
 }
 
 // openGeneration opens a generation, or creates an empty one.
-func openGeneration(dir string, number uint64, log *slog.Logger, mode writeMode) (*generation, error) {
-	g := &generation{number: number, dir: generationDir(dir, number), log: &badgerLog{log: log}, closed: make(chan error, 1)}
+func (s *Store) openGeneration(number uint64, mode writeMode) (*generation, error) {
+	g := &generation{number: number, dir: generationDir(s.dir, number), log: &badgerLog{log: s.log}, closed: make(chan error, 1)}
 	if err := os.MkdirAll(g.dir, 0o700); err != nil {
 		return nil, err
 	}
-	if err := durable.Sync(dir); err != nil {
+	if err := durable.Sync(s.dir); err != nil {
 		return nil, err
 	}
-	db, err := openBadger(mode.applyTo(badgerOptions(g.dir, g.log)), g.log)
+	options := mode.applyTo(badgerOptions(g.dir, g.log))
+	if s.noCompaction {
+		options = withoutCompactors(options)
+	}
+	db, err := openBadger(options, g.log)
 	if err != nil {
 		return nil, err
 	}

@@ -18,6 +18,7 @@ func OpenStore(cfg StoreConfig) (*Store, error) {
 	s := &Store{dir: cfg.Dir, free: cfg.Free, throttle: cfg.Throttle, convert: cfg.ConvertBatch, wake: make(chan struct{}, 1), observers: map[*observer]struct{}{}}
 	s.log = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
 	s.reserve = cmp.Or(cfg.Reserve, DefaultReserve)
+	s.noCompaction = cfg.NoCompaction
 	if s.free == nil {
 		s.free = freeBytes
 	}
@@ -104,7 +105,7 @@ func (s *Store) openMarkedGeneration(m markFile) (*generation, storeSummary, err
 			return nil, storeSummary{}, err
 		}
 	}
-	g, err := openGeneration(s.dir, m.generation, s.log, syncedWrites)
+	g, err := s.openGeneration(m.generation, syncedWrites)
 	if err != nil {
 		return nil, storeSummary{}, err
 	}

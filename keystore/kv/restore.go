@@ -77,7 +77,7 @@ func (s *Store) writeAndCheck(in *hashReader, st storeSummary, number uint64) (*
 	if err := syncFiles(generationDir(s.dir, number)); err != nil {
 		return nil, err
 	}
-	g, err := openGeneration(s.dir, number, s.log, syncedWrites)
+	g, err := s.openGeneration(number, syncedWrites)
 	if err != nil {
 		return nil, err
 	}
@@ -97,7 +97,7 @@ func (s *Store) writeRows(in *hashReader, st storeSummary, number uint64) error 
 	if s.throttle != nil {
 		mode = smallBulkWrites
 	}
-	g, err := openGeneration(s.dir, number, s.log, mode)
+	g, err := s.openGeneration(number, mode)
 	if err != nil {
 		return err
 	}

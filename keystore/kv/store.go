@@ -41,6 +41,8 @@ type StoreConfig struct {
 	// ConvertBatch returns a batch of an earlier format in the present one, and any other data unchanged. It must be the same pure
 	// function on all members. Nil converts nothing.
 	ConvertBatch func(data []byte) []byte
+	// NoCompaction is for tests in virtual time. Badger's compactors wake 40 times a second, and without them the files only grow.
+	NoCompaction bool
 }
 
 // Store is the state machine: the rows, their running hash, and the index of the last applied log entry. It needs no keys. All
@@ -54,6 +56,8 @@ type Store struct {
 	convert  func([]byte) []byte // may be nil
 	lock     *os.File
 	cache    rowCache
+
+	noCompaction bool
 
 	// The mutexes are locked in this order: write, disk, mu.
 
