@@ -115,6 +115,8 @@ type Timing struct {
 	TrailingEntries uint64
 	// RetainedBytes is the size of the log up to which [Node.RetainAfter] has an effect. The default is 512 MiB.
 	RetainedBytes uint64
+	// SegmentBytes is the size of the log's files, which the node allocates in advance. The default is 16 MiB.
+	SegmentBytes int
 	// FreshnessInterval is the time between two checks that a node has all acknowledged changes. The default is 200 ms.
 	FreshnessInterval time.Duration
 	// ReconcileInterval is how often the leader checks the state of the members. The default is 250 ms.

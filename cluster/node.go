@@ -91,7 +91,7 @@ func Open(cfg Config) (*Node, error) {
 }
 
 func (n *Node) open() (err error) {
-	n.store, err = logstore.Open(logstore.Config{Dir: n.cfg.Dir, OnFailure: n.fail})
+	n.store, err = logstore.Open(logstore.Config{Dir: n.cfg.Dir, SegmentBytes: n.cfg.Timing.SegmentBytes, OnFailure: n.fail})
 	if err != nil {
 		return err
 	}

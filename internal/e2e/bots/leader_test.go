@@ -14,6 +14,7 @@ import (
 	"warder/api/client"
 	"warder/api/gateway"
 	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
 	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubexchange/engine"
 	"warder/internal/testkit/testnode"
@@ -168,8 +169,10 @@ func TestBotHearsWhichLeaderItCannotReach(t *testing.T) {
 			t.Errorf("one order has opened %d connections", dials)
 		}
 
-		owner := closingOperator{t, network.client(w.node.ownerCertificate, w.node.endpointOf(1))}
-		_, err := owner.call(&warderv1.ClosePositionsRequest{Scope: scopeOfBot()})
+		owner := client.Service(network.client(w.node.ownerCertificate, w.node.endpointOf(1)), warderv1connect.NewCloseServiceClient)
+		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second) // the client tries until then
+		defer cancel()
+		_, err := owner.ClosePositions(ctx, &warderv1.ClosePositionsRequest{Scope: scopeOfBot()})
 		if err == nil || !strings.Contains(err.Error(), "no route to host") {
 			t.Errorf("closing got %v, want the reason why the leader was not reached", err)
 		}

@@ -158,8 +158,10 @@ func (n *Node) Launch(t testing.TB) *Running {
 		Stdout: n.Output, Stderr: n.Output, Clock: n.Clock, Version: "test", ConfigFile: filepath.Join(cfg.DataDir, "warder.yaml"), Hangups: n.Hangups,
 		Network: memnet.Of(t), Features: append([]daemon.Feature{n.auditProbe()}, n.Features...),
 		WrapLog: n.WrapLog, WrapDestination: n.wrapDestination,
-		NoCompaction: memnet.IsVirtual(t),
-		NewRSAKey:    hsmtest.NewRSAKey, // generating a key takes longer than most tests
+		NewRSAKey: hsmtest.NewRSAKey, // generating a key takes longer than most tests
+	}
+	if memnet.IsVirtual(t) { // benchmarks keep the defaults
+		program.NoCompaction, program.ClusterTiming.SegmentBytes = true, 1<<20
 	}
 	if cfg.Cluster.RoundTrip == memberRoundTrip {
 		program.ClusterTiming.CommitDelay = memberRoundTrip / 4
