@@ -40,6 +40,8 @@ export WARDER_SEED := $(SEED)
 # Runs `go test -vet=off`, and ends with a summary of the failures. `make lint` runs go vet.
 # No makefile names a test. "-marked NAME" runs those with the line //suite:NAME in their comment, and "-unmarked NAME" the others.
 GOTEST := go run ./internal/tools/gotest
+# It keeps the latest test program of each package here, about 3 GB in all, and links only those that have changed.
+export GOTEST_PROGRAMS := $(CACHE)/test-programs
 # Without gcc's linker, a test program with the PKCS#11 binding links in a quarter less time. That is tested only on this platform.
 QUICK_LINK := $(if $(findstring Linux x86_64,$(shell uname -sm)),-ldflags=-linkmode=internal)
 # With one thread for each program, and fewer garbage collections, tests take a quarter less processor time. `make test-long` uses all threads.

@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -34,25 +35,25 @@ func cpuTime(process *os.ProcessState) time.Duration {
 }
 
 // measureCosts makes a command `go test` record its costs in a new file.
-func measureCosts(goTest *exec.Cmd) (*os.File, error) {
-	self, err := os.Executable()
-	if err != nil {
-		return nil, err
-	}
+func measureCosts(goTest *exec.Cmd, self string) (*os.File, error) {
 	file, err := os.CreateTemp("", "gotest-costs-")
 	if err != nil {
 		return nil, err
 	}
-	goTest.Args = slices.Insert(goTest.Args, 2, "-toolexec", `"`+self+`" `+measureTool, "-exec", `"`+self+`" `+measureTest)
-	goTest.Env = append(os.Environ(), costsEnv+"="+file.Name())
+	goTest.Args = slices.Insert(goTest.Args, 2, "-exec", `"`+self+`" `+measureTest)
+	goTest.Env = append(goTest.Env, costsEnv+"="+file.Name())
 	return file, nil
 }
 
 // runTool runs one of Go's tools, and records the cost if it links a test program.
 func runTool(args []string) error {
-	used, err := runProgram(args)
 	pkg, isTest := strings.CutSuffix(os.Getenv("TOOLEXEC_IMPORTPATH"), ".test")
-	if err != nil || !isTest || filepath.Base(args[0]) != "link" {
+	if !isTest || filepath.Base(args[0]) != "link" {
+		_, err := runProgram(args)
+		return err
+	}
+	used, err := linkOrReuse(pkg, args)
+	if err != nil || os.Getenv(costsEnv) == "" {
 		return err
 	}
 	return recordCost(strings.TrimPrefix(pkg, module+"/"), cost{link: used})
@@ -66,7 +67,7 @@ func runTest(args []string) error {
 	}
 	// Go caches a result only if it finds this log of the test's inputs, but does not ask for the log under -exec.
 	used, err := runProgram(slices.Insert(args, 1, "-test.testlogfile="+filepath.Join(filepath.Dir(args[0]), "testlog.txt")))
-	return cmp.Or(err, recordCost(dir, cost{run: used}))
+	return errors.Join(err, recordCost(dir, cost{run: used}))
 }
 
 func runProgram(args []string) (used time.Duration, err error) {
@@ -88,7 +89,7 @@ func recordCost(pkg string, c cost) error {
 		return err
 	}
 	_, err = fmt.Fprintf(file, "%d %d %q\n", c.link, c.run, pkg)
-	return cmp.Or(err, file.Close())
+	return errors.Join(err, file.Close())
 }
 
 // printCosts prints the ten dearest packages. The total is the CPU time of the whole go command.

@@ -38,7 +38,13 @@ func run(args []string, withCosts bool) error {
 	if err != nil {
 		return err
 	}
+	self, err := os.Executable()
+	if err != nil {
+		return err
+	}
 	command := exec.Command("go", append([]string{"test", "-json", "-fullpath", "-vet=off"}, args...)...)
+	command.Args = slices.Insert(command.Args, 2, "-toolexec", `"`+self+`" `+measureTool)
+	command.Env = append(os.Environ(), programsEnv+"="+programsFolder(args), costsEnv+"=")
 	command.Stderr = os.Stderr
 	events, err := command.StdoutPipe()
 	if err != nil {
@@ -46,7 +52,7 @@ func run(args []string, withCosts bool) error {
 	}
 	var costs *os.File
 	if withCosts {
-		if costs, err = measureCosts(command); err != nil {
+		if costs, err = measureCosts(command, self); err != nil {
 			return err
 		}
 		defer func() { _, _ = costs.Close(), os.Remove(costs.Name()) }() // only a temporary file

@@ -35,7 +35,7 @@ func sampleModule(t *testing.T) func(name string, args ...string) (string, bool)
 	}
 	return func(name string, args ...string) (string, bool) {
 		command := exec.CommandContext(t.Context(), name, args...)
-		command.Dir, command.Env = dir, append(os.Environ(), "RUN_GOTEST=1", "WARDER_SEED=7")
+		command.Dir, command.Env = dir, append(os.Environ(), "RUN_GOTEST=1", "WARDER_SEED=7", programsEnv+"="+dir+"/.programs")
 		out, err := command.CombinedOutput()
 		lines := strings.Split(string(out), "\n")
 		return strings.Join(lines[max(0, len(lines)-39):], "\n"), err == nil
@@ -93,6 +93,23 @@ func TestSuccessPrintsOnlyPackagesAndCosts(t *testing.T) {
 	want := regexp.MustCompile(`^ok  \twarder/fine.*\n\n  CPU s.*\n[ \d.]+fine\n.*\(1\)\n.*total.*\ntests: 1 passed, 0 skipped\n$`)
 	if tail, passed := sampleModule(t)(os.Args[0], "-costs", "-count=1", "./fine"); !passed || !want.MatchString(tail) {
 		t.Errorf("passed: %v\n%s", passed, tail)
+	}
+}
+
+func TestProgramIsLinkedAgainOnlyAfterAChange(t *testing.T) {
+	run := sampleModule(t)
+	run(os.Args[0], "./fine")
+	// A script takes the place of the kept program, and shows that it is used.
+	run("sh", "-c", `for kept in .programs/*/warder/fine.test/*; do printf '#!/bin/sh\necho kept; exit 1' >"$kept"; done`)
+	if tail, passed := run(os.Args[0], "-count=1", "./fine"); passed || !strings.Contains(tail, "kept\n") {
+		t.Errorf("the program was linked again:\n%s", tail)
+	}
+
+	run("sed", "-i", `s/t.Log("quiet")/t.Error("changed")/`, "fine/fine_test.go")
+	tail, _ := run(os.Args[0], "./fine")
+	expect(t, tail, "FAIL warder/fine TestFine\n", "changed")
+	if files, _ := run("sh", "-c", "find .programs -type f | wc -l"); strings.TrimSpace(files) != "1" {
+		t.Errorf("%s programs are kept, want only the latest", files)
 	}
 }
 
