@@ -134,6 +134,9 @@ const (
 // electionTimeout returns the time without contact after which a follower starts an election and a leader steps down.
 func (t Timing) electionTimeout() time.Duration { return 11 * t.RoundTrip }
 
+// LongestElectionDelay returns how long a node without a leader waits at most until it starts an election.
+func (t Timing) LongestElectionDelay() time.Duration { return 2 * t.electionTimeout() }
+
 // leaderWaitTimeout returns the time for which Propose and Barrier wait for a leader.
 func (t Timing) leaderWaitTimeout() time.Duration {
 	return max(3*time.Second, 30*t.RoundTrip)

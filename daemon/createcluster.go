@@ -156,7 +156,7 @@ func (c *clusterCreation) newIdentity(ctx context.Context) (seal.NodeIdentity, e
 
 // writeCluster writes the cluster's first records and then node.json.
 func (c *clusterCreation) writeCluster(ctx context.Context, m *member) error {
-	if err := pollUntil(ctx, "wait until the node leads the new cluster", m.raft.IsLeader); err != nil {
+	if err := m.pollUntil(ctx, "wait until the node leads the new cluster", m.raft.IsLeader); err != nil {
 		return err
 	}
 	if err := m.db.Update(ctx, func(tx *kv.Tx) error { return c.writeFirstRecords(tx, m) }); err != nil {

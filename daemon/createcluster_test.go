@@ -44,6 +44,19 @@ func TestInitMayTakeLongerThanOtherRequests(t *testing.T) {
 	})
 }
 
+// TestInitWaitsForTheElectionOfDistantNodes has the longest cluster.round_trip. Raft then chooses a delay of 11 to 22 seconds at random.
+func TestInitWaitsForTheElectionOfDistantNodes(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		for range 15 {
+			n := testnode.New(t, "one")
+			n.Config.Cluster.RoundTrip = time.Second
+			run := n.Launch(t)
+			n.InitCluster(t)
+			testnode.FailOn(t, run.End())
+		}
+	})
+}
+
 // TestFailedInitCanBeRepeated creates a cluster while node.json cannot be written. The node must stop. After the next start, the operator
 // can repeat the request, and no key of the first attempt is left in the HSM.
 func TestFailedInitCanBeRepeated(t *testing.T) {

@@ -97,7 +97,8 @@ func (n *node) setUpDev(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := pollUntil(ctx, "wait until the node is ready", func() bool { return n.state().ready() == nil }); err != nil && ctx.Err() == nil {
+	isReady := func() bool { return n.state().ready() == nil }
+	if err := n.pollUntil(ctx, "wait until the node is ready", isReady); err != nil && ctx.Err() == nil {
 		n.logger.Warn("the development node is not ready yet: run \"warder status\" to see why", "error", errors.Join(err, n.state().ready()))
 	}
 	path := filepath.Join(client, "context.yaml")

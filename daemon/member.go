@@ -256,10 +256,11 @@ func (m *member) withCancelOnStop(ctx context.Context) (context.Context, context
 func (m *member) awaitReady(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, awaitTimeout)
 	defer cancel()
-	if err := pollUntil(ctx, "wait for the open keyring", func() bool { return m.keeper.Epoch() > 0 }); err != nil {
+	if err := m.pollUntil(ctx, "wait for the open keyring", func() bool { return m.keeper.Epoch() > 0 }); err != nil {
 		return err
 	}
-	if err := pollUntil(ctx, "wait until the other members confirm the node's clock", func() bool { return m.raft.CheckClock() == nil }); err != nil {
+	isClockConfirmed := func() bool { return m.raft.CheckClock() == nil }
+	if err := m.pollUntil(ctx, "wait until the other members confirm the node's clock", isClockConfirmed); err != nil {
 		return errors.Join(m.raft.CheckClock(), err)
 	}
 	if err := m.db.Barrier(ctx); err != nil { // the node refuses all requests until it has confirmed that it is up to date
@@ -268,12 +269,14 @@ func (m *member) awaitReady(ctx context.Context) error {
 	return m.shared.Access.Reload(ctx)
 }
 
-// awaitTimeout bounds each wait for a new member. It is shorter than the time limit of the requests that wait.
+// awaitTimeout bounds each wait for a new member, beyond the delay of its first election. It is shorter than the time limit of the
+// requests that wait.
 const awaitTimeout = 20 * time.Second
 
 // pollUntil polls until done reports true. what describes the wait in the error.
-func pollUntil(ctx context.Context, what string, done func() bool) error {
-	ctx, cancel := context.WithTimeout(ctx, awaitTimeout)
+func (e *environment) pollUntil(ctx context.Context, what string, done func() bool) error {
+	firstElection := cluster.Timing{RoundTrip: e.cfg.Cluster.RoundTrip}.LongestElectionDelay()
+	ctx, cancel := context.WithTimeout(ctx, firstElection+awaitTimeout)
 	defer cancel()
 	for !done() {
 		if wait.Sleep(ctx, 10*time.Millisecond) != nil {
