@@ -33,15 +33,24 @@ func TestMain(m *testing.M) {
 func softHSM(t *testing.T, pin string) config.Config {
 	t.Helper()
 	dir := t.TempDir()
-	conf := filepath.Join(dir, "softhsm2.conf")
+	token, conf := initToken(t, dir, pin)
+	t.Setenv("SOFTHSM2_CONF", conf)
+	return config.Config{DataDir: dir, HSM: token}
+}
+
+// initToken creates a SoftHSM token in dir, and returns its settings and the value for SOFTHSM2_CONF. The caller writes the file "pin".
+func initToken(t *testing.T, dir, pin string) (token config.HSM, conf string) {
+	t.Helper()
+	conf = filepath.Join(dir, "softhsm2.conf")
 	if err := os.WriteFile(conf, []byte("directories.tokendir = "+dir+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	t.Setenv("SOFTHSM2_CONF", conf)
-	if out, err := exec.Command("softhsm2-util", "--init-token", "--free", "--label", "test", "--so-pin", "12345678", "--pin", pin).CombinedOutput(); err != nil {
+	command := exec.Command("softhsm2-util", "--init-token", "--free", "--label", "test", "--so-pin", "12345678", "--pin", pin)
+	command.Env = append(os.Environ(), "SOFTHSM2_CONF="+conf)
+	if out, err := command.CombinedOutput(); err != nil {
 		t.Fatalf("initialise a token (apt-get install softhsm2): %v: %s", err, out)
 	}
-	return config.Config{DataDir: dir, HSM: config.HSM{Module: "/usr/lib/softhsm/libsofthsm2.so", Label: "test", PIN: "file:" + filepath.Join(dir, "pin")}}
+	return config.HSM{Module: "/usr/lib/softhsm/libsofthsm2.so", Label: "test", PIN: "file:" + filepath.Join(dir, "pin")}, conf
 }
 
 // TestRefusedPINIsNotSentAgain lets a node open its HSM repeatedly, for hours of virtual time, while the PIN file has a wrong
