@@ -44,12 +44,13 @@ GOTEST := go run ./internal/tools/gotest
 export GOTEST_PROGRAMS := $(CACHE)/test-programs
 # Without gcc's linker, a test program with the PKCS#11 binding links in a quarter less time. That is tested only on this platform.
 QUICK_LINK := $(if $(findstring Linux x86_64,$(shell uname -sm)),-ldflags=-linkmode=internal)
-# With one thread for each program, and fewer garbage collections, tests take a quarter less processor time. `make test-long` uses all threads.
-LESS_CPU := GOMAXPROCS=1 GOGC=1000 GOMEMLIMIT=2GiB GODEBUG=madvdontneed=0
+# Tests take less processor time with one thread for each program, fewer garbage collections, and TLS without ML-KEM.
+# `make test-long` and the end-to-end suites keep Go's defaults.
+LESS_CPU := GOMAXPROCS=1 GOGC=1000 GOMEMLIMIT=2GiB GODEBUG=madvdontneed=0,tlsmlkem=0
 # .ci/run lowers the priority of the checks that need much processor time, and have no deadlines.
 NICE :=
 
-.PHONY: help deps deps-test deps-clients deps-s3 build man demo-programs run demo tutorial test race tools lint alerts generate generated-check breaking fuzz bench benchmarks ci clean
+.PHONY: help deps deps-test deps-clients deps-s3 build man demo-programs run demo tutorial test test-slow race tools lint alerts generate generated-check breaking fuzz bench benchmarks ci clean
 
 help:
 	@awk -F':.*## ' '/^[a-z0-9-]+:.*## / {printf "  %-9s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -116,14 +117,20 @@ IN_MEMORY = $(shell findmnt -nb -O noro,nonoexec -o AVAIL /dev/shm 2>/dev/null |
 
 # Some tests wait for other programs, so one more package runs than there are processors. The slowest packages start first.
 # The timeout is for each package.
-test: deps-test ## run the unit and integration tests, and list the dearest packages; PKG= and RUN= select tests, SEED= other cases
-	$(IN_MEMORY) $(LESS_CPU) $(GOTEST) -costs $(QUICK_LINK) $(TAGS) -short -timeout 15m -p $$(($$(nproc) + 1)) -parallel 2 \
-		$(if $(RUN),-run '$(RUN)') $(or $(PKG),./daemon/secrets ./internal/e2e/bots ./daemon ./daemon/devices ./hsm/pkcs11 ./cli ./...)
+TEST          = $(IN_MEMORY) $(LESS_CPU) $(GOTEST) -costs
+TEST_FLAGS    = $(QUICK_LINK) $(TAGS) -short -timeout 15m -p $$(($$(nproc) + 1)) -parallel 2
+TEST_PACKAGES = ./daemon/secrets ./internal/e2e/bots ./daemon ./daemon/devices ./hsm/pkcs11 ./cli ./...
+
+test: deps-test ## run all but the slow tests, and list the slowest packages; PKG= and RUN= select tests, slow ones included; SEED= other cases
+	$(TEST) $(if $(PKG)$(RUN),,-unmarked slow) $(TEST_FLAGS) $(if $(RUN),-run '$(RUN)') $(or $(PKG),$(TEST_PACKAGES))
+
+test-slow: deps-test ## run the slow integration tests, which `make test` leaves out
+	$(TEST) -marked slow $(TEST_FLAGS) $(TEST_PACKAGES)
 
 .PHONY: test-stalled test-long race-long
-# Run `make test`, and stop its processes for ten seconds at ten random moments; WITHIN=5m spreads them over that time.
+# Run both tiers of tests, and stop their processes for ten seconds at ten random moments; WITHIN=5m spreads them over that time.
 test-stalled: deps-test
-	GOFLAGS="$$GOFLAGS -count=1" go run ./internal/tools/stall $(if $(WITHIN),-within $(WITHIN)) make --no-print-directory test
+	GOFLAGS="$$GOFLAGS -count=1" go run ./internal/tools/stall $(if $(WITHIN),-within $(WITHIN)) make --no-print-directory test test-slow
 
 # Run the unit and integration tests in their long form.
 test-long: deps-test
@@ -303,7 +310,7 @@ python-check:
 # Check code, scripts, generated files, alert rules and manifests.
 linters: lint console-check python-check generated-check alerts deploy-check workflow-check
 
-# Run what .ci/run runs beside `make test`.
+# Run what .ci/run runs beside `make test` and `make test-slow`.
 checks: e2e-smoke breaking linters race
 
 ci-setup: deps-workflow demo-programs deps-clients cli/console/node_modules/.package-lock.json deps-test generators deps-lint

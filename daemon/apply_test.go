@@ -64,6 +64,7 @@ func readFolder(f *testnode.Fixture, name string) map[string]string {
 	return files
 }
 
+//suite:slow
 func TestExportAppliesToANewCluster(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		old, stub, flags := testnode.NewIssuerCommands(t)
@@ -175,6 +176,7 @@ func TestApplyRefusesWrongFolders(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestApplyPrunesAndProtectsBots(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -210,6 +212,7 @@ func TestApplyPrunesAndProtectsBots(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestApplyNamesEachBotThatItCouldStop(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -276,6 +279,7 @@ func TestApplyNamesEachBotThatItCouldStop(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestApplyProtectsTheIssuerOfABot(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, _, flags := testnode.NewIssuerCommands(t)
@@ -289,6 +293,7 @@ func TestApplyProtectsTheIssuerOfABot(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestApplyCountsObjectsWithoutAFile(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -371,6 +376,7 @@ func TestApplyCannotLockItsUserOut(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestApplyStopsForAnApproval(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -415,6 +421,7 @@ func (o *interruptedOutput) Write(text []byte) (int, error) {
 	return o.text.Write(text)
 }
 
+//suite:slow
 func TestApplyKeepsAChangeBySomebodyElse(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

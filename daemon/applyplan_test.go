@@ -61,6 +61,7 @@ func revisionOf(f *testnode.Fixture, policy string) string {
 	return shown.Policy.Revision
 }
 
+//suite:slow
 func TestApplyOpensNoGapWhenAPermitMoves(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -196,6 +197,7 @@ func addOperator(f *testnode.Fixture) testnode.Caller {
 	return f.Node.Caller(f.T, &pair)
 }
 
+//suite:slow
 func TestApplyWarnsBeforeItDisablesAMisnamedWorkload(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -211,6 +213,7 @@ func TestApplyWarnsBeforeItDisablesAMisnamedWorkload(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestApplyDedicatesAnAccountOnlyWithAcceptRisks(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewFixtureWithIssuers(t)
@@ -243,6 +246,7 @@ func TestOneApprovalCoversAPlan(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestOneFactorCoversAPlan(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newGuardedFixture(t)
@@ -274,6 +278,7 @@ func TestOneFactorCoversAPlan(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestOneApplyGivesOneMessage(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewNotifiedFixture(t)

@@ -21,6 +21,7 @@ import (
 // approval, show no secret, and run once.
 //
 //suite:norace
+//suite:slow
 func TestEveryRPCCanNeedApproval(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n, ctx := testnode.Start(t), t.Context()
@@ -79,6 +80,7 @@ func TestEveryRPCCanNeedApproval(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestApprovedRequestRunsOnceInTheCluster(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.NewMember(t, "one").StartCluster(t)
@@ -116,6 +118,7 @@ func TestApprovedRequestRunsOnceInTheCluster(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestSecondFactorCannotLockOutThePolicysAuthor(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n, ctx := testnode.Start(t), t.Context()
@@ -160,6 +163,7 @@ func TestApprovalCommands(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestApprovalsCannotBeBypassed(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewApprovalFixture(t, "credential.reveal")
@@ -199,6 +203,7 @@ func TestReasonsInAnyLanguage(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestBreakGlass(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewApprovalFixture(t, "credential.reveal")

@@ -124,6 +124,8 @@ func TestDamagedBackupIsRefusedAndReplaced(t *testing.T) {
 }
 
 // An attacker who can write to the destination signs a manifest with a key of their own, or removes the HSM's signature from it.
+//
+//suite:slow
 func TestForgedBackupIsRefused(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)
@@ -150,6 +152,7 @@ func TestForgedBackupIsRefused(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestScheduledBackupReportsFailureAndResumes(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)
@@ -217,6 +220,7 @@ func TestInterruptedExportResumes(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestRestoreAcceptsOnlyTheFilesOfAManifest(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)

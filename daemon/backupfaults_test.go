@@ -53,6 +53,7 @@ func rewriteBackup(f *testnode.Fixture, id string, to storage.Store, author *arc
 	f.Check(to.Put(ctx, m.FileName(), m.Bytes()))
 }
 
+//suite:slow
 func TestLaterBackupWithWrongStateDoesNotPreventARestore(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)
@@ -67,6 +68,7 @@ func TestLaterBackupWithWrongStateDoesNotPreventARestore(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestBackupFromAWrongClockIsNotTheNewest(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)
@@ -82,6 +84,7 @@ func TestBackupFromAWrongClockIsNotTheNewest(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestForgedCopyDoesNotSpoilTheNextRestore(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)
@@ -95,6 +98,7 @@ func TestForgedCopyDoesNotSpoilTheNextRestore(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestVerifyNoticesThatTheNewestBackupIsGone(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)
@@ -106,6 +110,7 @@ func TestVerifyNoticesThatTheNewestBackupIsGone(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestNewSharesNeedANewBackup(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)
@@ -133,6 +138,8 @@ func TestNewSharesNeedANewBackup(t *testing.T) {
 }
 
 // The restored schedule would delete backups that the operator has decided to keep.
+//
+//suite:slow
 func TestRestoreListsALongerRetention(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)

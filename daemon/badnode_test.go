@@ -44,6 +44,7 @@ type callersFixture struct {
 	formerCA *pki.CA      // the workload trusts it, and the test can issue its certificates
 }
 
+//suite:slow
 func TestCallersUseAnyHealthyNode(t *testing.T) {
 	for name, test := range map[string]struct {
 		spoil func(*callersFixture)

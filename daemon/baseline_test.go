@@ -82,6 +82,8 @@ func TestDataOfEveryReleaseOpens(t *testing.T) {
 
 // TestBackupsOfEveryReleaseOpen reads a full and an incremental backup that each release has written, with that release's shares.
 // From 0.3.0 on, they have the records of the release's data, and a new node that is recovered from them must give the same answers.
+//
+//suite:slow
 func TestBackupsOfEveryReleaseOpen(t *testing.T) {
 	t.Parallel()
 	files, _ := filepath.Glob(backupsArchive("*"))

@@ -267,6 +267,7 @@ func (c *bystanderCluster) run(section bystanderSection, namespace string) {
 	}
 }
 
+//suite:slow
 func TestChangesOfAMemberSpareTheOthers(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewClusterFixture(t, 3, func(nodes []*testnode.Node) { nodes[2].Config.Node = "two-2" })

@@ -145,6 +145,7 @@ func TestAChatEndsNoThrottleAndEndsWithItsOperator(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAChatEndsWhenItsOperatorSignsInOnlyAtAProvider(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, stub := newChatFixture(t, "system"), stubissuer.New(t)
@@ -174,6 +175,7 @@ func TestAConflictWithAnotherProgramEndsThePolling(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestReplacingAReceiverResetsNoSettingUnasked(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewNotifiedFixture(t)

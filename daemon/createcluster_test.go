@@ -45,6 +45,8 @@ func TestInitMayTakeLongerThanOtherRequests(t *testing.T) {
 }
 
 // TestInitWaitsForTheElectionOfDistantNodes has the longest cluster.round_trip. Raft then chooses a delay of 11 to 22 seconds at random.
+//
+//suite:slow
 func TestInitWaitsForTheElectionOfDistantNodes(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		for range 15 {
@@ -59,6 +61,8 @@ func TestInitWaitsForTheElectionOfDistantNodes(t *testing.T) {
 
 // TestFailedInitCanBeRepeated creates a cluster while node.json cannot be written. The node must stop. After the next start, the operator
 // can repeat the request, and no key of the first attempt is left in the HSM.
+//
+//suite:slow
 func TestFailedInitCanBeRepeated(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.New(t, "one")

@@ -7,6 +7,7 @@ import (
 	"warder/internal/testkit/testnode"
 )
 
+//suite:slow
 func TestProtectionCoversFinalDestruction(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

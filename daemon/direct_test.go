@@ -31,6 +31,7 @@ func comparableText(body []byte) string {
 	return newNames.ReplaceAllString(newValues.ReplaceAllString(text, `"$1":"…"`), "new")
 }
 
+//suite:slow
 func TestDirectHandlers(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n, bot := benchNode(t)

@@ -40,6 +40,7 @@ func regainAccess(f *testnode.Fixture) {
 	f.Retry("operator join --socket " + filepath.Join(second.Config.DataDir, "warder.sock") + context)
 }
 
+//suite:slow
 func TestRestoreReplacesAnExpiredAuthority(t *testing.T) {
 	for _, restore := range []string{"backup restore", "recovery run $SHARES"} {
 		testnode.Subtest(t, strings.Fields(restore)[0], func(t *testing.T) {

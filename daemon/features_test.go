@@ -52,6 +52,8 @@ func notesAs(f *testnode.Fixture, name string) func(method, note string) error {
 }
 
 // TestAFeaturePlugsIn uses the feature of notes_test.go through a real node.
+//
+//suite:slow
 func TestAFeaturePlugsIn(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t, notesFeature())
@@ -96,6 +98,8 @@ func TestAFeaturePlugsIn(t *testing.T) {
 }
 
 // TestAFeatureServesRoutesAndReportsItsHealth covers the parts that the notes do not have.
+//
+//suite:slow
 func TestAFeatureServesRoutesAndReportsItsHealth(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		var broken, sealed atomic.Bool

@@ -17,6 +17,7 @@ func contextOfNew(f *testnode.Fixture, who string) string {
 	return " --context " + dir + "/context.yaml"
 }
 
+//suite:slow
 func TestTheAdvisedPermitEndsARefusal(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -49,6 +50,7 @@ func TestTheAdvisedPermitEndsARefusal(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAdviceRevealsNoObject(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -105,6 +107,7 @@ func TestListsNameOtherNamespaces(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestSecretListSaysWhereToLook(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

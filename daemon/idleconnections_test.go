@@ -35,6 +35,7 @@ func TestAnonymousConnectionsGiveWay(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestRootRevokesOnTheSocket(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

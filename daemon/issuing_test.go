@@ -241,6 +241,7 @@ func otherMethods() []string {
 // issuingRequests nor in otherMethods.
 //
 //suite:norace
+//suite:slow
 func TestFailedRequestIssuesNothing(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		log := &faultyLog{}
@@ -409,6 +410,7 @@ func breakAudit(t testing.TB, dir string) {
 	}
 }
 
+//suite:slow
 func TestFailedFactorSignInIssuesNothing(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n, log := testnode.New(t, "one"), &faultyLog{}

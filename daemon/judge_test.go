@@ -185,6 +185,8 @@ func folderReader(workload, folder string) string {
 }
 
 // TestNeutralChangesOfRightsLoosenNothing compares the judge with what identities may do. It makes all changes, to pass through many states.
+//
+//suite:slow
 func TestNeutralChangesOfRightsLoosenNothing(t *testing.T) {
 	t.Parallel()
 	const perNode = 200

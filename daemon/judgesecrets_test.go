@@ -58,6 +58,8 @@ func (w rightsWorld) observeSecret() (passing, safe judgetest.Behaviour, window 
 }
 
 // TestNeutralChangesOfSecretsLoosenNothing also checks that a change which loses a value has context.destroys.
+//
+//suite:slow
 func TestNeutralChangesOfSecretsLoosenNothing(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		w := openRightsWorld(t, seedtest.Rand(t))

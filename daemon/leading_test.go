@@ -71,6 +71,7 @@ func wantLeader(t *testing.T, asked *impairable, want string) {
 	}
 }
 
+//suite:slow
 func TestUnfitLeaderHandsOver(t *testing.T) {
 	for name, impair := range map[string]func(*testing.T, *impairable){
 		"its clock is ahead":        func(_ *testing.T, n *impairable) { n.clockError.Store(int64(2 * time.Minute)) },
@@ -134,6 +135,7 @@ func checkJobsContinue(t *testing.T, impair func(*testing.T, *impairable)) {
 	f.Warder("backup list", "full")
 }
 
+//suite:slow
 func TestStepDownChoosesOnlyAFitNode(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, nodes := startImpairable(t)
@@ -153,6 +155,7 @@ func TestStepDownChoosesOnlyAFitNode(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestLeaderStaysWhileNoNodeIsFit(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, nodes := startImpairable(t)

@@ -10,6 +10,8 @@ import (
 )
 
 // TestARefusedItemCountsAtEachPosition lists the permitted items b and d. The refused ones also sort before, between and after them.
+//
+//suite:slow
 func TestARefusedItemCountsAtEachPosition(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

@@ -37,6 +37,8 @@ func removals() map[string]func(ctx context.Context, by testnode.Operator, whom 
 
 // TestLastAdministratorCannotBeRemoved tries to remove the only administrator's rights in every way that the API offers. All of them
 // must be refused.
+//
+//suite:slow
 func TestLastAdministratorCannotBeRemoved(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.Start(t)
@@ -89,6 +91,8 @@ func TestLastAdministratorCannotBeRemoved(t *testing.T) {
 
 // TestAdministratorsCannotBothRemoveEachOther lets two administrators remove each other's rights at the same time, with every
 // combination of methods. One administrator must remain.
+//
+//suite:slow
 func TestAdministratorsCannotBothRemoveEachOther(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.Start(t)
@@ -121,6 +125,7 @@ func TestAdministratorsCannotBothRemoveEachOther(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestOperatorsOfSystemKeepControl(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.Start(t)

@@ -22,6 +22,8 @@ func unseal(t *testing.T, n *testnode.Node) {
 
 // TestSealedNodeFollowsTheCluster starts a member whose HSM has lost its keys. The node must stay sealed, but receive the cluster's
 // changes.
+//
+//suite:slow
 func TestSealedNodeFollowsTheCluster(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		one, two, run := testnode.StartTwo(t)
@@ -48,6 +50,8 @@ func TestSealedNodeFollowsTheCluster(t *testing.T) {
 
 // TestRestartedNodeFollowsUnknownLeader starts a member again after another node has joined and become the leader. The restarted member
 // does not know that node yet, but must follow it.
+//
+//suite:slow
 func TestRestartedNodeFollowsUnknownLeader(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		one, two, three, four := testnode.NewMember(t, "one").StartCluster(t), testnode.NewMember(t, "two"), testnode.NewMember(t, "three"), testnode.NewMember(t, "four")
@@ -94,6 +98,8 @@ func TestRestartedNodeFollowsUnknownLeader(t *testing.T) {
 
 // TestRemovedNodeStopsServing removes a node while it runs, and then starts it again with its old data. It must refuse requests both
 // times.
+//
+//suite:slow
 func TestRemovedNodeStopsServing(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		one, two, run := testnode.StartTwo(t)
@@ -160,6 +166,8 @@ func certificateOnDisk(t *testing.T, n *testnode.Node) *tls.Certificate {
 
 // TestNodeCannotRemoveItself asks a node to remove itself. It must refuse: after it has left the Raft configuration, it could not
 // complete the removal.
+//
+//suite:slow
 func TestNodeCannotRemoveItself(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		one, two, run := testnode.StartTwo(t)
@@ -181,6 +189,8 @@ func TestNodeCannotRemoveItself(t *testing.T) {
 
 // TestStatusWithoutLeaderHasNoStaleness starts only one of two members. It has had no contact with a leader since its start,
 // so its status must not contain a staleness.
+//
+//suite:slow
 func TestStatusWithoutLeaderHasNoStaleness(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		one, two := testnode.NewMember(t, "one"), testnode.NewMember(t, "two")
@@ -218,6 +228,7 @@ func TestStatusWithoutLeaderHasNoStaleness(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestRemovingTheFirstEndpointAsksAnotherNode(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewClusterFixture(t, 3, func([]*testnode.Node) {})

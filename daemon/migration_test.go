@@ -83,6 +83,7 @@ func (c olderCluster) wantWhole(nodes ...*testnode.Node) {
 	c.Warder("credential show shop/db --reveal --version 1", "the first value")
 }
 
+//suite:slow
 func TestStoppedClusterMigrates(t *testing.T) {
 	if *oldPrograms != "" {
 		recordOlderClusters(t, *oldPrograms)
@@ -104,6 +105,7 @@ func TestStoppedClusterMigrates(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestMigrationGoesOnWithoutALostVoter(t *testing.T) {
 	withOlderCluster(t, stoppedAt050, func(c olderCluster) {
 		c.launch(c.nodes[0], c.nodes[1])
@@ -114,6 +116,8 @@ func TestMigrationGoesOnWithoutALostVoter(t *testing.T) {
 }
 
 // The nodes would have no leader if they required proofs that their HSMs do not give.
+//
+//suite:slow
 func TestMigrationWaitsForAnHSMThatCannotSign(t *testing.T) {
 	withOlderCluster(t, stoppedAt050, func(c olderCluster) {
 		var token tokenSwitches
@@ -140,6 +144,7 @@ func (l lossyLog) Propose(ctx context.Context, entry []byte) ([]byte, error) {
 	return result, err
 }
 
+//suite:slow
 func TestMigrationGoesOnAfterARestart(t *testing.T) {
 	for name, wrap := range map[string]func(kv.Log, *atomic.Bool) kv.Log{
 		"before its write": func(log kv.Log, fails *atomic.Bool) kv.Log { return failingLog{log, fails.Load} },
@@ -166,6 +171,7 @@ func TestMigrationGoesOnAfterARestart(t *testing.T) {
 	}
 }
 
+//suite:slow
 func TestHeldClusterMigratesAfterItsHold(t *testing.T) {
 	for command, feature := range map[string]string{"upgrade finish --yes": "is on", "upgrade hold 0.9.0": "stays off"} {
 		t.Run(command, func(t *testing.T) {
@@ -187,6 +193,8 @@ func TestHeldClusterMigratesAfterItsHold(t *testing.T) {
 }
 
 // Root can remove a policy whose approver is gone, as on any cluster.
+//
+//suite:slow
 func TestLostApproverDoesNotKeepTheHold(t *testing.T) {
 	withOlderCluster(t, heldAt070, func(c olderCluster) {
 		c.launch(c.nodes...)
@@ -197,6 +205,7 @@ func TestLostApproverDoesNotKeepTheHold(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestOperatorsRepairTheirAccessBeforeTheMigration(t *testing.T) {
 	withOlderCluster(t, heldAt070, func(c olderCluster) {
 		c.launch(c.nodes...)
@@ -215,6 +224,7 @@ func TestOperatorsRepairTheirAccessBeforeTheMigration(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestNewNodesSayNothingOfAMigration(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		one, two, _ := testnode.StartTwo(t)
@@ -224,6 +234,7 @@ func TestNewNodesSayNothingOfAMigration(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestRestoreEndsTheHoldOfItsBackup(t *testing.T) {
 	withOlderCluster(t, heldAt070, func(c olderCluster) {
 		c.StartEmptyNode("new")
@@ -235,6 +246,8 @@ func TestRestoreEndsTheHoldOfItsBackup(t *testing.T) {
 
 // TestNodeThatWaitsForTheMigrationRunsNoJob holds each release's data at that release. Its schedules, expiries and clean-ups then fall
 // due, and must leave the records as the release has stored them.
+//
+//suite:slow
 func TestNodeThatWaitsForTheMigrationRunsNoJob(t *testing.T) {
 	t.Parallel()
 	for _, release := range []string{"0.2.0", "0.4.0", "0.6.0", "0.7.0", "0.8.0"} {

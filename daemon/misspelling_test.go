@@ -9,6 +9,7 @@ import (
 	"warder/internal/testkit/testnode"
 )
 
+//suite:slow
 func TestAPolicyWarnsOfEachKindOfMissingResource(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

@@ -45,6 +45,7 @@ func reload(t *testing.T, n *testnode.Node, cfg any, text string) {
 	})
 }
 
+//suite:slow
 func TestOnlyNodeMovesAndGrows(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewClusterFixture(t, 1, func([]*testnode.Node) {})
@@ -75,6 +76,7 @@ func TestOnlyNodeMovesAndGrows(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAllNodesMove(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewClusterFixture(t, 3, func([]*testnode.Node) {})
@@ -159,6 +161,7 @@ func startBalancer(t *testing.T, nodes []*testnode.Node, count *atomic.Int32) st
 	return listener.Addr().String()
 }
 
+//suite:slow
 func TestCommandsBehindALoadBalancer(t *testing.T) {
 	for name, isAdvertised := range map[string]bool{"that the nodes advertise": true, "that the nodes do not know": false} {
 		if testing.Short() && !isAdvertised {

@@ -148,6 +148,7 @@ func awaitLeader(t *testing.T, n *testnode.Node, allowed ...string) {
 	})
 }
 
+//suite:slow
 func TestADiskAloneOriginatesNoChange(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewClusterFixture(t, 3, func([]*testnode.Node) {})
@@ -238,6 +239,7 @@ func (s stoppableSigner) Sign(ctx context.Context, digest []byte) ([]byte, error
 	return s.Signer.Sign(ctx, digest)
 }
 
+//suite:slow
 func TestALeaderIsElectedWhileAllHSMsAreStopped(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		var tokens tokenSwitches
@@ -256,6 +258,7 @@ func TestALeaderIsElectedWhileAllHSMsAreStopped(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestOnlyProvenVotersAreHandedTheLead(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		var token tokenSwitches
@@ -278,6 +281,7 @@ func TestOnlyProvenVotersAreHandedTheLead(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestNoLeaderWhileTheLongerLogLacksItsHSM(t *testing.T) {
 	for _, ending := range []string{"repair", "recover"} {
 		t.Run(ending, func(t *testing.T) {
@@ -324,6 +328,7 @@ func TestAVoterWithoutItsHSMStillElectsOthers(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestASoleVoterNeedsNoProof(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		var token tokenSwitches

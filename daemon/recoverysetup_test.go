@@ -28,6 +28,7 @@ import (
 	"warder/keystore/kvjson"
 )
 
+//suite:slow
 func TestOnlyTheLocalSocketSetsUpRecovery(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.Start(t)
@@ -64,6 +65,8 @@ func TestOnlyTheLocalSocketSetsUpRecovery(t *testing.T) {
 }
 
 // One node is stopped, so that the data keys are not rotated before the next backups.
+//
+//suite:slow
 func TestOldSharesOpenNoLaterBackup(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		backups := storage.Folder{Path: t.TempDir()}
@@ -103,6 +106,7 @@ func TestOldSharesOpenNoLaterBackup(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestANewRecoveryKeyNamesTheMomentsThatCannotBeRestored(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)

@@ -155,6 +155,8 @@ func checkWorkloadCannotUseOtherNamespaces(t *testing.T, n *testnode.Node) {
 }
 
 // TestEnrolmentTokenWorksOnce uses one enrolment token 200 times in parallel, each time with another key.
+//
+//suite:slow
 func TestEnrolmentTokenWorksOnce(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.Start(t)

@@ -14,6 +14,7 @@ import (
 	"warder/internal/testkit/testnode"
 )
 
+//suite:slow
 func TestARemovedNodeSaysSoAndHowToReturn(t *testing.T) {
 	for _, state := range []string{"running", "sealed", "stopped"} {
 		t.Run(state, func(t *testing.T) {
@@ -54,6 +55,8 @@ func TestARemovedNodeSaysSoAndHowToReturn(t *testing.T) {
 }
 
 // Each approval and token is from before the node has joined, when it was as little a member as it is after its removal.
+//
+//suite:slow
 func TestARemovedNodeCannotReturnWithASpareApprovalOrToken(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.NewMember(t, "one").StartCluster(t)

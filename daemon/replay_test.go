@@ -67,6 +67,7 @@ func TestEachWayToChangeAPolicyShowsTheReplay(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestReplayAndReviewNeedTheirRight(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

@@ -103,6 +103,7 @@ func (c *replayCluster) ask(result any, args ...string) {
 	}
 }
 
+//suite:slow
 func TestReplayAndReviewPredictWhatThreeNodesDo(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		one, two, run := testnode.StartTwo(t)

@@ -8,6 +8,8 @@ import (
 )
 
 // The restore may be a trial beside the original cluster, which still needs its root key.
+//
+//suite:slow
 func TestRotationAfterARestoreKeepsTheOriginalRootKey(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)

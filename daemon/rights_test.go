@@ -49,6 +49,7 @@ func TestAWorkloadCannotMoveASecretWithoutApproval(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAnApprovalCoversWhatItsRequestReplaces(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := newGuardedFixture(t).Node
@@ -100,6 +101,7 @@ func TestAnApprovalCoversWhatItsRequestReplaces(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAFactorServesOnlyTheClientThatAsked(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n, ctx := testnode.Start(t), t.Context()
@@ -160,6 +162,7 @@ func TestADryRunShowsOnlyWhatItsCallerMayRead(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestTextOfARequestStaysOnItsLine(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newGuardedFixture(t)
@@ -185,6 +188,8 @@ func TestTextOfARequestStaysOnItsLine(t *testing.T) {
 }
 
 // TestAWorkloadIssuesCertificatesAsItsPageSays uses the page's own policy for the one change that loosens and does not wait.
+//
+//suite:slow
 func TestAWorkloadIssuesCertificatesAsItsPageSays(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		page, err := os.ReadFile("../docs/guides/apply.md")
@@ -206,6 +211,7 @@ func TestAWorkloadIssuesCertificatesAsItsPageSays(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAcceptingAWeakerRootKeyLoosens(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.Start(t)
@@ -218,6 +224,7 @@ func TestAcceptingAWeakerRootKeyLoosens(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestEffectsNameOnlyWhatHappens(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newGuardedFixture(t)

@@ -25,6 +25,8 @@ import (
 )
 
 // The watch stores its baselines in this way.
+//
+//suite:slow
 func TestALoopCanStoreRecordsWhileItsNodeStops(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n, result := testnode.New(t, "one"), make(chan error, 1)
@@ -59,6 +61,8 @@ func pauseAfterBurst(sent int) {
 
 // TestStoppingNodeReturnsNoPermanentErrors stops a node while it processes permitted requests. None of them may get an error that says
 // that the caller lacks a right.
+//
+//suite:slow
 func TestStoppingNodeReturnsNoPermanentErrors(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.New(t, "one")
@@ -119,6 +123,8 @@ func TestStoppingNodeReturnsNoPermanentErrors(t *testing.T) {
 
 // TestStatusRequestsSucceedDuringShutdown requests the node's status over the local socket until the node has stopped. The socket is
 // open longer than the node's storage, so an answer must not use a closed part.
+//
+//suite:slow
 func TestStatusRequestsSucceedDuringShutdown(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.New(t, "one")

@@ -98,6 +98,7 @@ var trustedCore = []struct{ keys, use, packages string }{
 	},
 }
 
+//suite:slow
 func TestLayeringNamesThePackagesThatCanTouchKeys(t *testing.T) {
 	manual, err := os.ReadFile("../docs/develop/architecture.md")
 	testnode.FailOn(t, err)

@@ -157,6 +157,7 @@ func acknowledgeAll(f *testnode.Fixture) {
 	f.T.Fatal("the acknowledgements do not end")
 }
 
+//suite:slow
 func TestVerifyNoticesANodeThatWasPutBack(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -198,6 +199,7 @@ func TestVerifyShowsARestore(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestVerifyShowsARemovedNode(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewClusterFixture(t, 3, func([]*testnode.Node) {})
@@ -214,6 +216,7 @@ func TestVerifyShowsARemovedNode(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestWitnessRefusesANodeThatWasPutBack(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, w := testnode.NewNotifiedFixture(t), newStubWitness(t)
@@ -319,6 +322,8 @@ func TestEveryNodeKnowsAWitnesssRefusal(t *testing.T) {
 }
 
 // The snapshot has all that the first checkpoint covers, so only the second one shows the rollback.
+//
+//suite:slow
 func TestVerifyKeepsItsLatestCheckpoint(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

@@ -23,6 +23,7 @@ const writerPermit = `permit (principal == Workload::"shop/ci", action in [
 	Action::"limit.read", Action::"limit.write", Action::"device.read", Action::"device.configure", Action::"credential.write", Action::"credential.rotate"
 ], resource);`
 
+//suite:slow
 func TestWorkloadAppliesItsFolderWithOneApproval(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, stub, flags := testnode.NewIssuerCommands(t)
@@ -239,6 +240,8 @@ func (w chainWorld) restrict() {
 }
 
 // TestNoChainOfAWorkloadsChangesGivesItANewRight lets an operator approve some changes, so that the chains pass through many states.
+//
+//suite:slow
 func TestNoChainOfAWorkloadsChangesGivesItANewRight(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		w := chainWorld{t, seedtest.Rand(t), testnode.Start(t), stubissuer.New(t)}

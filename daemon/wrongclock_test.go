@@ -66,6 +66,7 @@ func (c *wrongClocks) wantOpenSSL(device, pattern string) {
 
 func unixText(t time.Time) string { return strconv.FormatInt(t.Unix(), 10) }
 
+//suite:slow
 func TestAWrongClockDestroysNothing(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) { checkWrongClocks(newWrongClocks(t, 1, 1), true) })
 }
@@ -142,6 +143,8 @@ func checkWrongClocks(c *wrongClocks, isBelieved bool) {
 }
 
 // Before release 0.8.0, a node believed each jump of its clock at once.
+//
+//suite:slow
 func TestDiagnoseFindsAJumpOfTheClockThatWasBelieved(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -160,6 +163,8 @@ func jsonText(output, field string) string {
 }
 
 // The clock jumps past the end of a grace period, and stays there. The node is restarted after half a day.
+//
+//suite:slow
 func TestAJumpOfTheClockCountsAfterADayOfRunningTime(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		c := newWrongClocks(t, 1, 1)
@@ -187,6 +192,7 @@ func TestAJumpOfTheClockCountsAfterADayOfRunningTime(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAnEnrolmentUnderAWrongClockRevokesTheEarlierCertificate(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) {
 		c := newWrongClocks(t, 1, 1)

@@ -227,6 +227,7 @@ func (o *renewingOperator) tokenKeys(t *testing.T) (keys []string) {
 // TestClusterRunsForYears leaves a cluster alone, except that an operator renews its own certificate and nodes are switched off and on.
 //
 //suite:norace
+//suite:slow
 func TestClusterRunsForYears(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		c := startAgingCluster(t)
@@ -283,6 +284,8 @@ func TestClusterRunsForYears(t *testing.T) {
 }
 
 // TestDroppedAuthorityIsRefused drops the old authority at once, while one node is off. That node must come back.
+//
+//suite:slow
 func TestDroppedAuthorityIsRefused(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		c := startAgingCluster(t)

@@ -322,6 +322,7 @@ func TestRestoreKeepsWhatACMEHasEnded(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestACMEServersMoveToANewCALast(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := setUpACME(testnode.NewOperatorFixture(t))
@@ -402,6 +403,7 @@ func TestACMERefusesBadRequests(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestACMELimitsAClientInALoop(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := setUpACME(testnode.NewOperatorFixture(t))
@@ -419,6 +421,8 @@ func TestACMELimitsAClientInALoop(t *testing.T) {
 }
 
 // Each request goes to the next node, and the first node stops while an order is open.
+//
+//suite:slow
 func TestACMEWorksAtAnyNode(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		cluster := testnode.NewClusterFixture(t, 3, func([]*testnode.Node) {})

@@ -108,6 +108,7 @@ func TestBootKeySignsWithEachVersionUntilItIsDestroyed(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestScheduleKeepsTheVersionsOfABootKey(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, _ := testnode.NewRotationFixture(t)

@@ -46,6 +46,7 @@ func TestManufacturerAdmitsOnlyListedDevicesByDefault(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestImportSendsOnlyTheChosenColumns(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFleetFixture(t, "")
@@ -64,6 +65,7 @@ func TestImportSendsOnlyTheChosenColumns(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestImportNamesTheCellThatItRefuses(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFleetFixture(t, "")

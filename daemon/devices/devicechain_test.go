@@ -77,6 +77,7 @@ func checkRotationChecksTheNewChain(f fleetFixture) {
 	noticesOf(f.Fixture, "device ca rotate --yes plant/short --to devices", "!warning")
 }
 
+//suite:slow
 func TestDeletingACASaysUntilWhenToWait(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, key := newFleetFixture(t, ""), newDeviceKey(t)
@@ -125,6 +126,7 @@ func TestCommonNameOutsideTheDNSConstraint(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestCertificatesEndWithTheRoot(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, key, end := newFleetFixture(t, ""), newDeviceKey(t), time.Now().AddDate(0, 0, 20).UTC().Truncate(time.Second)
@@ -156,6 +158,7 @@ func constrainSubjects(tag int, organization string) func(*x509.Certificate) {
 	}
 }
 
+//suite:slow
 func TestCertificatesKeepTheRootsConstraints(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, key := newFleetFixture(t, ""), newDeviceKey(t)
@@ -208,6 +211,7 @@ func TestSerialNumberIsPrintable(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestGroupsFollowTheProfile(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFleetFixture(t, "--group beta")
@@ -237,6 +241,7 @@ func TestGroupsFollowTheProfile(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestGroupsOfADeviceFromAnEarlierRelease(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		var db *kv.DB

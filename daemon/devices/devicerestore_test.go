@@ -128,6 +128,8 @@ func TestRestoreKeepsHardwareOut(t *testing.T) {
 }
 
 // The first restore undoes a revocation, as earlier releases did. The second one finds it in a backup that is not the newest.
+//
+//suite:slow
 func TestRestoreSearchesTheBackupsBeforeAnEarlierRestore(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := setUpFleet(testnode.NewBackupFixture(t), "")
@@ -149,6 +151,7 @@ func TestRestoreSearchesTheBackupsBeforeAnEarlierRestore(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestReadmittedDeviceOutlastsTheNextRestore(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := setUpFleet(testnode.NewBackupFixture(t), "")
@@ -171,6 +174,7 @@ func TestReadmittedDeviceOutlastsTheNextRestore(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestRevocationEndsTokensThatNoBackupHas(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := setUpFleet(testnode.NewBackupFixture(t), "")
@@ -258,6 +262,7 @@ func TestRestoreReadmitsAnIntrudersVictims(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestRestoreKeepsTheNumbersOfABootKey(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)

@@ -9,6 +9,7 @@ import (
 	"warder/internal/testkit/testnode"
 )
 
+//suite:slow
 func TestAFactoryCannotChooseAnotherProfile(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := setUpFleet(testnode.NewOperatorFixture(t), "")
@@ -33,6 +34,7 @@ func TestAFactoryCannotChooseAnotherProfile(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestNothingEndsASuspensionWithoutTheApprovalToResume(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := setUpFleet(testnode.NewOperatorFixture(t), "")
@@ -64,6 +66,7 @@ func TestNothingEndsASuspensionWithoutTheApprovalToResume(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestIdentityRightsAloneEndNoSuspension(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := setUpFleet(testnode.NewOperatorFixture(t), "")
@@ -84,6 +87,7 @@ func TestIdentityRightsAloneEndNoSuspension(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestTheInventoryIsAFactorysQuota(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := setUpFleet(testnode.NewOperatorFixture(t), "")
@@ -105,6 +109,7 @@ func TestTheInventoryIsAFactorysQuota(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAStationCreatesTokensUnattended(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := setUpFleet(testnode.NewOperatorFixture(t), "")

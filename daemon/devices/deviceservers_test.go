@@ -90,6 +90,7 @@ func (f brokerFixture) renewBroker(issuer string, devices ...*simulatedDevice) {
 	}
 }
 
+//suite:slow
 func TestServersMoveLast(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newBrokerFixture(t)
@@ -112,6 +113,7 @@ func TestServersMoveLast(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestServersWaitOnlyWhereThatHelps(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newBrokerFixture(t)
@@ -152,6 +154,7 @@ func TestServersUnderOneRootMoveAtOnce(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAddressesOfAProfile(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFleetFixture(t, "--server --ip 2001:DB8::1,::ffff:192.0.2.40")
@@ -169,6 +172,7 @@ func TestAddressesOfAProfile(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestCommandsKeepTheDeviceCA(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFleetFixture(t, "")

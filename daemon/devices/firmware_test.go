@@ -103,6 +103,7 @@ func TestRollbackIsRefused(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestRestoreListsWhatDevicesWouldRegain(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := setUpFleet(testnode.NewBackupFixture(t), "")
@@ -172,6 +173,7 @@ func TestApprovalsOfBothLevels(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestOwnerSigns(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFleetFixture(t, "")

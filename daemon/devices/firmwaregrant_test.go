@@ -12,6 +12,7 @@ import (
 	"warder/internal/testkit/testnode"
 )
 
+//suite:slow
 func TestSigningGrantEndsWhenItsHolderIsRevokedOrDisabled(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

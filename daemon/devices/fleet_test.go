@@ -256,6 +256,7 @@ func TestCommandsOfAnExpiredDevice(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestDeviceWithoutProfileIsNotStranded(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFleetFixture(t, "")
@@ -287,6 +288,7 @@ func TestDeviceWithoutProfileIsNotStranded(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestRevocationList(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFleetFixture(t, "--lifetime 4d")
@@ -369,6 +371,7 @@ func TestManufacturerCertificates(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestRevokedHardwareDoesNotReturn(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		base := testnode.NewOperatorFixture(t)
@@ -399,6 +402,7 @@ func TestRevokedHardwareDoesNotReturn(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestProfileForTPMsRenewsOnlyAttestedKeys(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, key := newFleetFixture(t, ""), newDeviceKey(t)
@@ -409,6 +413,7 @@ func TestProfileForTPMsRenewsOnlyAttestedKeys(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestInventoryAsSpreadsheetsSaveIt(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFleetFixture(t, "")
@@ -442,6 +447,7 @@ func numbered(format string, count int) (all []string) {
 	return all
 }
 
+//suite:slow
 func TestDevicesStayInTheirNamespace(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFleetFixture(t, "")
@@ -460,6 +466,7 @@ func TestDevicesStayInTheirNamespace(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestOneOfManyAttemptsWins(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		c := testnode.NewClusterFixture(t, 3, func([]*testnode.Node) {})
@@ -504,6 +511,7 @@ func TestOneOfManyAttemptsWins(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestPutResetsNoSettingOfAProfileByOmission(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFleetFixture(t, "--lifetime 30d --dns {name}.plant.example")

@@ -36,6 +36,7 @@ func TestWarningsAboutTheRootBeginWhenTheManualSays(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestEnrolmentTokensLastAsLongAsTheManualSays(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFleetFixture(t, "")

@@ -30,6 +30,7 @@ func (f fleetFixture) openssl(script string, patterns ...string) {
 	f.Match(script, string(out), patterns)
 }
 
+//suite:slow
 func TestChainsAsOpenSSLMakesThem(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) {
 		f := newFleetFixture(t, "")

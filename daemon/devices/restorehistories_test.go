@@ -15,6 +15,8 @@ import (
 )
 
 // TestRestoreHistories mixes revocations, rotations, backups and restores of any earlier backup.
+//
+//suite:slow
 func TestRestoreHistories(t *testing.T) {
 	for history := range seedtest.Size(uint64(1), 25) {
 		testnode.Subtest(t, fmt.Sprint(history), func(t *testing.T) {

@@ -53,6 +53,7 @@ func statusWarnings(f *testnode.Fixture) string {
 	return strings.Join(status.GetWarnings(), "\n")
 }
 
+//suite:slow
 func TestDevicesOutliveTheClustersFirstCA(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newAgingFleet(t, "--lifetime 4000d")
@@ -141,6 +142,7 @@ func TestCommandsFollowTheClustersCA(t *testing.T) {
 const newDeviceCA = `{"namespace":"plant","name":%q,"subject":"CN=%[1]s","algorithm":"KEY_ALGORITHM_ECDSA_P256_SHA256","custody":"KEY_CUSTODY_HSM",
 	"lifetime":"631152000s","crlLifetime":"2592000s","external":%t}`
 
+//suite:slow
 func TestLongLivedDevicesDoNotHoldTheRotationOpen(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newAgingFleet(t, "--lifetime 7000d")
@@ -157,6 +159,7 @@ func TestLongLivedDevicesDoNotHoldTheRotationOpen(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestReadingsOutliveAnotherEnrolment(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newAgingFleet(t, "--lifetime 1d --renew-after-expiry 30d")
@@ -179,6 +182,7 @@ func TestReadingsOutliveAnotherEnrolment(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestRestoreStrandsNoDevice(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := setUpFleet(testnode.NewBackupFixture(t), "--lifetime 1d --renew-after-expiry 30d")
@@ -255,6 +259,7 @@ func TestDeletingACAWaitsForCertificatesThatARestoreHasLost(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestCommandRenewsAnEnrolmentThatARestoreHasLost(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := setUpFleet(testnode.NewBackupFixture(t), "")
@@ -273,6 +278,8 @@ func TestCommandRenewsAnEnrolmentThatARestoreHasLost(t *testing.T) {
 }
 
 // The guide to devices states this limit. Nodes' clocks can differ, so a certificate that is hardly newer could be a revoked one.
+//
+//suite:slow
 func TestRenewalThatARestoreHasLostMustBeTwoMinutesNewer(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := setUpFleet(testnode.NewBackupFixture(t), "--lifetime 121d")
@@ -367,6 +374,7 @@ func TestCommandsSayHowManyDevicesDepend(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestBrokersFollowTheRotationOfADeviceCA(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFleetFixture(t, "")
@@ -406,6 +414,7 @@ func TestBrokersFollowTheRotationOfADeviceCA(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestWarningsAYearBeforeAChainEnds(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NotifiedFixture{Fixture: testnode.NewOperatorFixture(t), Receivers: stubreceiver.New(t)}

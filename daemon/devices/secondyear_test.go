@@ -32,6 +32,7 @@ func (f fleetFixture) wantReadings(d *simulatedDevice, want int, when string) {
 	}
 }
 
+//suite:slow
 func TestRetiredIsNotStolen(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newAgingFleet(t, "")
@@ -71,6 +72,7 @@ func TestRetiredIsNotStolen(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestLeakedTokensEndInEveryState(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newAgingFleet(t, "")
@@ -102,6 +104,7 @@ func TestLeakedTokensEndInEveryState(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestRestoreNamesWhatItLoses(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := setUpFleet(testnode.NewBackupFixture(t), "")
@@ -132,6 +135,7 @@ func TestRestoreNamesWhatItLoses(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestARepairedBoardGetsASafeNextStep(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newAgingFleet(t, "")
@@ -149,6 +153,7 @@ func TestARepairedBoardGetsASafeNextStep(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAResoldDeviceCanDropItsGroups(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		base := testnode.NewOperatorFixture(t)
@@ -171,6 +176,7 @@ func TestAResoldDeviceCanDropItsGroups(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestRemovingAManufacturerNamesItsDevices(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		base := testnode.NewOperatorFixture(t)
@@ -196,6 +202,7 @@ func TestRemovingAManufacturerNamesItsDevices(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAnExpiredDeviceIsToldToRenew(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFleetFixture(t, "--lifetime 1m --renew-after-expiry 1h")
@@ -207,6 +214,7 @@ func TestAnExpiredDeviceIsToldToRenew(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestFiltersFindBothFormsOfAnAccent(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFleetFixture(t, "")
@@ -270,6 +278,7 @@ func TestRestoreNamesAnUndoneMoveToAKnownCA(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestLeakedTokensEndBeforeAnApproval(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFleetFixture(t, "")

@@ -8,6 +8,7 @@ import (
 	"warder/internal/testkit/testnode"
 )
 
+//suite:slow
 func TestLabelSelectsDevicesByTheirState(t *testing.T) {
 	const all = "pending active expired suspended revoked"
 	commands := []struct{ command, selects string }{

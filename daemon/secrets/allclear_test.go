@@ -25,6 +25,7 @@ func (f programFixture) awaitSwitch() {
 	f.T.Fatalf("the consumers have not switched:\n%s", f.Warder(showRotation))
 }
 
+//suite:slow
 func TestAllClearIncludesTheMinuteInWhichAFailureCounts(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		f.startServers(1, underExec, startingIn(35*time.Second))
@@ -86,6 +87,7 @@ func (r formerReader) reportDown(id string) {
 	r.Check(err)
 }
 
+//suite:slow
 func TestMembersOfAFormerReaderStopNoGroup(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		servers, former := f.startServers(1, underExec), f.readAs("former")

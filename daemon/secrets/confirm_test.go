@@ -201,6 +201,7 @@ func (c askingCall) check(f *testnode.Fixture, arguments string) (refusal string
 	return refusal
 }
 
+//suite:slow
 func TestAScriptNeedsYesWhereATerminalGetsAQuestion(t *testing.T) {
 	refusals := make([]string, len(askingCalls))
 	testnode.Subtest(t, "one cluster", func(t *testing.T) {

@@ -236,6 +236,7 @@ func (w *consumerWorld) settle() {
 	}
 }
 
+//suite:slow
 func TestConsumerHistories(t *testing.T) {
 	for history := range seedtest.Size[uint64](1, 40) {
 		testnode.Subtest(t, fmt.Sprint(history), func(t *testing.T) {

@@ -49,6 +49,7 @@ func TestForgettingAConsumerSparesItsOtherSecrets(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestADelayedReportReplacesNoLaterOne(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.Start(t)
@@ -60,6 +61,7 @@ func TestADelayedReportReplacesNoLaterOne(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestARepeatedVersionNumberGivesNoAllClear(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)
@@ -96,6 +98,7 @@ func TestAConsumerThatNeverReportsStillBlocksDaysLater(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestNamespacesThatShareASecretSeeOnlyTheirOwnConsumers(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

@@ -22,6 +22,7 @@ const (
 
 func (f programFixture) rotate(user string) { f.set("update shop/app", "DB_USER", user) }
 
+//suite:slow
 func TestAllClearWaitsForTheLastReplica(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newRolloutFixture(testnode.NewOperatorFixture(t))
@@ -44,6 +45,7 @@ func TestAllClearWaitsForTheLastReplica(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestPlainExecCountsUntilItEnds(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)
@@ -59,6 +61,7 @@ func TestPlainExecCountsUntilItEnds(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestFilesCountUntilTheirReloadSucceeds(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)
@@ -95,6 +98,7 @@ func TestFilesCountUntilTheirReloadSucceeds(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestUnreportedReadsBlockUntilTheyAreForgotten(t *testing.T) {
 	for name, flags := range map[string]string{
 		"API":   "",
@@ -159,6 +163,7 @@ func TestSilentConsumersExpireOnlyIfTheyStop(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestRestartedNodeFindsItsLastReads(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)
@@ -179,6 +184,7 @@ func TestRestartedNodeFindsItsLastReads(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestEachRestoreIsADoubt(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := programFixture{testnode.NewBackupFixture(t)}
@@ -195,6 +201,7 @@ func TestEachRestoreIsADoubt(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestStoppedNodeIsADoubtEachTime(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		cluster := testnode.NewClusterFixture(t, 3, func([]*testnode.Node) {})
@@ -213,6 +220,7 @@ func TestStoppedNodeIsADoubtEachTime(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestReviewSeesAProgramThatHasRunForAMonth(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)
@@ -228,6 +236,7 @@ func TestReviewSeesAProgramThatHasRunForAMonth(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestExecNamesTheFieldsThatARotationDrops(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)
@@ -243,6 +252,7 @@ func TestExecNamesTheFieldsThatARotationDrops(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestProcessInTheBackgroundStillCounts(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)
@@ -259,6 +269,7 @@ func TestProcessInTheBackgroundStillCounts(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestOperatorsAgentBlocks(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)
@@ -272,6 +283,7 @@ func TestOperatorsAgentBlocks(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestDeletedFileIsNoSwitch(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)
@@ -290,6 +302,7 @@ func TestDeletedFileIsNoSwitch(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestForgottenProgramThatRunsBlocksAgain(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)
@@ -304,6 +317,7 @@ func TestForgottenProgramThatRunsBlocksAgain(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestJSONEscapesWhatCouldMisleadItsReader(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)

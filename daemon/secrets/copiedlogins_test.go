@@ -16,6 +16,7 @@ func (f legacyFixture) expectLogin(user, password string, want bool) {
 	}
 }
 
+//suite:slow
 func TestLeakThroughACopyEndsOnlyWithTheLogin(t *testing.T) {
 	withLegacyLogin(t, func(f legacyFixture) {
 		user, password := f.copyOwnLogin()
@@ -53,6 +54,7 @@ func TestLoginOfADeletedSecretEndsWithItsLastCopy(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestLeakThroughACopyWithItsOwnSourceRotatesTheOriginal(t *testing.T) {
 	withLegacyLogin(t, func(f legacyFixture) {
 		user, password := f.copyOwnLogin()

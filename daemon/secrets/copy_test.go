@@ -55,6 +55,7 @@ func TestCopyASecret(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestCopyAndDiffNeedTheRightToReveal(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

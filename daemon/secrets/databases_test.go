@@ -55,6 +55,7 @@ func (f programFixture) awaitOutput(command, text string, want bool) {
 	})
 }
 
+//suite:slow
 func TestRevokedWorkloadLosesItsDatabaseSession(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) {
 		f, server := programFixture{testnode.NewBackupFixture(t)}, testnode.StartDatabase(t)
@@ -132,6 +133,7 @@ func TestProgramsGetTheNewAddressOfTheirDatabase(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAgentThatKeepsRestartingLocksNobodyOut(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) {
 		f, _, server := newDatabaseFixture(t)
@@ -151,6 +153,7 @@ func TestAgentThatKeepsRestartingLocksNobodyOut(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestDatabaseTroublesAndRestore(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) {
 		f, notified, server := newDatabaseFixture(t)
@@ -185,6 +188,7 @@ func TestDatabaseTroublesAndRestore(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestPutResetsNoSettingOfADatabaseByOmission(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) {
 		f, _, server := newDatabaseFixture(t)

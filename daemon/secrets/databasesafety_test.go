@@ -29,6 +29,7 @@ func serveWithoutTLS(t *testing.T) (address string) {
 	return listener.Addr().String()
 }
 
+//suite:slow
 func TestDatabaseUsersGetTheTLSModeAndCA(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) {
 		f, _, server := newDatabaseFixture(t)
@@ -63,6 +64,7 @@ func (f programFixture) expectDiagnosis(pattern string) {
 	f.Match("diagnose", strings.Join(strings.Fields(stdout+stderr), " "), []string{pattern})
 }
 
+//suite:slow
 func TestRoleThatCanLogInMustBeAccepted(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) {
 		f, _, server := newDatabaseFixture(t)
@@ -79,6 +81,7 @@ func TestRoleThatCanLogInMustBeAccepted(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestDatabaseUserEndsWithItsHoldersAccess(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) {
 		provider, stub, addIssuer := testnode.NewProviderFixture(t, func(n *testnode.Node) {
@@ -116,6 +119,7 @@ func TestDatabaseUserEndsWithItsHoldersAccess(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestTakingADatabaseUserFromAProgramMustBeAccepted(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) {
 		f, _, _ := newDatabaseFixture(t)
@@ -148,6 +152,7 @@ func TestTakingADatabaseUserFromAProgramMustBeAccepted(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestSingleVariablesOfADatabaseUserBringItsTLSMode(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) {
 		f, _, _ := newDatabaseFixture(t)
@@ -161,6 +166,7 @@ func TestSingleVariablesOfADatabaseUserBringItsTLSMode(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestPlainExecEndsWithItsDatabaseUser(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) {
 		f, _, _ := newDatabaseFixture(t)

@@ -71,6 +71,7 @@ func TestDependentsOfAConsumer(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestSuccessorLeavesOnlyTheSecretThatItLacks(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)
@@ -111,6 +112,7 @@ func TestEphemeralFilesLeaveNoConsumer(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestProgramThatIsNotRunningFailsNoRotation(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)
@@ -155,6 +157,7 @@ func newSecretsServer(t *testing.T, isDown *atomic.Bool) (url string) {
 	})).URL
 }
 
+//suite:slow
 func TestOnlyTheSuccessorTakesOverFromAnAgentThatLackedASecret(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)

@@ -40,6 +40,7 @@ func TestCompareNamespacesAndPromoteAField(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAServiceOverridesSharedDefaults(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)

@@ -10,6 +10,7 @@ import (
 	"warder/internal/testkit/testnode"
 )
 
+//suite:slow
 func TestNoEarlierValueOrImportReplacesASourcesField(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -39,6 +40,7 @@ func TestNoEarlierValueOrImportReplacesASourcesField(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestCommandsSelectSecretsByTheirState(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		const all = "undated distant expiring expired removed erased"

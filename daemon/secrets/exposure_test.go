@@ -21,6 +21,7 @@ func addBob(f *testnode.Fixture) string {
 	return bob
 }
 
+//suite:slow
 func TestExposureFollowsEachField(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -56,6 +57,7 @@ func TestExposureFollowsEachField(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAStolenValueThatIsStoredAgainIsNeverCalledReplaced(t *testing.T) {
 	const other, again, destroy = "secret update NAME --generate a", "secret update NAME --field a=env:KEY", "secret destroy NAME 1 --yes"
 	cases := map[string]struct {
@@ -89,6 +91,7 @@ func TestAStolenValueThatIsStoredAgainIsNeverCalledReplaced(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAStolenValueInAnotherFieldIsNeverCalledGone(t *testing.T) {
 	cases := map[string]struct {
 		commands []string
@@ -120,6 +123,7 @@ func TestAStolenValueInAnotherFieldIsNeverCalledGone(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestExposureCountsWhatWasStoredAndOnlyTheVersionThatWasRead(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -140,6 +144,7 @@ func TestExposureCountsWhatWasStoredAndOnlyTheVersionThatWasRead(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAnSSHCertificateIsExposedUntilItExpires(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -153,6 +158,7 @@ func TestAnSSHCertificateIsExposedUntilItExpires(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestExposureShowsOnlyWhatItsCallerMayKnow(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -177,6 +183,7 @@ func TestExposureShowsOnlyWhatItsCallerMayKnow(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestExposureAddsUpNodesAndNamesASilentOne(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewClusterFixture(t, 3, func([]*testnode.Node) {})
@@ -245,6 +252,7 @@ func TestExposureEndsALoginAndItsSession(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestExposureRevokesBothValuesOfAWaitingRotation(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t)).serve()
@@ -263,6 +271,7 @@ func TestExposureRevokesBothValuesOfAWaitingRotation(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestExposureAfterRotationsThatDoNotEnd(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		const isExposed = "exposed +secret +shop/app:password"

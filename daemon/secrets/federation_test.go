@@ -72,6 +72,7 @@ func (f programFixture) verify(token string) (v federated) {
 	return v
 }
 
+//suite:slow
 func TestFederatedTokensSuitTheirVerifiers(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFederationFixture(t)
@@ -120,6 +121,7 @@ func checkFederatedTokensMeetEachVerifiersDemands(t *testing.T, f programFixture
 	f.Says("token federate system/cloud --context $DIR/long/context.yaml --audience "+google, "more than 127 bytes")
 }
 
+//suite:slow
 func TestFederatedTokensNeedAPermitAndOpenNothingInWarder(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFederationFixture(t)

@@ -44,6 +44,7 @@ func newFixtureWithoutRoom(t *testing.T) programFixture {
 	return f
 }
 
+//suite:slow
 func TestReplicasWithoutAGroupOnlyTakeTurns(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFixtureWithoutRoom(t)
@@ -63,6 +64,7 @@ func TestReplicasWithoutAGroupOnlyTakeTurns(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestReplicaWithoutAGroupReturnsToNoDestroyedVersion(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFixtureWithoutRoom(t)

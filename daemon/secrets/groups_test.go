@@ -37,6 +37,7 @@ func (f programFixture) asOwnIdentity(name string) string {
 	return fmt.Sprintf("--context %s/%s/context.yaml ", f.Dir, name)
 }
 
+//suite:slow
 func TestStartInAStoppedGroupGetsTheLastGoodVersion(t *testing.T) {
 	for grace, late := range map[string]string{"": "one", "--grace 1h": "crash ended"} {
 		testnode.Subtest(t, grace, func(t *testing.T) {
@@ -71,6 +72,7 @@ func TestSlowFailureWithoutAProbeLeavesAReplica(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestSlowReplicasWithProbesSwitchOneAtATime(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		servers := f.startServers(3, underExec+"--ready true ", startingIn(20*time.Second))
@@ -82,6 +84,7 @@ func TestSlowReplicasWithProbesSwitchOneAtATime(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestGroupSpansIdentitiesAndSurvivesAWorkerOfTheSameName(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		var web []*server
@@ -95,6 +98,7 @@ func TestGroupSpansIdentitiesAndSurvivesAWorkerOfTheSameName(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestProgramThatIsOnlyDownBlocksNoRotation(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t)).serve()
@@ -118,6 +122,7 @@ func TestJobThatEndsAfterItsRestartBlocksUntilAnotherHasPassed(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestMemberThatEndsFreesItsPlace(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		const command = underExec + "--ready true "
@@ -130,6 +135,7 @@ func TestMemberThatEndsFreesItsPlace(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestRejectedFileReturns(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		nginx := f.startServers(1, underAgent, func(s *server) { s.checksFiles = true })[0]
@@ -167,6 +173,7 @@ func TestDeployThatNeedsTheFailedVersionGetsIt(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestFailureCountsOnlyWhileItsIdentityMayRead(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		picky := f.startServers(1, underExec+f.asOwnIdentity("picky"))
@@ -182,6 +189,7 @@ func TestFailureCountsOnlyWhileItsIdentityMayRead(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestStartThatNeedsANewFieldGetsTheActiveVersion(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		f.startServers(1, underExec+"--program web")
@@ -193,6 +201,7 @@ func TestStartThatNeedsANewFieldGetsTheActiveVersion(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestCrashInTheFirstMinuteBringsTheLastGoodVersionBack(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		slow := startingIn(30 * time.Second)
@@ -207,6 +216,8 @@ func TestCrashInTheFirstMinuteBringsTheLastGoodVersionBack(t *testing.T) {
 }
 
 // After a minute and the all-clear, the owner may have revoked the old value.
+//
+//suite:slow
 func TestOldValueStaysAwayAMinuteAfterTheLastMemberHasPassedAndLeft(t *testing.T) {
 	for pause, want := range map[time.Duration]string{10 * time.Second: "two one", 65 * time.Second: "two"} {
 		testnode.Subtest(t, pause.String(), func(t *testing.T) {
@@ -226,6 +237,7 @@ func TestOldValueStaysAwayAMinuteAfterTheLastMemberHasPassedAndLeft(t *testing.T
 	}
 }
 
+//suite:slow
 func TestRestartsAfterTheSwitchDoNotKeepTheOldValueAsTheWayBack(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		const command = underExec + withReady + "--spread 5s "
@@ -246,6 +258,7 @@ func TestRestartsAfterTheSwitchDoNotKeepTheOldValueAsTheWayBack(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestFailureCountsUntilAMemberHasRunForAMinute(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		slow := startingIn(45 * time.Second)
@@ -262,6 +275,7 @@ func TestFailureCountsUntilAMemberHasRunForAMinute(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestFailureOfAMemberThatStaysAwayLastsUntilItIsForgotten(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		const command = underExec + "--spread 0s "
@@ -282,6 +296,7 @@ func TestFailureOfAMemberThatStaysAwayLastsUntilItIsForgotten(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestVersionThatIsReplacedAfterALateFailureIsNoWayBack(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		slow := startingIn(30 * time.Second)
@@ -304,6 +319,7 @@ func TestVersionThatIsReplacedAfterALateFailureIsNoWayBack(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestVersionThatAllHavePassedIsTheWayBackAtOnce(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		f.startServers(1, underExec)
@@ -315,6 +331,7 @@ func TestVersionThatAllHavePassedIsTheWayBackAtOnce(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestValueThatIsDestroyedInATestStaysAwayDuringAnOutage(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		servers := f.startServers(1, underExec+withReady)
@@ -329,6 +346,7 @@ func TestValueThatIsDestroyedInATestStaysAwayDuringAnOutage(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestDownMembersOfADisabledIdentityStopNoGroup(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		broken := f.startServers(2, underExec+"--ready true --ready-timeout 2s "+f.asOwnIdentity("broken"), startingIn(time.Hour))
@@ -357,6 +375,7 @@ func TestAgentKeepsItsFilesWhileARestartedAgentTests(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestVersionThatAMemberHasSkippedIsNoWayBack(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		servers := f.startServers(2, underExec+withReady)

@@ -94,6 +94,7 @@ func TestImportMapsNames(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestLargeCredentials(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -167,6 +168,8 @@ func dialAdministrator(t *testing.T, f *testnode.Fixture) *client.Client {
 }
 
 // TestPagesWhileTheListChanges deletes and adds credentials between two pages, while another caller lists them too.
+//
+//suite:slow
 func TestPagesWhileTheListChanges(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -200,6 +203,7 @@ func TestPagesWhileTheListChanges(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAListCanLeaveTheSecretsOut(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

@@ -184,6 +184,7 @@ func transcriptOfRandomReads(t *testing.T, seed uint64, read readFunc) (transcri
 	return transcript
 }
 
+//suite:slow
 func TestReadInOneRequestIsDecidedAndCountedLikeATokenAndARead(t *testing.T) {
 	t.Parallel()
 	seed := seedtest.Rand(t).Uint64()
@@ -204,6 +205,7 @@ func TestReadInOneRequestIsDecidedAndCountedLikeATokenAndARead(t *testing.T) {
 	}
 }
 
+//suite:slow
 func TestInlineTokenServesOnlyAReadThatAsksForIt(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.Start(t)

@@ -10,6 +10,7 @@ import (
 	"warder/internal/testkit/usertexttest"
 )
 
+//suite:slow
 func TestInputAsPeopleGiveIt(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

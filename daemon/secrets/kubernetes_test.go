@@ -102,6 +102,7 @@ func shortForm[Case any](cases map[string]Case, names ...string) map[string]Case
 	return cases
 }
 
+//suite:slow
 func TestWorkloadsOfASecretRestartOneAtATime(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		var workloads []*mockWorkload
@@ -124,6 +125,7 @@ func TestWorkloadsOfASecretRestartOneAtATime(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestSecretReturnsAfterABadValue(t *testing.T) {
 	for name, first := range shortForm(map[string]mockWorkload{
 		"crash loop":    {},
@@ -175,6 +177,7 @@ func TestBadValueThatOnlyAReplacedPodHasTried(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestGoodValueFollowsABadOne(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		first, other := &mockWorkload{name: "first", recreates: true}, &mockWorkload{name: "other", kind: "StatefulSet"}
@@ -229,6 +232,7 @@ func TestWorkloadWithoutAProbeIsUntested(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestSlowWorkloadIsNotBlamed(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newKubernetesFixture(t, restartsDB, &mockWorkload{name: "slow", recreates: true, startup: 150 * time.Second})
@@ -238,6 +242,7 @@ func TestSlowWorkloadIsNotBlamed(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestWorkloadThatWasDownDoesNotBlameTheValue(t *testing.T) {
 	for name, down := range shortForm(map[string]mockWorkload{
 		"crash loop":  {isBroken: true},
@@ -267,6 +272,7 @@ func TestWorkloadThatIsDownAloneNeedsAnotherTest(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestWorkloadThatWasDownDoesNotBlockACancellation(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newKubernetesFixture(t, restartsDB, &mockWorkload{name: "down", isBroken: true}, &mockWorkload{name: "web"})
@@ -296,6 +302,7 @@ func TestWorkloadsGoOnAfterAFailureWithoutAWayBack(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestWorkloadThatFailsWithBothValuesIsOnlyDown(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		first := &mockWorkload{name: "first", recreates: true}
@@ -310,6 +317,7 @@ func TestWorkloadThatFailsWithBothValuesIsOnlyDown(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestRotationSaysWhyAWorkloadKeepsItsOldValue(t *testing.T) {
 	for want, test := range map[string]struct {
 		workload mockWorkload
@@ -345,6 +353,7 @@ func TestRotationSaysWhyAWorkloadKeepsItsOldValue(t *testing.T) {
 	}
 }
 
+//suite:slow
 func TestRotationWaitsForASecretThatTheAgentCannotVerify(t *testing.T) {
 	for want, spoil := range map[string]func(k *mockKubernetes, earlier *mockSecret){
 		"does not belong to": func(k *mockKubernetes, earlier *mockSecret) {
@@ -401,6 +410,7 @@ func TestStatusSaysThatTheRoleLacksASecret(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestStatusAndForgetNameASecretThatNoAgentKeeps(t *testing.T) {
 	for name, flags := range map[string]string{
 		"same credential":    restartsDB + " --secret shop/dropped=app",
@@ -428,6 +438,8 @@ func TestStatusAndForgetNameASecretThatNoAgentKeeps(t *testing.T) {
 }
 
 // An agent of release 0.7.0 has noted only its writes in the Secret, and has restarted all workloads at once.
+//
+//suite:slow
 func TestWorkloadsThatAnAgentOfRelease070HasRestarted(t *testing.T) {
 	for host, want := range map[string]string{"two": "no program uses", "bad": `failed +2 .*shop/first`} {
 		testnode.Subtest(t, host, func(t *testing.T) {
@@ -457,6 +469,7 @@ func TestWorkloadsThatAnAgentOfRelease070HasRestarted(t *testing.T) {
 	}
 }
 
+//suite:slow
 func TestWorkloadWithTwoSecretsRestartsOnce(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		web := &mockWorkload{name: "web", second: "more"}

@@ -146,6 +146,7 @@ func TestCopyChecksItsFlagsAndOnlyWarnsOfWrites(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestRotationWaitsForACopy(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newCopyFixture(t)
@@ -208,6 +209,7 @@ func TestRefusalDeletesTheCopy(t *testing.T) {
 	}
 }
 
+//suite:slow
 func TestCopyHasTheLastGoodValues(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newCopyFixture(t)
@@ -238,6 +240,7 @@ func TestCopyHasTheLastGoodValues(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestCopyLosesValuesThatFailAfterTheirPass(t *testing.T) {
 	for _, flags := range []string{"--wait", "--restart"} {
 		testnode.Subtest(t, flags, func(t *testing.T) {
@@ -258,6 +261,7 @@ func TestCopyLosesValuesThatFailAfterTheirPass(t *testing.T) {
 	}
 }
 
+//suite:slow
 func TestIdleCopyStaysFreshWithoutWritesToTheCluster(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newCopyFixture(t)

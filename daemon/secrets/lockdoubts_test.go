@@ -11,6 +11,8 @@ import (
 )
 
 // The consumer ends without leaving anything, like an agent with --ephemeral, but its program goes on.
+//
+//suite:slow
 func TestLockTestWaitsForTheSuccessorOfAConsumer(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) {
 		f := newLockFixture(t)
@@ -57,6 +59,7 @@ func TestLockTestWaitsForAStoppedAgent(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestProgramWithASlowProbeKeepsItsLogin(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) {
 		f := newLockFixture(t)
@@ -69,6 +72,7 @@ func TestProgramWithASlowProbeKeepsItsLogin(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestNoLockWhileTheRevocationWouldBeRefused(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) {
 		f := newLockFixture(t)
@@ -86,6 +90,7 @@ func TestNoLockWhileTheRevocationWouldBeRefused(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestLockTestNamesAPoolThatKeepsTheSessionOfItsProbe(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) {
 		f := newLockFixture(t)
@@ -120,6 +125,7 @@ func TestRoleOutlastsALeftLock(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestStatusNamesALoginThatStaysLocked(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) {
 		f := newLockFixture(t)

@@ -124,6 +124,8 @@ func (f lockFixture) hangWhileLocked(p *probedProgram, old client.Secret) (await
 func (f lockFixture) locks() int { return strings.Count(f.server.Log(f.T), "\" LOGIN\n") }
 
 // The checks share a server, because its start costs more than they do.
+//
+//suite:slow
 func TestLockTests(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) {
 		f := newLockFixture(t)
@@ -309,6 +311,7 @@ func TestExecAndAgentRunTheirProbesInALockTest(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAScheduleWarnsOfAProgramWithoutAProbe(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) {
 		f := newLockFixture(t)

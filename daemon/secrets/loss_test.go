@@ -8,6 +8,7 @@ import (
 	"warder/internal/testkit/testnode"
 )
 
+//suite:slow
 func TestRotateDropsAFieldOnlyIfItIsToldTo(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -21,6 +22,7 @@ func TestRotateDropsAFieldOnlyIfItIsToldTo(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestVersionNumbersContinueAfterADeletion(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -39,6 +41,7 @@ func TestVersionNumbersContinueAfterADeletion(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestEncryptionKeyKeepsItsActiveVersion(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -49,6 +52,7 @@ func TestEncryptionKeyKeepsItsActiveVersion(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestOverwrittenKeyComesBackBesideARotatedLogin(t *testing.T) {
 	for _, undo := range []string{"secret restore shop/app --version 2", "credential rollback shop/app 2"} {
 		testnode.Subtest(t, undo, func(t *testing.T) {
@@ -66,6 +70,7 @@ func TestOverwrittenKeyComesBackBesideARotatedLogin(t *testing.T) {
 	}
 }
 
+//suite:slow
 func TestTheLatestVersionsAreAlwaysKept(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

@@ -82,6 +82,7 @@ func (r repository) pending(command string) string {
 
 const applyFolder = "apply $DIR/config --prune --yes"
 
+//suite:slow
 func TestFortyFirstServiceComesFromOneCommit(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) {
 		r := newRepository(t)
@@ -115,6 +116,7 @@ func TestFortyFirstServiceComesFromOneCommit(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestJobBorrowsTheRightToRolesFromItsApprover(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) {
 		r := newRepository(t)

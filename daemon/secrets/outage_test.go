@@ -14,6 +14,7 @@ import (
 
 const twoDays = 48 * time.Hour
 
+//suite:slow
 func TestProgramsOutlastAnOutageOfTwoDays(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newCopyFixture(t)
@@ -58,6 +59,7 @@ func TestProgramsOutlastAnOutageOfTwoDays(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestOutageDoesNotCountAsSilence(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newCopyFixture(t)
@@ -74,6 +76,7 @@ func TestOutageDoesNotCountAsSilence(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestWhatRunsForLongWaitsForTheNode(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newCopyFixture(t)

@@ -9,6 +9,7 @@ import (
 	"warder/internal/testkit/testnode"
 )
 
+//suite:slow
 func TestJobWithItsOwnPolicyAppliesSourcesAndLinks(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) {
 		f, _, _ := newDatabaseFixture(t)

@@ -23,6 +23,7 @@ func addWriter(f *testnode.Fixture) string {
 	return writer
 }
 
+//suite:slow
 func TestRotationConfirmsNoGuessInAnotherField(t *testing.T) {
 	for _, guess := range []string{firstPassword, "wrong-password"} {
 		testnode.Subtest(t, guess, func(t *testing.T) {
@@ -48,6 +49,7 @@ func TestRotationConfirmsNoGuessInAnotherField(t *testing.T) {
 	}
 }
 
+//suite:slow
 func TestRotationSearchesAWritersFieldsForARandomPassword(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t)).serve()
@@ -105,6 +107,7 @@ func TestExposureComparesValuesOnlyForTheirReaders(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestDeletingASecretNeedsTheRightsToItsSource(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t)).serve()
@@ -132,6 +135,7 @@ func TestDeletingASecretNeedsTheRightsToItsSource(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestDeletionConfirmsNoValueFromABackup(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewBackupFixture(t))
@@ -165,6 +169,7 @@ func TestDestroyingAHeldVersionIsFinal(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestDestroyedPasswordFromBeforeTheSourceIsGone(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) {
 		f, _, server := newDatabaseFixture(t)
@@ -181,6 +186,7 @@ func TestDestroyedPasswordFromBeforeTheSourceIsGone(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestRestoredDatabaseSourceRevokesItsLogin(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) {
 		f, _, server := newDatabaseFixture(t)
@@ -204,6 +210,7 @@ func TestRestoredDatabaseSourceRevokesItsLogin(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestSharingCoversOnlyPlainSecrets(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -229,6 +236,7 @@ func TestSharingCoversOnlyPlainSecrets(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAllowGivesTokensOnlyForItsSecret(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		const issue, grant = "token issue" + asWeb + " --ttl ", " --grant credential.reveal=credential:shop/"
@@ -259,6 +267,7 @@ func (f programFixture) reviewOfLast(period time.Duration) string {
 	return "policy review --namespace shop --since " + time.Now().Add(time.Duration(f.ClockOffset.Load())-period).UTC().Format(time.RFC3339)
 }
 
+//suite:slow
 func TestReviewCountsWhatIsStillValid(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) {
 		f, _, server := newDatabaseFixture(t)
@@ -275,6 +284,7 @@ func TestReviewCountsWhatIsStillValid(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestReviewCountsALeaseUntilItExpires(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := &sourceFixture{programFixture: programFixture{testnode.NewOperatorFixture(t)}}
@@ -298,6 +308,7 @@ func TestReviewCountsALeaseUntilItExpires(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestWriterNeitherReadsNorRedirectsASecret(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t)).serve()
@@ -311,6 +322,7 @@ func TestWriterNeitherReadsNorRedirectsASecret(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestRotatorAndConsumerDoNotControlTheRotation(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t)).serve()
@@ -328,6 +340,7 @@ func TestRotatorAndConsumerDoNotControlTheRotation(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestNoIdentityReportsForAnother(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.Start(t)

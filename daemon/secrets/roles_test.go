@@ -62,6 +62,7 @@ func mayEver(set *policy.Set, who identity.Principal, spec policy.ActionSpec, na
 	})
 }
 
+//suite:slow
 func TestEachRoleAgainstEveryAction(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -143,6 +144,7 @@ func TestATeamGetsItsNamespace(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestARoleForSecretsNeverCoversAKey(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

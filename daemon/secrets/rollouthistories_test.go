@@ -208,6 +208,7 @@ func (w *rolloutWorld) settle() {
 	w.change(func() { w.isForced = false })
 }
 
+//suite:slow
 func TestRolloutHistories(t *testing.T) {
 	for history := range seedtest.Size[uint64](1, 40) {
 		testnode.Subtest(t, fmt.Sprint(history), func(t *testing.T) {

@@ -199,6 +199,7 @@ func newNotifiedFixture(t *testing.T) testnode.NotifiedFixture {
 
 const waitLong = "rotation wait shop/app --timeout 3m"
 
+//suite:slow
 func TestBadValueReachesOnlyOneReplica(t *testing.T) {
 	for name, c := range map[string]struct{ command, bad string }{
 		"exit":         {underExec, "crash"},
@@ -222,6 +223,7 @@ func TestBadValueReachesOnlyOneReplica(t *testing.T) {
 	}
 }
 
+//suite:slow
 func TestProofShiftsTheLaterTurns(t *testing.T) {
 	for spread, want := range map[string][]float64{
 		"1m": {0, 12, 24, 36, 106}, "20s": {0, 10, 14, 18, 89}, "5s": {0, 10, 11, 12, 83}, "0s": {0, 0, 0, 0, 70},
@@ -244,6 +246,7 @@ func TestProofShiftsTheLaterTurns(t *testing.T) {
 	}
 }
 
+//suite:slow
 func TestLostFirstReplicaDelaysTheOthersOnlyForAWhile(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newRolloutFixture(testnode.NewOperatorFixture(t))
@@ -258,6 +261,7 @@ func TestLostFirstReplicaDelaysTheOthersOnlyForAWhile(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestDestroyedValueNeverComesBack(t *testing.T) {
 	for _, grace := range []string{"0s", "1s", "1h"} {
 		testnode.Subtest(t, grace, func(t *testing.T) {
@@ -278,6 +282,7 @@ func TestDestroyedValueNeverComesBack(t *testing.T) {
 	}
 }
 
+//suite:slow
 func TestOnlyTheSameProgramClearsAFailure(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newRolloutFixture(testnode.NewOperatorFixture(t))
@@ -345,6 +350,7 @@ func TestFailureRevokesNothingAndKeepsTheDeadline(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestWaitCountsAFieldWithTheOldPassword(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t)).serve()
@@ -359,6 +365,7 @@ func TestWaitCountsAFieldWithTheOldPassword(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestRemovedFieldDoesNotKeepADestroyedPassword(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newRolloutFixture(testnode.NewOperatorFixture(t))
@@ -373,6 +380,7 @@ func TestRemovedFieldDoesNotKeepADestroyedPassword(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestRestoreMovesNoProgramBack(t *testing.T) {
 	for name, accept := range map[string]string{
 		"no source": "credential update shop/app --field note=env:KEY", "source": "rotation confirm shop/app --no-wait",
@@ -398,6 +406,8 @@ func TestRestoreMovesNoProgramBack(t *testing.T) {
 }
 
 // To the cluster, a cut link looks like a command that has got SIGSTOP.
+//
+//suite:slow
 func TestExpiryIsAnnouncedUnlessThereIsNone(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		notified := newNotifiedFixture(t)
@@ -421,6 +431,7 @@ func TestExpiryIsAnnouncedUnlessThereIsNone(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestKilledAgentsReplacementTakesOver(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newRolloutFixture(testnode.NewOperatorFixture(t))
@@ -454,6 +465,7 @@ func TestFullHistoryIsNamedAtOnce(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestExposureLastsWhileProgramsNeedTheValue(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newRolloutFixture(testnode.NewOperatorFixture(t))
@@ -468,6 +480,7 @@ func TestExposureLastsWhileProgramsNeedTheValue(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestFlagsOfProofsAreChecked(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newRolloutFixture(testnode.NewOperatorFixture(t))

@@ -81,6 +81,7 @@ func TestSourceThatWouldBreakOrMissALoginIsRefused(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestFieldsThatClearlyHaveTheLoginRotate(t *testing.T) {
 	withLegacyLogin(t, func(f legacyFixture) {
 		f.put("DATABASE_URL", f.url, "DB_USER", "legacy", "DB_PASSWORD", "old-password", "SMTP_USER", "mailer", "SMTP_PASSWORD", "of-mail")
@@ -108,6 +109,7 @@ func (f lockFixture) openAs(user, password string) programs.Session {
 	return session
 }
 
+//suite:slow
 func TestStoredSourceThatCannotRotateShowsAsFailed(t *testing.T) {
 	withLegacyLogin(t, func(f legacyFixture) {
 		f.put("password", rotation.NewPlaceholder())
@@ -135,6 +137,7 @@ func (f legacyFixture) grantOnlyToLegacy() {
 	f.server.SQL(f.T, "postgres", "CREATE TABLE extra (id int)", "GRANT SELECT ON extra TO legacy")
 }
 
+//suite:slow
 func TestNoRoutineRotationLosesARight(t *testing.T) {
 	withLegacyLogin(t, func(f legacyFixture) {
 		const loss = "SELECT on public.extra.*--accept-losses"
@@ -183,6 +186,7 @@ func TestAcceptedOrUrgentRotationNamesItsLosses(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestRotationIsUnfinishedWhileTheOriginalLoginWorks(t *testing.T) {
 	withLegacyLogin(t, func(f legacyFixture) {
 		const statement = `ALTER ROLE "legacy" NOLOGIN`
@@ -227,6 +231,7 @@ func TestGapBetweenSessionsRevokesNothing(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestLoginsOfADeletedSecretAreRevoked(t *testing.T) {
 	withLegacyLogin(t, func(f legacyFixture) {
 		rotate := func() (user string) {
@@ -266,6 +271,7 @@ func TestLoginsOfADeletedSecretAreRevoked(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestNewURLGetsTheTLSModeOfItsRole(t *testing.T) {
 	withLegacyLogin(t, func(f legacyFixture) {
 		f.writeSource("{database_role: app, fields: [DATABASE_URL], url_parameters: application_name=web}")

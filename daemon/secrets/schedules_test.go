@@ -45,6 +45,8 @@ func (f programFixture) setWindow(every, window string, wantCode int, patterns .
 }
 
 // Berlin's summer time ends on Sunday, 25 October 2026.
+//
+//suite:slow
 func TestWindowHoldsAcrossSummerTime(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(utc("2026-10-21 18:00:00")))
@@ -145,6 +147,7 @@ func TestWindowsInCommandsAndFiles(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestRotationsOfANamespaceStartAMinuteApart(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := programFixture{testnode.NewOperatorFixture(t)}
@@ -180,6 +183,7 @@ func (f programFixture) passTime(d time.Duration) {
 	time.Sleep(40 * time.Second)
 }
 
+//suite:slow
 func TestScheduleGoesOnPastSilentConsumers(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		notified := newNotifiedFixture(t)
@@ -241,6 +245,7 @@ func TestWaitThatOutlastsItsRemedyIsAnnouncedAgain(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestWaitIsAnnouncedAgainWhenItNeedsAnotherStep(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		notified := newNotifiedFixture(t)
@@ -259,6 +264,7 @@ func TestWaitIsAnnouncedAgainWhenItNeedsAnotherStep(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestDeadlineForSilenceOverridesNothingElse(t *testing.T) {
 	leaveFiles := func(f *sourceFixture) {
 		f.start("agent secrets --once --reload true --file $DIR/password=app:password").expectEnd(0, "")
@@ -301,6 +307,7 @@ func TestDeadlineForSilenceOverridesNothingElse(t *testing.T) {
 	}
 }
 
+//suite:slow
 func TestSilenceCountsFromItsStart(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t)).serve()
@@ -318,6 +325,7 @@ func TestSilenceCountsFromItsStart(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAJumpOfTheClockEndsNoWaitForASilentConsumer(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t)).serve()

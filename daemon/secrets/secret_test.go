@@ -90,6 +90,7 @@ func TestRestoreASecret(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestOnlyFinalChangesCountAsDestruction(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -117,6 +118,7 @@ func TestOnlyFinalChangesCountAsDestruction(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestOneOfTwentyConditionalWritersSucceeds(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewClusterFixture(t, 3, func([]*testnode.Node) {})
@@ -230,6 +232,7 @@ func TestExemptionIsAddedToAStoredProtection(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestEndingALeakedValueWhenNoMoreAreKept(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

@@ -24,6 +24,7 @@ func (f legacyFixture) copyOwnLogin() (user, password string) {
 	return f.get("username"), f.get("password")
 }
 
+//suite:slow
 func TestRoutineRotationRevokesNoLoginOfAnotherSecret(t *testing.T) {
 	withLegacyLogin(t, func(f legacyFixture) {
 		user, password := f.copyOwnLogin()
@@ -61,6 +62,7 @@ func TestCopyDuringARotationKeepsItsLogin(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestUrgentRotationNamesTheCopyThatItBreaks(t *testing.T) {
 	withLegacyLogin(t, func(f legacyFixture) {
 		f.copyOwnLogin()
@@ -78,6 +80,7 @@ func TestUrgentRotationNamesTheCopyThatItBreaks(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestOriginalLoginEndsOnlyAfterItsLastHolder(t *testing.T) {
 	withLegacyLogin(t, func(f legacyFixture) {
 		f.put("username", "legacy", "password", "old-password", "DIRECT_URL", "postgres://legacy@direct/postgres", "note", "a legacy app")
@@ -102,6 +105,7 @@ func TestOriginalLoginEndsOnlyAfterItsLastHolder(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestSourceDoesNotGuessWhichFieldsProgramsRead(t *testing.T) {
 	withLegacyLogin(t, func(f legacyFixture) {
 		for _, c := range []struct {
@@ -125,6 +129,7 @@ func TestSourceDoesNotGuessWhichFieldsProgramsRead(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestMissingRightIsNamedBeforeTheScheduleIsDue(t *testing.T) {
 	withLegacyLogin(t, func(f legacyFixture) {
 		const loss = "SELECT on public.extra"

@@ -12,6 +12,7 @@ import (
 	"warder/internal/testkit/testnode"
 )
 
+//suite:slow
 func TestAllowAndDisallow(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -58,6 +59,7 @@ func TestAllowAndDisallow(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAProgramFollowsASharedSecret(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)
@@ -74,6 +76,7 @@ func TestAProgramFollowsASharedSecret(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestTheOwnersOfASharedSecretApproveItsReads(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -109,6 +112,8 @@ func TestOnlyANarrowPermitOfSystemCanShare(t *testing.T) {
 }
 
 // TestOnlySharingJoinsNamespaces draws policies that release 0.5.0 can store, and adds a share to half of the sets.
+//
+//suite:slow
 func TestOnlySharingJoinsNamespaces(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n, random := testnode.Start(t), seedtest.Rand(t)
@@ -207,6 +212,7 @@ func TestListsShowWhatAPersonMayUse(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestPagesOfSecretsAndOwnActions(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.Start(t)
@@ -232,6 +238,7 @@ func TestPagesOfSecretsAndOwnActions(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAForbidNamesTheOtherSideOfASharedSecret(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -255,6 +262,7 @@ func TestAForbidNamesTheOtherSideOfASharedSecret(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestListsHideTheMetadataOfAForbiddenSecret(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

@@ -12,6 +12,7 @@ import (
 	"warder/keystore/kvjson"
 )
 
+//suite:slow
 func TestARestoreKeepsSignerKeysDropped(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)

@@ -7,6 +7,7 @@ import (
 	"warder/internal/testkit/testnode"
 )
 
+//suite:slow
 func TestOnlyExportMissesTheRightToReadSources(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -20,6 +21,8 @@ func TestOnlyExportMissesTheRightToReadSources(t *testing.T) {
 }
 
 // A script revokes the earlier login when "rotation wait" succeeds.
+//
+//suite:slow
 func TestWaitNeedsTheNewValueOfARotation(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t))
@@ -38,6 +41,7 @@ func TestWaitNeedsTheNewValueOfARotation(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestWaitFailsAfterAnAbandonedRotation(t *testing.T) {
 	for name, abandon := range map[string]func(*sourceFixture){
 		"failed": func(f *sourceFixture) {
@@ -71,6 +75,7 @@ func TestWaitFailsAfterAnAbandonedRotation(t *testing.T) {
 	}
 }
 
+//suite:slow
 func TestFinishedCancellationWaitsForNothing(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t)).serve()

@@ -16,6 +16,7 @@ func (f *sourceFixture) expectGauges(waiting, failing int) {
 	}
 }
 
+//suite:slow
 func TestMetricsCountWaitingAndFailingRotations(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t)).serve()
@@ -33,6 +34,7 @@ func TestMetricsCountWaitingAndFailingRotations(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestUnusedValueWorksUntilTheOverlapEnds(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t)).serve()
@@ -51,6 +53,7 @@ func TestUnusedValueWorksUntilTheOverlapEnds(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestSourceKeepsTheSettingsThatAreLeftOut(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t))
@@ -62,6 +65,7 @@ func TestSourceKeepsTheSettingsThatAreLeftOut(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestWriterCannotTestGuessesOfASourcesField(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t))
@@ -74,6 +78,7 @@ func TestWriterCannotTestGuessesOfASourcesField(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestSourcesAreShownOnlyWithTheirSecrets(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t))
@@ -95,6 +100,7 @@ func TestSourcesAreShownOnlyWithTheirSecrets(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestDatabaseSourceNeedsTheRightToItsRole(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) {
 		f, _, _ := newDatabaseFixture(t)
@@ -127,6 +133,7 @@ func TestOperatorConfirmsARestoredValue(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestRestoreListsChangedSources(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)
@@ -147,6 +154,7 @@ func TestRestoreListsChangedSources(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestFailedRotationOfAnAdministratorIsReportedAndRepeated(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) {
 		const failure = "administrator of database shop/main has failed"
@@ -186,6 +194,7 @@ func TestStaticCredentialsFollowARotation(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestExposureOfAnAgentIncludesTheValueThatItWasToCreate(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t))

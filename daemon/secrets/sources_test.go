@@ -119,6 +119,7 @@ func (f programFixture) startStuck() *goProgram {
 	return f.startGo("web", config)
 }
 
+//suite:slow
 func TestOldValueIsRevokedAfterItsLastConsumer(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t)).serve()
@@ -150,6 +151,7 @@ func TestOldValueIsRevokedAfterItsLastConsumer(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestCancelledRotationWaitsForTheWayBack(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t))
@@ -178,6 +180,7 @@ func TestCancelledRotationWaitsForTheWayBack(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestDeadValuesHaveAWayOut(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t)).serve()
@@ -195,6 +198,7 @@ func TestDeadValuesHaveAWayOut(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestValueFromBeforeTheSourceIsNoOrphanWhileItIsUsed(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t)).serve()
@@ -209,6 +213,7 @@ func TestValueFromBeforeTheSourceIsNoOrphanWhileItIsUsed(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestFailedAndWaitingRotationsAreReported(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		notified := newNotifiedFixture(t)
@@ -237,6 +242,7 @@ func TestFailedAndWaitingRotationsAreReported(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestOnlyRotationsChangeTheSourcesFields(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t)).serve()
@@ -267,6 +273,7 @@ func TestOnlyRotationsChangeTheSourcesFields(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestStepsNeedBothActionsAndHaveOneOwner(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t))
@@ -301,6 +308,7 @@ func TestStepsNeedBothActionsAndHaveOneOwner(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestRestoredValueIsNotServedUntilItWorks(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewBackupFixture(t)).serve()
@@ -353,6 +361,7 @@ func TestFaultyProgramLeavesTheOldValue(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestTwoLoginsTakeTurns(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) {
 		f, _, server := newDatabaseFixture(t)

@@ -159,6 +159,7 @@ func TestSignersRotateInTwoStepsAndWaitAfterARestore(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestEachRestoreNeedsAConfirmationOfEachSigner(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)
@@ -174,6 +175,7 @@ func TestEachRestoreNeedsAConfirmationOfEachSigner(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestPublicSSHKeysInOtherFormats(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -229,6 +231,7 @@ func TestApplyStoresSignersAndNeverDeletesThem(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestTheHolderOfAnSSHCertificateIsInUseUntilItExpires(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

@@ -36,6 +36,7 @@ func TestAColleagueReadsASecretForTwoHours(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestARestoreBringsNoEndedGrantBack(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)
@@ -52,6 +53,7 @@ func TestARestoreBringsNoEndedGrantBack(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestEachNodeEndsAGrant(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		backups := t.TempDir()
@@ -105,6 +107,7 @@ func TestEachNodeEndsAGrant(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAPermitThatEndsIsNoAdministratorsRight(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -124,6 +127,7 @@ func TestAPermitThatEndsIsNoAdministratorsRight(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAnApprovalCoversOneEnd(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

@@ -8,6 +8,7 @@ import (
 	"warder/internal/testkit/testnode"
 )
 
+//suite:slow
 func TestAnswersAboutAccessIncludeTheRightToAToken(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -47,6 +48,7 @@ func TestAnswersAboutAccessIncludeTheRightToAToken(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestUpdateThatDelaysTheExpiryOfAKeptValueLoosens(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

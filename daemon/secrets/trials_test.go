@@ -31,6 +31,7 @@ func (f programFixture) tryHost(servers []*server, host string) *server {
 	return servers[slices.IndexFunc(servers, func(s *server) bool { return s.last().host == host })]
 }
 
+//suite:slow
 func TestGroupStopsAfterTwoQuietExits(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		servers := f.startServers(3, underExec)
@@ -44,6 +45,7 @@ func TestGroupStopsAfterTwoQuietExits(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestSecondQuietExitIsAFailure(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		servers := f.startServers(3, underExec+withReady)
@@ -66,6 +68,7 @@ func TestTrialFailsWithAFreshStart(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestTrialIgnoresUnusedFields(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		f.set("update shop/app", "note", "a")
@@ -80,6 +83,7 @@ func TestTrialIgnoresUnusedFields(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestTrialOutlastsTheDestructionOfAnotherSecret(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		f.set("put shop/other --profile static", "password", "a")
@@ -105,6 +109,7 @@ func TestTrialReturnsAfterALostReport(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestTrialIsAwaitedDuringAnOutage(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		servers := f.startServers(2, underExec+"--spread 5s")
@@ -117,6 +122,7 @@ func TestTrialIsAwaitedDuringAnOutage(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestTrialNeedsTheFieldsOfAllFiles(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		servers := f.startServers(1, underAgent)
@@ -126,6 +132,7 @@ func TestTrialNeedsTheFieldsOfAllFiles(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestTrialNeedsOnlyTheFirstVariables(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		servers := f.startServers(1, underExec)
@@ -137,6 +144,7 @@ func TestTrialNeedsOnlyTheFirstVariables(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestTrialOfASecondTypoWaits(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		servers := f.startServers(3, underExec+withReady+"--spread 20s")
@@ -177,6 +185,7 @@ func TestTrialOutlastsAnAgent(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestTrialOfACorrectionKeepsTheTurns(t *testing.T) {
 	for _, c := range []struct{ flags, typo string }{{"--spread 1m", "sick"}, {"--spread 20s", "sick"}, {"--spread 10s", "crash"}} {
 		testnode.Subtest(t, c.flags, func(t *testing.T) {
@@ -208,6 +217,7 @@ func TestTrialPassesWithAShortJob(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestStartDuringATrialHasAWayBack(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		first := f.startServers(1, underExec+withReady)
@@ -218,6 +228,7 @@ func TestStartDuringATrialHasAWayBack(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestTrialKeepsOnlyProvenFiles(t *testing.T) {
 	for event, want := range map[string]string{"failure": "one", "once": "one", "proof": "one", "empty": "sick", "destroyed": "sick"} {
 		testnode.Subtest(t, event, func(t *testing.T) {
@@ -247,6 +258,7 @@ func TestTrialKeepsOnlyProvenFiles(t *testing.T) {
 	}
 }
 
+//suite:slow
 func TestTrialTakesNoRestartedServerForAJob(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		f.startServers(1, underExec)
@@ -259,6 +271,8 @@ func TestTrialTakesNoRestartedServerForAJob(t *testing.T) {
 }
 
 // A program that is no member takes a turn, but tests nothing for the group.
+//
+//suite:slow
 func TestTrialInALaterTurnDelaysNobody(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newRolloutFixture(testnode.NewOperatorFixture(t))

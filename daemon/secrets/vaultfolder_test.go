@@ -97,6 +97,7 @@ func TestAnImportKeepsTheDemandForCheckAndSet(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAnImportRaisesNoAlertAgainstItself(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, secrets := newProgramFixture(t), map[string]string{}

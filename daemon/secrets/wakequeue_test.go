@@ -40,6 +40,7 @@ func (f programFixture) startFrozenPrograms(count int) *atomic.Int64 {
 	return &woken
 }
 
+//suite:slow
 func TestFrozenProgramsDelayARotationBrieflyAndNoRevocation(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)
@@ -64,6 +65,7 @@ func TestFrozenProgramsDelayARotationBrieflyAndNoRevocation(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestCrowdGetsAChangeFirstAndReportsItAfterwards(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)
@@ -91,6 +93,7 @@ func TestCrowdGetsAChangeFirstAndReportsItAfterwards(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestRevokedProgramIsRefusedOnceForAllItsSecrets(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)

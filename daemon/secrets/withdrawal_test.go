@@ -16,6 +16,7 @@ func (f programFixture) hasFile(name string) bool {
 	return err == nil
 }
 
+//suite:slow
 func TestTokenFileOfARefusedIdentityGoesBeforeItExpires(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFederationFixture(t)
@@ -39,6 +40,7 @@ func TestTokenFileOfARefusedIdentityGoesBeforeItExpires(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestRefusedFilesGoWhileAnotherWaitsForItsTurn(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)

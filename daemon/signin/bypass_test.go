@@ -10,6 +10,7 @@ import (
 	"warder/internal/testkit/testnode"
 )
 
+//suite:slow
 func TestWorkloadDoesNotAvoidTheRequirementsOfOperators(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewApprovalFixture(t, "key.destroy")
@@ -42,6 +43,7 @@ func TestWorkloadDoesNotAvoidTheRequirementsOfOperators(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestStolenCertificateGetsNoSecondFactorFromAnIssuer(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, _, flags := testnode.NewIssuerCommands(t)
@@ -80,6 +82,7 @@ func TestRemovedFactorNoLongerCountsAsRecent(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestPolicyPutWarnsOfAvoidableRequirements(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewApprovalFixture(t, "key.destroy")

@@ -73,6 +73,8 @@ func permitByName(principal string) string {
 
 // TestProviderThatClaimsEverythingGainsNoReservedRight calls every RPC as an invented person under policies that permit everything,
 // and as a linked operator whose mapped groups they permit everything. The audit log shows which actions were granted.
+//
+//suite:slow
 func TestProviderThatClaimsEverythingGainsNoReservedRight(t *testing.T) {
 	for _, c := range []struct{ name, permitted, namespace string }{
 		{"invented", "principal", "shop"},
@@ -123,6 +125,7 @@ func auditRecordsOf(f *testnode.Fixture, person testnode.Person) (records []audi
 	return records
 }
 
+//suite:slow
 func TestProviderMakesNoApproverAndLiftsNoForbid(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, stub, add := newTeams(t)
@@ -175,6 +178,7 @@ func issuesSomething(t *testing.T, procedure string) bool {
 	return slices.ContainsFunc(signs, func(name protoreflect.Name) bool { return fields.ByName(name) != nil })
 }
 
+//suite:slow
 func TestWhatASessionGetsExpiresWithIt(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) {
 		f, stub, add := testnode.NewProviderFixture(t, func(n *testnode.Node) { n.Config.Databases.PrivateNetworks = []string{"127.0.0.1/32"} })

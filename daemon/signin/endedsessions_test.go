@@ -41,6 +41,8 @@ func (f *workloadFixture) startAgent(command string) *testnode.LockedBuffer {
 }
 
 // TestAgentsOutlastChangesOfTheirIssuer has an agent that signs in itself, and one that uses a sidecar's context.
+//
+//suite:slow
 func TestAgentsOutlastChangesOfTheirIssuer(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newWorkloadFixture(t, testnode.Start(t))
@@ -94,6 +96,7 @@ func TestAgentsOutlastChangesOfTheirIssuer(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAgentsKeepTheirFilesWhileAnIssuerIsDown(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.New(t, "one")
@@ -179,6 +182,7 @@ func TestAgentsOfBotsSignInAgain(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestProductOffAdmitsNoDevice(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newWorkloadFixture(t, testnode.Start(t))
@@ -194,6 +198,7 @@ func TestProductOffAdmitsNoDevice(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestApplyFinishesAnInterruptedChange(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		var db *kv.DB

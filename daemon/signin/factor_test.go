@@ -17,6 +17,7 @@ import (
 	"warder/internal/testkit/testnode"
 )
 
+//suite:slow
 func TestFactorWorksOnceInTheCluster(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		one, two, _ := testnode.StartTwo(t)
@@ -62,6 +63,8 @@ func TestFactorWorksOnceInTheCluster(t *testing.T) {
 }
 
 // Each wrong password must get the same error, and must cause neither a change nor an audit record, which would take longer.
+//
+//suite:slow
 func TestSignInRevealsNoOperator(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.New(t, "one")

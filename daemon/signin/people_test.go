@@ -36,6 +36,7 @@ func wantRefusal(t *testing.T, got testnode.Person, cause string) {
 	}
 }
 
+//suite:slow
 func TestMappedGroupsBelongToTheSession(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, stub, add := newTeams(t)
@@ -66,6 +67,7 @@ func TestMappedGroupsBelongToTheSession(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestLinkedOperatorHasMappedGroupsOnlyFromTheProvider(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, stub, add := newTeams(t)
@@ -79,6 +81,7 @@ func TestLinkedOperatorHasMappedGroupsOnlyFromTheProvider(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestClaimsGiveNoStaleGroup(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, stub, add := newTeams(t)
@@ -127,6 +130,7 @@ func TestClaimsGiveNoStaleGroup(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestCreatedPersonIsTiedToTheSubject(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, stub, add := newTeams(t)
@@ -243,6 +247,7 @@ func TestReviewsUseTheGroupsThatWereLastSeen(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestApplyLeavesCreatedPeopleAlone(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, stub, _ := newTeams(t)
@@ -262,6 +267,7 @@ func TestApplyLeavesCreatedPeopleAlone(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestThousandsOfPeopleSignIn(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, stub, _ := newTeams(t)
@@ -283,6 +289,7 @@ func TestThousandsOfPeopleSignIn(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestDisabledOperatorReturnsAsNoCreatedPerson(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, stub, add := newTeams(t)
@@ -317,6 +324,7 @@ func TestDisabledOperatorReturnsAsNoCreatedPerson(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestForbidsOfTheOwnNamespaceFollowAPersonIntoTeams(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, stub, _ := newTeams(t)
@@ -337,6 +345,7 @@ func TestForbidsOfTheOwnNamespaceFollowAPersonIntoTeams(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestNameFromAProviderEqualsNoOtherName(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, stub, _ := newTeams(t)

@@ -13,6 +13,7 @@ func planRestore(id string) string {
 	return "backup restore " + id + " --socket $SOCKET --from $DIR/backups --yes"
 }
 
+//suite:slow
 func TestRestoreKeepsPeopleAndWorkloadsOut(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)
@@ -49,6 +50,7 @@ func TestRestoreKeepsPeopleAndWorkloadsOut(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestRestoreReadmitsOnlyWhomItIsToldTo(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)
@@ -78,6 +80,7 @@ func TestRestoreReadmitsOnlyWhomItIsToldTo(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestRestoreKeepsFactorsAndSessionsEnded(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, _, _ := testnode.NewProviderFixture(t)
@@ -134,6 +137,7 @@ func TestRestoreKeepsLaterPeopleOut(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestRestoreNamesWhoLosesAccess(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)

@@ -50,6 +50,7 @@ func removeFile(f *testnode.Fixture, name string) (restore func()) {
 	return func() { f.WriteFile(name, []byte(text)) }
 }
 
+//suite:slow
 func TestCheckSeesADeletedFile(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, _ := newShop(t)
@@ -63,6 +64,7 @@ func TestCheckSeesADeletedFile(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestUncheckedDryRunFails(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, _ := newShop(t)
@@ -77,6 +79,7 @@ func TestUncheckedDryRunFails(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestPolicyThatMissesItsIdentityIsRefused(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, _, add := newTeams(t)
@@ -103,6 +106,7 @@ func TestPolicyThatMissesItsIdentityIsRefused(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestApplyDoesNotUndoDisallow(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, _ := newShop(t)
@@ -128,6 +132,7 @@ func TestApplyDoesNotUndoDisallow(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestStoppingARunningProgramMustBeAccepted(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, web := newShop(t)
@@ -156,6 +161,7 @@ func TestStoppingARunningProgramMustBeAccepted(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestOnlyALostPermitIsASideEffect(t *testing.T) {
 	const stops, lockOut = "takes shop/db from shop/web", `forbid (principal == Workload::"shop/web", action, resource);`
 	const readsByGroup = `permit (principal in Group::"shop/backend"` + readsDB
@@ -217,6 +223,7 @@ func TestOnlyALostPermitIsASideEffect(t *testing.T) {
 	}
 }
 
+//suite:slow
 func TestStoredMistakeHoldsBackNoNewForbid(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, _, _ := newTeams(t)
@@ -245,6 +252,7 @@ func TestRefusedMappingNamesAPolicyOnlyToItsReaders(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestLostFileStopsNoProgramAndCanBeReverted(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, web := newShop(t)
@@ -298,6 +306,7 @@ func TestExposureCountsAKeyThatWasMadeForAnother(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestReadOfADecoyWithoutATokenRaisesTheAlert(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, web := newShop(t)
@@ -310,6 +319,7 @@ func TestReadOfADecoyWithoutATokenRaisesTheAlert(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestSingleNodeIsNoWarning(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -329,6 +339,7 @@ func TestRevertBringsBackAWorkloadsLink(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestPolicyOfTheGuideForManyServicesHidesExchangeKeys(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

@@ -42,6 +42,7 @@ func (f sharedFixture) pod(name string) string {
 
 func contextOf(name string) string { return " --context $DIR/" + name + "/context.yaml" }
 
+//suite:slow
 func TestChangeOfASharedIssuerEndsOnlyExcludedSessions(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSharedFixture(testnode.NewBackupFixture(t))
@@ -64,6 +65,7 @@ func TestChangeOfASharedIssuerEndsOnlyExcludedSessions(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestRightsAndMistakesAtASharedIssuer(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSharedFixture(testnode.NewOperatorFixture(t))
@@ -109,6 +111,7 @@ func TestIssuerChangesBetweenOneIdentityAndLinksOnlyByRemoval(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestRestoreListsALinkThatWasRemovedAndAddedAgain(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSharedFixture(testnode.NewBackupFixture(t))
@@ -182,6 +185,7 @@ func TestRecordsOfAJobNameItsRun(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestIssuerForPeopleIsShownByItsShortName(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, _, _ := testnode.NewIssuerCommands(t)
@@ -192,6 +196,7 @@ func TestIssuerForPeopleIsShownByItsShortName(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestCommandsPrintHowTheyWidenAccess(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSharedFixture(testnode.NewOperatorFixture(t))

@@ -184,6 +184,8 @@ func TestJobGetsAPasswordWithOneCommand(t *testing.T) {
 }
 
 // TestSessionCannotBeProlonged signs in like an init container, and uses the context on another node.
+//
+//suite:slow
 func TestSessionCannotBeProlonged(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		one, two, _ := testnode.StartTwo(t)
@@ -218,6 +220,7 @@ func TestSessionCannotBeProlonged(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestSidecarSignsInAgainWithTheCurrentToken(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.New(t, "one")
@@ -267,6 +270,7 @@ func TestSidecarSignsInAgainWithTheCurrentToken(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestPolicyIsCheckedAgainstTheSignInOfARunningProgram(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newWorkloadFixture(t, testnode.Start(t))
@@ -300,6 +304,8 @@ func TestPolicyIsCheckedAgainstTheSignInOfARunningProgram(t *testing.T) {
 }
 
 // TestPolicyOfTheGuideForBranches signs in with both forms of GitHub's subjects, and from a branch whose name is not ASCII.
+//
+//suite:slow
 func TestPolicyOfTheGuideForBranches(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newWorkloadFixture(t, testnode.Start(t))

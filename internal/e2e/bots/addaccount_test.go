@@ -23,6 +23,7 @@ func (u *user) addCommand(name, exchange, flags string) string {
 	return command
 }
 
+//suite:slow
 func TestBotAddRefusesWhatCannotTrade(t *testing.T) {
 	withNode(t, func(t *testing.T, f *fixture) {
 		const spot, futures, krakenRights = "--symbols BTC/USDT", "--symbols BTC/USDT:USDT", "query-funds query-open-trades modify-trades close-trades"
@@ -54,6 +55,7 @@ func TestBotAddRefusesWhatCannotTrade(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestBotAddLooksAtTheAccount(t *testing.T) {
 	withNode(t, func(t *testing.T, f *fixture) {
 		stub := f.stubs["binance"]

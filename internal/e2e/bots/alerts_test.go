@@ -150,6 +150,7 @@ func TestResponsesToAlertsLeaveExitsAndAdministrators(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestIndirectUseOfADecoyRaisesAnAlert(t *testing.T) {
 	withNode(t, func(t *testing.T, f *fixture) {
 		u := f.newUserAt(t, "binance")
@@ -166,6 +167,7 @@ func TestIndirectUseOfADecoyRaisesAnAlert(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAReceiverNeedsTheRightToRevealItsCredential(t *testing.T) {
 	withNode(t, func(t *testing.T, f *fixture) {
 		u := f.newUserAt(t, "binance")

@@ -43,6 +43,8 @@ var noRoundTrips = []noRoundTrip{{
 }}
 
 // At each exchange, a bot buys for most of its budget. Then a halt stops its entries, and it sells what it has bought.
+//
+//suite:slow
 func TestDefaultBotCanSellWhatItHasBought(t *testing.T) {
 	t.Parallel()
 	profiles, err := catalog.Builtin()

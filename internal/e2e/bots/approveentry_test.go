@@ -128,6 +128,7 @@ func (b *modelBot) restFor(duration time.Duration) {
 	b.node.start()
 }
 
+//suite:slow
 func TestAnApprovalAdmitsOneEntry(t *testing.T) {
 	withModelBot(t, "binance-spot", nil, func(b *modelBot) {
 		b.addReceiver()
@@ -166,6 +167,7 @@ func TestAnApprovalAdmitsOneEntry(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestSmallEntriesCountTogetherForAnHour(t *testing.T) {
 	withModelBot(t, "binance-spot", nil, func(b *modelBot) {
 		end := b.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Orders, Failure: stubexchange.RateLimited})
@@ -181,6 +183,7 @@ func TestSmallEntriesCountTogetherForAnHour(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestOtherBoundsApplyToAnApprovedEntry(t *testing.T) {
 	withModelBot(t, "binance-spot", nil, func(b *modelBot) {
 		b.approve(b.isRefused(600))
@@ -190,6 +193,7 @@ func TestOtherBoundsApplyToAnApprovedEntry(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestRequestsForEntriesEndAndThenStayQuiet(t *testing.T) {
 	withModelBot(t, "binance-spot", nil, func(b *modelBot) {
 		b.addReceiver()
@@ -226,6 +230,7 @@ func TestRequestsForEntriesEndAndThenStayQuiet(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestOnlyAnOperatorWithLimitWriteApprovesAnEntry(t *testing.T) {
 	withModelBot(t, "binance-spot", nil, func(b *modelBot) {
 		ctx, hash := b.t.Context(), b.isRefused(200)
@@ -273,6 +278,7 @@ func (b *modelBot) addProvider(home string) func(name string) *client.Client {
 	}
 }
 
+//suite:slow
 func TestAPersonFromAProviderApprovesNoEntry(t *testing.T) {
 	withModelBot(t, "binance-spot", nil, func(b *modelBot) {
 		ctx, hash, signIn := b.t.Context(), b.isRefused(200), b.addProvider(namespace)
@@ -299,6 +305,7 @@ func TestAPersonFromAProviderApprovesNoEntry(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestApprovingAnEntryLoosens(t *testing.T) {
 	withModelBot(t, "binance-spot", func(l *warderv1.TradingLimit) { l.NoRepeats = true }, func(b *modelBot) {
 		ctx, hash := b.t.Context(), b.isRefused(200)
@@ -359,6 +366,7 @@ func TestFuturesExitsAskForNoApproval(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAnObservingLimitAsksNobody(t *testing.T) {
 	withModelBot(t, "binance-spot", func(l *warderv1.TradingLimit) { l.Observe, l.NoRepeats = true, true }, func(b *modelBot) {
 		for _, value := range []float64{200, 20, 20} {
@@ -370,6 +378,7 @@ func TestAnObservingLimitAsksNobody(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestTheMessageAboutAnEntryHasNoWordsOfTheBot(t *testing.T) {
 	anyPair := func(l *warderv1.TradingLimit) {
 		l.Symbols, l.MaxPriceDeviation, l.MaxPosition, l.MaxDailyLoss = []string{"*/USDT"}, "", "", ""
@@ -411,6 +420,7 @@ func TestAnEntryCannotBeRepeatedWithinAMinute(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestARefusalSaysWhatTheBotMayDo(t *testing.T) {
 	withModelBot(t, "binance-spot", nil, func(b *modelBot) {
 		b.putPolicy(`forbid (principal is Workload, action == Action::"credential.use", resource)
@@ -423,6 +433,7 @@ func TestARefusalSaysWhatTheBotMayDo(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAModelIsToldNoCommand(t *testing.T) {
 	withModelBot(t, "binance-spot", nil, func(b *modelBot) {
 		forward := b.transport
@@ -475,6 +486,7 @@ func TestABotAsksWhatIsLeft(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestASlowAnswerTellsAnSDKNotToRepeatTheRequest(t *testing.T) {
 	withModelBot(t, "binance-spot", nil, func(b *modelBot) {
 		var header http.Header
@@ -491,6 +503,7 @@ func TestASlowAnswerTellsAnSDKNotToRepeatTheRequest(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAPersonFromAProviderIsHaltedInTheTeam(t *testing.T) {
 	withModelBot(t, "binance-spot", nil, func(b *modelBot) {
 		ctx := b.t.Context()

@@ -101,6 +101,7 @@ func TestRefusedExitIsReportedWithItsRemedy(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestCheckFailsWhileTheBotsExitsAreRefused(t *testing.T) {
 	withNode(t, func(t *testing.T, f *fixture) {
 		binance := f.exchanges[slices.IndexFunc(f.exchanges, func(e *exchange) bool { return e.name == "binance" })]
@@ -123,6 +124,7 @@ func TestCheckFailsWhileTheBotsExitsAreRefused(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAnUnfilledEntryLeavesNoPosition(t *testing.T) {
 	withNode(t, func(t *testing.T, f *fixture) {
 		s, u := f.addBotAt(t, "binance", "--markets futures")
@@ -139,6 +141,7 @@ func TestAnUnfilledEntryLeavesNoPosition(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestFillsThatAnAnswerRoundsDownCount(t *testing.T) {
 	withNode(t, func(t *testing.T, f *fixture) {
 		s, _ := f.addBotAt(t, "gate", "--markets futures --symbols ETH/USDT")

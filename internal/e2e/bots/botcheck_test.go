@@ -140,6 +140,7 @@ func TestSetUpThatCannotEnterIsNamed(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestCheckBesideARunningBot(t *testing.T) {
 	forClosingMarkets(t, hasTestOrder, func(t *testing.T, w *twin) {
 		w.emptyShareAccount()

@@ -62,6 +62,8 @@ func (b *ordinaryBot) stopEntry() *call {
 }
 
 // Only a reading shows that a stop has fired, and at a distance that takes longer than an exit may wait.
+//
+//suite:slow
 func TestStopEntriesStayWholeAfterOneHasFired(t *testing.T) {
 	for _, move := range []float64{0.995, 1.005} {
 		t.Run(fmt.Sprint(move), func(t *testing.T) {

@@ -57,6 +57,7 @@ func (w *twin) moveWhileReadsFail(place, cancel *call) bool {
 	return true
 }
 
+//suite:slow
 func TestEveryFormOfCancellationFreesItsSalesWhileReadsFail(t *testing.T) {
 	t.Parallel()
 	var forms map[string][]struct {
@@ -88,6 +89,8 @@ func TestEveryFormOfCancellationFreesItsSalesWhileReadsFail(t *testing.T) {
 }
 
 // Stops lock no coins at these exchanges, so open ones would take what the owner adds later.
+//
+//suite:slow
 func TestCancellationThatEndsNoStopFreesNothing(t *testing.T) {
 	t.Parallel()
 	answers := map[string]map[string]any{

@@ -5,6 +5,7 @@ import (
 	"time"
 )
 
+//suite:slow
 func TestBotTradesThroughANodeWhoseClockIsBehind(t *testing.T) {
 	forClosingMarkets(t, func(*twinMarket) bool { return true }, func(t *testing.T, w *twin) {
 		w.connectThrough(startVirtualNode(t, 1, w.stub), false)
@@ -22,6 +23,8 @@ func TestBotTradesThroughANodeWhoseClockIsBehind(t *testing.T) {
 }
 
 // The node has a quorum, but no two clocks agree.
+//
+//suite:slow
 func TestBotSellsAtANodeWithoutAConfirmedTime(t *testing.T) {
 	forClosingMarkets(t, titled("binance-spot"), func(t *testing.T, w *twin) {
 		c := enterWithStop(t, w, 3, false)

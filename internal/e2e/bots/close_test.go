@@ -85,6 +85,8 @@ type closingAccount struct {
 
 // TestCloseEveryMarket closes a long and a short position in each market with position limits, in each kind of account and in both modes.
 // With -short, it has two exchanges.
+//
+//suite:slow
 func TestCloseEveryMarket(t *testing.T) {
 	t.Parallel()
 	accounts := []closingAccount{
@@ -349,6 +351,7 @@ func (c closingTwin) checkStopIsOpen(step string) {
 	}
 }
 
+//suite:slow
 func TestCloseSpot(t *testing.T) {
 	forClosingMarkets(t, func(m *twinMarket) bool { return !m.isFutures() }, func(t *testing.T, w *twin) {
 		// The exchange refuses a sale in its own words if the coins are gone. Shares can be sold short.
@@ -398,6 +401,8 @@ func TestCloseSpot(t *testing.T) {
 }
 
 // A sale that has not arrived could still do so. Neither a repeat nor the stop may sell the same coins until that is ruled out.
+//
+//suite:slow
 func TestCloseWithASaleInDoubt(t *testing.T) {
 	forClosingMarkets(t, titled("binance-spot"), func(t *testing.T, w *twin) {
 		c := enterWithStop(t, w, 1, false)
@@ -412,6 +417,7 @@ func TestCloseWithASaleInDoubt(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestCloseKeepsTheStopIfNoSaleIsPossible(t *testing.T) {
 	forClosingMarkets(t, titled("binance-spot"), func(t *testing.T, w *twin) {
 		c := enterWithStop(t, w, 1, false)
@@ -426,6 +432,7 @@ func TestCloseKeepsTheStopIfNoSaleIsPossible(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestCloseADedicatedAccount(t *testing.T) {
 	forClosingMarkets(t, titled("bybit-spot", "kraken-spot", "okx-spot"), func(t *testing.T, w *twin) {
 		c := enterWithStop(t, w, 1, true)
@@ -441,6 +448,7 @@ func TestCloseADedicatedAccount(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestCloseFutures(t *testing.T) {
 	forClosingMarkets(t, (*twinMarket).isFutures, func(t *testing.T, w *twin) {
 		c := enterWithStop(t, w, 1, false)
@@ -476,6 +484,7 @@ func TestCloseFutures(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestCloseOnLoss(t *testing.T) {
 	forClosingMarkets(t, titled("binance-spot", "bybit-futures"), func(t *testing.T, w *twin) {
 		c, owners := enterWithStop(t, w, 1, false), map[bool]float64{false: ownersCoins}[w.isFutures()]
@@ -519,6 +528,7 @@ func TestRootClosesWithoutQuorum(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestOnlyOperatorsMayClose(t *testing.T) {
 	forClosingMarkets(t, titled("binance-futures"), func(t *testing.T, w *twin) {
 		c := enterWithStop(t, w, 1, false)

@@ -65,6 +65,7 @@ func forExitKinds(t *testing.T, selects func(m *twinMarket, kind string) bool, t
 	}
 }
 
+//suite:slow
 func TestClosePutsEachKindOfExitBack(t *testing.T) {
 	forExitKinds(t, anyKind, func(t *testing.T, w *twin, kind string) {
 		b := enterWithExits(t, w, false, kind)
@@ -135,6 +136,7 @@ func TestCloseLeavesTheExitsIfTheMarketTakesNoOrder(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestCloseLeavesTheExitsOfCoinsThatAreTooFewToSell(t *testing.T) {
 	forClosingMarkets(t, titled("binance-spot", "bybit-spot", "kraken-spot", "gate-spot", "bitget-spot", "kucoin-spot"), func(t *testing.T, w *twin) {
 		b := enterWithExits(t, w, false, "stop")
@@ -145,6 +147,8 @@ func TestCloseLeavesTheExitsOfCoinsThatAreTooFewToSell(t *testing.T) {
 }
 
 // Bybit does not list this status, so only the refusals show it.
+//
+//suite:slow
 func TestCloseUsesALimitOrderWhereOnlyThatWorks(t *testing.T) {
 	forClosingMarkets(t, titled("kraken-spot", "binance-spot", "bybit-spot"), func(t *testing.T, w *twin) {
 		b := enterWithExits(t, w, false, "stop")
@@ -171,6 +175,7 @@ func TestClosePutsTheStopBackAtOnceAfterEachClearRefusal(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestCloseSellsWhatIsNotInSavings(t *testing.T) {
 	forClosingMarkets(t, titled("binance-spot", "kraken-spot"), func(t *testing.T, w *twin) {
 		b := enterWithExits(t, w, true, "stop")
@@ -199,6 +204,7 @@ func TestCloseSellsWhatNoOtherOrderLocks(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestCloseSplitsALargePosition(t *testing.T) {
 	forClosingMarkets(t, anyMarket, func(t *testing.T, w *twin) {
 		b := enterWithExits(t, w, true, "stop")
@@ -238,6 +244,7 @@ func TestCloseReportsAMissingStopWhileTheExchangeIsSilent(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestCloseFindsASaleWhoseClientIDHasGotHyphens(t *testing.T) {
 	forClosingMarkets(t, titled("kraken-spot"), func(t *testing.T, w *twin) {
 		b := enterWithExits(t, w, false, "stop")
@@ -274,6 +281,8 @@ func TestCloseNamesTheMarginModeOfASplitPositionAtGate(t *testing.T) {
 }
 
 // A stop that has had to wait comes back only while the halt of its closing lasts. Afterwards the bot may have new coins, and other plans.
+//
+//suite:slow
 func TestAStopThatWasHeldBackReturnsOnlyDuringItsHalt(t *testing.T) {
 	t.Parallel()
 	ofBot := scopeOfBot()
@@ -329,6 +338,8 @@ func (v *virtualNode) removeWhileStopped() {
 }
 
 // A removed node may lack sales that the cluster has made since, so its sale could take the owner's coins.
+//
+//suite:slow
 func TestRootClosesNothingOnARemovedNode(t *testing.T) {
 	forClosingMarkets(t, titled("binance-futures"), func(t *testing.T, w *twin) {
 		w.connectThrough(startVirtualNode(t, 3, w.stub), false)

@@ -13,6 +13,7 @@ import (
 	"warder/internal/testkit/stubexchange/engine"
 )
 
+//suite:slow
 func TestRootClosesWithAWrongClock(t *testing.T) {
 	forClosingMarkets(t, titled("binance-spot"), func(t *testing.T, w *twin) {
 		c := enterWithStop(t, w, 3, false)
@@ -23,6 +24,7 @@ func TestRootClosesWithAWrongClock(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestCloseOfANamespaceObeysThePoliciesOfItsCredentials(t *testing.T) {
 	forClosingMarkets(t, titled("binance-futures"), func(t *testing.T, w *twin) {
 		c, all := enterWithStop(t, w, 1, false), &warderv1.HaltScope{Namespace: namespace}
@@ -39,6 +41,8 @@ func TestCloseOfANamespaceObeysThePoliciesOfItsCredentials(t *testing.T) {
 }
 
 // Only the balance says how many coins a dedicated account has.
+//
+//suite:slow
 func TestCloseKeepsTheStopOfCoinsThatItCannotCount(t *testing.T) {
 	forClosingMarkets(t, titled("binance-spot"), func(t *testing.T, w *twin) {
 		c, second := enterWithStop(t, w, 1, true), w.secondInstrument()
@@ -72,6 +76,7 @@ func afterCancellation(w *twin, fault stubexchange.Fault) {
 	}
 }
 
+//suite:slow
 func TestClosePutsAStopBackWhoseCancellationItCouldNotConfirm(t *testing.T) {
 	forClosingMarkets(t, titled("binance-spot"), func(t *testing.T, w *twin) {
 		c := enterWithStop(t, w, 1, false)
@@ -85,6 +90,7 @@ func TestClosePutsAStopBackWhoseCancellationItCouldNotConfirm(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestCloseKeepsTheStopOfAnUnconfirmedPurchase(t *testing.T) {
 	forClosingMarkets(t, titled("binance-spot"), func(t *testing.T, w *twin) {
 		c := enterWithStop(t, w, 1, false)
@@ -107,6 +113,7 @@ func TestCloseKeepsTheStopOfAnUnconfirmedPurchase(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestCloseOfACredentialKeepsToTheLimitsOfItsBots(t *testing.T) {
 	t.Parallel()
 	memnet.Test(t, func(t *testing.T) {

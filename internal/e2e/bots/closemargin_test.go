@@ -87,6 +87,8 @@ func TestCloseBinanceMargin(t *testing.T) {
 }
 
 // Binance has no margin order that can only reduce, so a second one would reverse the position. In futures, a second one is safe.
+//
+//suite:slow
 func TestCloseRepeatsNoMarginOrderThatMayHaveFilled(t *testing.T) {
 	t.Parallel()
 	memnet.Test(t, func(t *testing.T) {

@@ -57,6 +57,7 @@ func closeAndCheck(t *testing.T, b *protectedBot, never ...string) {
 	}
 }
 
+//suite:slow
 func TestBatchSellsTheSameCoinsOnlyOnce(t *testing.T) {
 	inMarkets(t, func(m *twinMarket) bool { return hasBatches(m) && !m.isFutures() }, func(t *testing.T, w *twin) {
 		w.account.Deposit(w.instrument.Wallet, w.instrument.Base, 2)
@@ -75,6 +76,7 @@ func TestBatchSellsTheSameCoinsOnlyOnce(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestCloseKeepsAPlainExitWhileItCannotReadPositions(t *testing.T) {
 	inClosingMarkets(t, titled("binance-futures", "bybit-futures"), func(t *testing.T, m *twinMarket) {
 		plain := *m
@@ -85,6 +87,7 @@ func TestCloseKeepsAPlainExitWhileItCannotReadPositions(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestCloseReportsNoStopAsLostWhoseCoinsAreSold(t *testing.T) {
 	cases := map[string]bool{"shared": false, "dedicated": true}
 	for name, isDedicated := range quick(t, cases, "shared") {
@@ -119,6 +122,7 @@ func TestCloseCountsAPairOnceBesideSavings(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestCloseSellsTheCoinsThatAnotherSaleBrings(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		stub, operator := startClosingNode(t, "binance")
@@ -136,6 +140,7 @@ func TestCloseSellsTheCoinsThatAnotherSaleBrings(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestCloseAcceptsAStopThatTheBotHasMoved(t *testing.T) {
 	inClosingMarkets(t, titled("binance-spot", "bitget-spot"), func(t *testing.T, m *twinMarket) {
 		b := enterWithExits(t, newTwin(t, m), false, "stop")

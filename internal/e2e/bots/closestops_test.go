@@ -32,6 +32,7 @@ func TestCloseReportsAStopThatIsNotBack(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestCloseNamesTheExitsThatAreNotBack(t *testing.T) {
 	forClosingMarkets(t, titled("binance-spot", "binance-futures"), func(t *testing.T, w *twin) {
 		b := enterWithExits(t, w, true, "stop", "limit-profit")

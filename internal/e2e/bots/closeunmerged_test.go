@@ -41,6 +41,7 @@ func (c closingTwin) checkNothingIsSold(by closingOperator, texts ...string) {
 	}
 }
 
+//suite:slow
 func TestCloseLeavesCoinsThatAnotherNodeHasSold(t *testing.T) {
 	forClosingMarkets(t, titled("binance-spot", "kraken-spot", "okx-spot"), func(t *testing.T, w *twin) {
 		c := enterWithStop(t, w, 3, false)

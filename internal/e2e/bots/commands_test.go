@@ -171,6 +171,7 @@ func hasLease(settings map[string]any, lease map[string]string) bool {
 	return settings["key"] == lease["api_key"]
 }
 
+//suite:slow
 func TestBotAddWorksAtEachExchange(t *testing.T) {
 	withNode(t, func(t *testing.T, f *fixture) {
 		for _, e := range sample(t, f.exchanges) {
@@ -195,6 +196,7 @@ func TestBotAddWorksAtEachExchange(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestBotCommands(t *testing.T) {
 	withNode(t, func(t *testing.T, f *fixture) {
 		f.newUser(t, stubexchange.Key{Secret: "unused"}).run("policy delete bots --yes") // it permits every workload to use every credential
@@ -422,6 +424,7 @@ func (u *user) checkLeaseIsRevoked(dir, lease string) {
 	}
 }
 
+//suite:slow
 func TestNewLimitLetsExitsPassAndOnlyNoneRemovesABound(t *testing.T) {
 	withNode(t, func(t *testing.T, f *fixture) {
 		s, u := f.newSessionAt(t, "hyperliquid")
@@ -441,6 +444,7 @@ func TestNewLimitLetsExitsPassAndOnlyNoneRemovesABound(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestCheckFailsIfTheBotCanEnterNowhere(t *testing.T) {
 	withNode(t, func(t *testing.T, f *fixture) {
 		u := f.newUserAt(t, "binance")

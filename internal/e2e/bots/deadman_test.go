@@ -70,6 +70,7 @@ func (f *fixture) newSessionAt(t *testing.T, name string) (*session, *user) {
 	return nil, nil
 }
 
+//suite:slow
 func TestDeadManSwitch(t *testing.T) {
 	t.Parallel()
 	memnet.Test(t, func(t *testing.T) {

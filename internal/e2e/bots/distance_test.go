@@ -61,6 +61,7 @@ func (b *ordinaryBot) wantWaitsUpTo(longest time.Duration) {
 	}
 }
 
+//suite:slow
 func TestPositionIsReversedAtADistance(t *testing.T) {
 	atADistance(t, func(b *ordinaryBot) {
 		for _, seconds := range []time.Duration{0, 1, 5, 13, 2, 1, 30, 0} {
@@ -73,6 +74,7 @@ func TestPositionIsReversedAtADistance(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestRareReversalAtADistanceNeedsNoLossLimit(t *testing.T) {
 	atADistance(t, func(b *ordinaryBot) {
 		b.changeLimit(func(l *warderv1.TradingLimit) { l.MaxDailyLoss, l.MaxDrawdown = "", "" })
@@ -83,6 +85,7 @@ func TestRareReversalAtADistanceNeedsNoLossLimit(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestEntryThatFitsByTheAnswersWaitsForNoRead(t *testing.T) {
 	atADistance(t, func(b *ordinaryBot) {
 		b.bid(700, 1.001)
@@ -100,6 +103,7 @@ func TestEntryThatFitsByTheAnswersWaitsForNoRead(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestPartOfAnExitFreesOnlyItsRoom(t *testing.T) {
 	atADistance(t, func(b *ordinaryBot) {
 		b.bid(900, 1.001)
@@ -113,6 +117,7 @@ func TestPartOfAnExitFreesOnlyItsRoom(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestBotIsAddedAndCheckedAtADistance(t *testing.T) {
 	withNode(t, func(t *testing.T, f *fixture) {
 		u := f.newUserAt(t, "binance")
@@ -122,6 +127,7 @@ func TestBotIsAddedAndCheckedAtADistance(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestOwnerHearsOfAnOrderThatWasCut(t *testing.T) {
 	inLimitedMarkets(t, "(binance|bybit)-futures", func(b *ordinaryBot) {
 		b.flipLegs(700)
@@ -135,6 +141,7 @@ func TestOwnerHearsOfAnOrderThatWasCut(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestOwnerHearsOfACutJustAfterAPartialExit(t *testing.T) {
 	for name, exit := range map[string]func(*ordinaryBot){
 		"marked":   func(b *ordinaryBot) { b.submit(exiting, b.MarketExit, engine.Sell, b.lots(280), 0.98) },
@@ -162,6 +169,7 @@ func TestOwnerHearsOfACutJustAfterAPartialExit(t *testing.T) {
 	}
 }
 
+//suite:slow
 func TestOwnerHearsWhyAnOrderWasCutInAHurry(t *testing.T) {
 	atADistance(t, func(b *ordinaryBot) {
 		b.limitTurnover(1000)
@@ -179,6 +187,7 @@ func TestOwnerHearsWhyAnOrderWasCutInAHurry(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestQuickBreakoutBotThatCancelsAllKeepsItsTurnover(t *testing.T) {
 	all := &call{"DELETE /fapi/v1/algoOpenOrders", map[string]any{"symbol": "$symbol"}}
 	atADistance(t, func(b *ordinaryBot) {
@@ -192,6 +201,7 @@ func TestQuickBreakoutBotThatCancelsAllKeepsItsTurnover(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestOwnerHearsOfARestingOrderThatWasCut(t *testing.T) {
 	inLimitedMarkets(t, "binance-futures", func(b *ordinaryBot) {
 		b.turnTo(engine.Sell, 150)
@@ -204,6 +214,7 @@ func TestOwnerHearsOfARestingOrderThatWasCut(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestOwnerHearsOfACutBetweenRefusedEntries(t *testing.T) {
 	inLimitedMarkets(t, "binance-futures", func(b *ordinaryBot) {
 		b.flipLegs(700)
@@ -218,6 +229,7 @@ func TestOwnerHearsOfACutBetweenRefusedEntries(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestOwnerDoesNotHearOfAFlagThatCutsNothing(t *testing.T) {
 	inLimitedMarkets(t, "binance-futures", func(b *ordinaryBot) {
 		b.bid(700, 1.001)
@@ -243,6 +255,7 @@ func (b *ordinaryBot) scalpBothSides() {
 	time.Sleep(pick(b.random, 0, 500*time.Millisecond, time.Second, 3*time.Second))
 }
 
+//suite:slow
 func TestEntryFollowsAnUnmarkedExitWhilePositionsAreLate(t *testing.T) {
 	atADistance(t, func(b *ordinaryBot) {
 		b.account.SetPositionLag(1500 * time.Millisecond)
@@ -260,6 +273,8 @@ func TestEntryFollowsAnUnmarkedExitWhilePositionsAreLate(t *testing.T) {
 }
 
 // The book still has a short position that a stop has closed. So the purchase seems to leave nothing to sell.
+//
+//suite:slow
 func TestExitDoesNotWaitAfterAnUnseenStop(t *testing.T) {
 	for name, kind := range map[string]action{"at the market": exiting, "stop": stopping} {
 		t.Run(name, func(t *testing.T) {
@@ -293,6 +308,7 @@ func (b *ordinaryBot) scalpAtTheMarket() {
 	b.poll(pick(b.random, 500*time.Millisecond, time.Second, 2*time.Second))
 }
 
+//suite:slow
 func TestScalperOnBothSidesWithLatePositions(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -311,6 +327,8 @@ func TestScalperOnBothSidesWithLatePositions(t *testing.T) {
 }
 
 // The positions can show any of these trades, depending on when Warder reads them.
+//
+//suite:slow
 func TestEntryFollowsQuickTradesOnBothSides(t *testing.T) {
 	atADistance(t, func(b *ordinaryBot) {
 		b.account.SetPositionLag(1500 * time.Millisecond)

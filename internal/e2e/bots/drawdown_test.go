@@ -57,6 +57,8 @@ func (b *watchedBot) wantMessagesWith(count int, text string) (last string) {
 }
 
 // The bot loses 180 each day, which the daily loss limit of 200 never stops.
+//
+//suite:slow
 func TestDrawdownEndsASlowLoss(t *testing.T) {
 	t.Parallel()
 	withWatchedBot(t, twinMarketNamed(t, "binance-spot"), false, func(b *watchedBot) {

@@ -53,6 +53,7 @@ func TestEntryIsAmendedByEitherID(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestStopOfARestingEntryIsTightenedByEitherID(t *testing.T) {
 	withEitherID(t, titled("bybit-futures"), func(t *testing.T, w *twin, named func(*call) *call) {
 		entry := w.withClientID(w.Entry, "mine")
@@ -78,6 +79,8 @@ func TestStopOfARestingEntryIsTightenedByEitherID(t *testing.T) {
 }
 
 // Each amendment of an entry passes, or its refusal names another way.
+//
+//suite:slow
 func TestRefusedAmendmentOfAnEntryNamesAnotherWay(t *testing.T) {
 	t.Parallel()
 	inMarkets(t, func(m *twinMarket) bool { return m.isFutures() && m.Amend != nil }, func(t *testing.T, w *twin) {

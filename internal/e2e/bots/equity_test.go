@@ -15,6 +15,7 @@ import (
 	"warder/internal/testkit/stubexchange/engine"
 )
 
+//suite:slow
 func TestOwnerHearsOfAHighEquity(t *testing.T) {
 	t.Parallel()
 	markets := map[string]*twinMarket{}
@@ -101,6 +102,7 @@ func TestCommandsForTheEquity(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestABotCancelsItsOwnOrderOutsideItsLimitAndNotTheOwners(t *testing.T) {
 	t.Parallel()
 	markets := map[string]*twinMarket{}

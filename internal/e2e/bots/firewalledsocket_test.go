@@ -15,6 +15,8 @@ import (
 )
 
 // TestWebSocketsWhenOnlyNodesReachTheExchange puts the agent behind a firewall.
+//
+//suite:slow
 func TestWebSocketsWhenOnlyNodesReachTheExchange(t *testing.T) {
 	t.Parallel()
 	memnet.Test(t, func(t *testing.T) {

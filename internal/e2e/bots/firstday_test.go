@@ -7,6 +7,7 @@ import (
 	"testing"
 )
 
+//suite:slow
 func TestFirstDay(t *testing.T) {
 	withNode(t, func(t *testing.T, f *fixture) {
 		f.newUserAt(t, "binance").run("policy delete bots --yes") // it permits every workload to use every credential

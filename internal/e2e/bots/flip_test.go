@@ -12,6 +12,8 @@ import (
 )
 
 // The bot closes its position with one order, and at once opens the other side with a second one.
+//
+//suite:slow
 func TestPositionIsFlippedInTwoOrders(t *testing.T) {
 	away := map[string]float64{engine.Buy: 1.02, engine.Sell: 0.98}
 	for name, c := range map[string]struct {
@@ -44,6 +46,7 @@ func TestPositionIsFlippedInTwoOrders(t *testing.T) {
 	}
 }
 
+//suite:slow
 func TestFlipIsPostponedForAtMostTenSeconds(t *testing.T) {
 	whileLong(t, func(b *ordinaryBot) {
 		b.inSecondSymbol(func() { b.turnTo(engine.Sell, 800) })
@@ -61,6 +64,8 @@ func TestFlipIsPostponedForAtMostTenSeconds(t *testing.T) {
 }
 
 // Bybit and OKX do not say in their answers how much of an order they have filled.
+//
+//suite:slow
 func TestRestOfAPartlyFilledExitDoesNotWaitLikeAFlip(t *testing.T) {
 	whileLong(t, func(b *ordinaryBot) {
 		b.inSecondSymbol(func() { b.turnTo(engine.Sell, 900) })

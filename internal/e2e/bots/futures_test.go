@@ -165,6 +165,7 @@ func (b *futuresBot) replaceAnswer(queries []*accountspec.Query, delay time.Dura
 	return nil
 }
 
+//suite:slow
 func TestFuturesInHedgeModeCountEachSide(t *testing.T) {
 	withFuturesBot(t, true, func(b *futuresBot) {
 		if len(b.exchange.profile.Account.HedgeModes) > 0 { // a bot may change the mode after Warder has read it
@@ -197,6 +198,7 @@ func TestFuturesInOneWayModeNeedNoFlagForExits(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestFuturesLossCountsAfterAWithdrawal(t *testing.T) {
 	withFuturesBot(t, false, func(b *futuresBot) {
 		b.withdraw(300)
@@ -210,6 +212,7 @@ func TestFuturesLossCountsAfterAWithdrawal(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestFuturesLossCountsWhileOneListFails(t *testing.T) {
 	t.Parallel()
 	for name, delay := range quick(t, map[string]time.Duration{"fails": 0, "hangs": time.Minute}, "fails") {
@@ -232,6 +235,7 @@ func TestFuturesLossCountsWhileOneListFails(t *testing.T) {
 	}
 }
 
+//suite:slow
 func TestFuturesAccountThatIsAnsweredEmptyIsNoLoss(t *testing.T) {
 	withFuturesBot(t, false, func(b *futuresBot) {
 		b.mustTake(engine.Buy, 700)
@@ -273,6 +277,7 @@ func TestFuturesWithdrawalThatIsListedLateSellsNothing(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestFuturesSqueezeIsClosedAtTheFirstReading(t *testing.T) {
 	t.Parallel()
 	for name, isShown := range quick(t, map[string]bool{"shown": true, "unshown": false}, "unshown") {
@@ -292,6 +297,7 @@ func TestFuturesSqueezeIsClosedAtTheFirstReading(t *testing.T) {
 	}
 }
 
+//suite:slow
 func TestFuturesEntriesGoOnAfterAnUnseenLiquidation(t *testing.T) {
 	withFuturesBot(t, false, func(b *futuresBot) {
 		entry := b.mustTake(engine.Buy, 900)
@@ -302,6 +308,7 @@ func TestFuturesEntriesGoOnAfterAnUnseenLiquidation(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestFuturesFillIsShownOnce(t *testing.T) {
 	withFuturesBot(t, false, func(b *futuresBot) {
 		b.mustTake(engine.Buy, 400)
@@ -314,6 +321,7 @@ func TestFuturesFillIsShownOnce(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestFuturesOrderGetsTheExitFlagOnlyIfItCanClose(t *testing.T) {
 	t.Parallel()
 	const reason = "limit"

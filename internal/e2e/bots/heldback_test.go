@@ -18,6 +18,8 @@ import (
 )
 
 // A limit for each address lets the agent try the other nodes. If all refuse, the bot must not take that for an outage.
+//
+//suite:slow
 func TestRequestsThatAreHeldBackHaveTheFormOfARateLimit(t *testing.T) {
 	t.Parallel()
 	memnet.Test(t, func(t *testing.T) {
@@ -54,6 +56,7 @@ func TestRequestsThatAreHeldBackHaveTheFormOfARateLimit(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestALoginThatIsHeldBackHasTheFormOfARateLimit(t *testing.T) {
 	t.Parallel()
 	memnet.Test(t, func(t *testing.T) {

@@ -20,6 +20,8 @@ func (b *hostileBot) attackOverSockets(rounds int) {
 }
 
 // TestHostileBotOverWebSocket checks the limits when orders go over REST and WebSocket.
+//
+//suite:slow
 func TestHostileBotOverWebSocket(t *testing.T) {
 	t.Parallel()
 	rounds := 12

@@ -41,6 +41,7 @@ func (s *session) sendAction(c *client.Client, body string) string {
 	return string(text)
 }
 
+//suite:slow
 func TestHyperliquid(t *testing.T) {
 	withNode(t, func(t *testing.T, f *fixture) {
 		step(t, "each signed request passes once", func() {

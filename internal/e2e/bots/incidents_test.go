@@ -86,6 +86,7 @@ func TestAStopThatFiresAfterARestartRaisesNoAlert(t *testing.T) {
 	}
 }
 
+//suite:slow
 func TestATakeoverDuringARestartIsFoundAlthoughTheBotHasAStop(t *testing.T) {
 	t.Parallel()
 	withNewBot(t, twinMarketNamed(t, "binance-spot"), func(w *twin) {
@@ -122,6 +123,7 @@ func TestARevokedKeyHasOneAlert(t *testing.T) {
 	}
 }
 
+//suite:slow
 func TestALiquidationHasOneAlert(t *testing.T) {
 	t.Parallel()
 	withNewBot(t, twinMarketNamed(t, "binance-futures"), func(w *twin) {
@@ -139,6 +141,7 @@ func TestALiquidationHasOneAlert(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestTheFirstRefusalByAUsedUpLimitHasAnAlert(t *testing.T) {
 	t.Parallel()
 	for limit, exit := range map[string]instruction{"value per day": exitAtMarket, "position": hold} {
@@ -164,6 +167,7 @@ func TestTheFirstRefusalByAUsedUpLimitHasAnAlert(t *testing.T) {
 	}
 }
 
+//suite:slow
 func TestANewBotThatGoesSilentWithAPositionHasOneAlert(t *testing.T) {
 	t.Parallel()
 	cases := map[string]struct {

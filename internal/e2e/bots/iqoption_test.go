@@ -19,6 +19,7 @@ func newIQOptionBot(t *testing.T) *stakeBot {
 	return newStakeBot(t, f, e, iqOption())
 }
 
+//suite:slow
 func TestABotSellsItsOptionsAtIQOption(t *testing.T) {
 	t.Parallel()
 	memnet.Test(t, func(t *testing.T) {

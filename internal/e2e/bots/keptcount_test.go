@@ -30,6 +30,7 @@ func (b *ordinaryBot) buyWithUnclearAnswer(isExecuted bool) {
 	b.bid(900, 1.001)
 }
 
+//suite:slow
 func TestPurchaseWithAnUnclearAnswerCountsByItsClientID(t *testing.T) {
 	for title := range unclearErrors {
 		t.Run(title, func(t *testing.T) {
@@ -48,6 +49,7 @@ func TestPurchaseWithAnUnclearAnswerCountsByItsClientID(t *testing.T) {
 	}
 }
 
+//suite:slow
 func TestUnclearAnswerGivesABotNoPurchaseOfTheOwner(t *testing.T) {
 	inEveryRun(t, "binance-spot", func(b *ordinaryBot) {
 		b.buyWithUnclearAnswer(false)
@@ -63,6 +65,8 @@ func TestUnclearAnswerGivesABotNoPurchaseOfTheOwner(t *testing.T) {
 }
 
 // The purchase gets no client ID at Bitget, so Warder cannot tell it from one of the owner's.
+//
+//suite:slow
 func TestUnconfirmedCoinsCountWhenTheyLose(t *testing.T) {
 	const margin = 900 - 900/1.05 // the order could have been one at the market
 	inEveryRun(t, "bitget-spot", func(b *ordinaryBot) {
@@ -149,6 +153,7 @@ func (b *ordinaryBot) wantFailedCheck(text string) {
 	}
 }
 
+//suite:slow
 func TestRestoreKeepsAnUnknownStopAndWaitsForAnUnknownBid(t *testing.T) {
 	inLimitedMarkets(t, mainMarkets+"spot$", func(b *ordinaryBot) {
 		b.awaitReading()
@@ -169,6 +174,7 @@ func TestRestoreKeepsAnUnknownStopAndWaitsForAnUnknownBid(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestNoMoreCoinsAreAssignedThanTheAccountHas(t *testing.T) {
 	inLimitedMarkets(t, mainMarkets+"spot$", func(b *ordinaryBot) {
 		if err := b.assign(9.99); err == nil || !strings.Contains(err.Error(), "the account has only") {
@@ -178,6 +184,7 @@ func TestNoMoreCoinsAreAssignedThanTheAccountHas(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestRestoreHaltsADedicatedAccountThatHasTradedSince(t *testing.T) {
 	inLimitedMarkets(t, mainMarkets+"spot$", func(b *ordinaryBot) {
 		b.changeLimit(func(l *warderv1.TradingLimit) { l.DedicatedAccount, l.MaxDrawdown = true, "500" })
@@ -205,6 +212,7 @@ func TestEntriesGoOnAfterARestoreWithoutLaterPurchases(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAssignmentWaitsForTheFillsOfOpenOrders(t *testing.T) {
 	inLimitedMarkets(t, mainMarkets+"spot$", func(b *ordinaryBot) {
 		failReads := func() (end func()) {
@@ -228,6 +236,7 @@ func TestAssignmentWaitsForTheFillsOfOpenOrders(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestGridGoesOnAfterAWickHasFilledAllItsOrders(t *testing.T) {
 	const levels = 40
 	inEveryRun(t, "binance-spot", func(b *ordinaryBot) {
@@ -265,6 +274,7 @@ func (w *twin) lengthenHistory() {
 	}
 }
 
+//suite:slow
 func TestLostOrdersInABusyAccountDoNotBlockClosing(t *testing.T) {
 	forClosingMarkets(t, titled("kraken-spot"), func(t *testing.T, w *twin) {
 		c := enterWithStop(t, w, 1, false)
@@ -287,6 +297,7 @@ func TestLostOrdersInABusyAccountDoNotBlockClosing(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestCloseFindsTheFillsOfOldBidsInABusyAccount(t *testing.T) {
 	forClosingMarkets(t, titled("kraken-spot"), func(t *testing.T, w *twin) {
 		w.account.SetBalance(w.instrument.Wallet, w.instrument.Base, ownersCoins)
@@ -308,6 +319,7 @@ func TestCloseFindsTheFillsOfOldBidsInABusyAccount(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestRefusedAmendmentOfABidNamesTheReason(t *testing.T) {
 	inEveryRun(t, "okx-spot", func(b *ordinaryBot) {
 		smaller := b.newOrder(engine.Buy, b.lots(200), 0.98*b.price())

@@ -46,6 +46,7 @@ func (b *ordinaryBot) wantRefused(reply botReply, text string) {
 	}
 }
 
+//suite:slow
 func TestFullHaltKeepsTheStopOfAPosition(t *testing.T) {
 	inLimitedMarkets(t, "", func(b *ordinaryBot) {
 		bid := b.bid(200, 0.97)
@@ -77,6 +78,7 @@ func TestFullHaltLetsABotCancelAStopWithoutAPosition(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestFullHaltLetsABotCancelAStopThatAddsToItsPosition(t *testing.T) {
 	inLimitedMarkets(t, mainMarkets+"futures$", func(b *ordinaryBot) {
 		b.bid(300, 1.001)
@@ -87,6 +89,7 @@ func TestFullHaltLetsABotCancelAStopThatAddsToItsPosition(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestOwnerHearsOfAStopThatEndsUnderAFullHalt(t *testing.T) {
 	for name, c := range map[string]struct {
 		end   func(*ordinaryBot)
@@ -107,6 +110,7 @@ func TestOwnerHearsOfAStopThatEndsUnderAFullHalt(t *testing.T) {
 	}
 }
 
+//suite:slow
 func TestDedicatedAccountThatCannotBorrowNeedsNoProofOfASale(t *testing.T) {
 	unavailable := &stubexchange.PublishedError{Response: stubexchange.Response{Status: http.StatusServiceUnavailable}}
 	failTwoSales := func(b *ordinaryBot) {
@@ -151,6 +155,7 @@ func triggerOrderAtOKX(stop *call) *call {
 	return &call{stop.At, params}
 }
 
+//suite:slow
 func TestRefusedTriggerOrderNamesAStopThatPasses(t *testing.T) {
 	inEveryRun(t, "okx-futures", func(b *ordinaryBot) {
 		b.bid(400, 1.001)
@@ -177,6 +182,7 @@ func (b *ordinaryBot) tryToSell(dollars float64) botReply {
 	return b.send(b.MarketExit, b.newOrder(engine.Sell, b.lots(dollars), 0.99*b.price()))
 }
 
+//suite:slow
 func TestPositionKeepsItsExitWhenItsSymbolLeavesTheLimit(t *testing.T) {
 	inLimitedMarkets(t, "", func(b *ordinaryBot) {
 		b.bid(400, 1.001)
@@ -193,6 +199,7 @@ func TestPositionKeepsItsExitWhenItsSymbolLeavesTheLimit(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestEndingMarketOrdersNeedsAConfirmationWhileAPositionIsOpen(t *testing.T) {
 	inLimitedMarkets(t, mainMarkets+"spot$", func(b *ordinaryBot) {
 		b.buyWithStop()
@@ -230,6 +237,7 @@ func TestExitOutsideTheLimitLeavesWhatTheOwnerHasAdded(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestOwnersPositionGetsNoStopThatALossHaltHasCancelled(t *testing.T) {
 	inLimitedMarkets(t, mainMarkets+"futures", func(b *ordinaryBot) {
 		b.haltForLoss(func() {

@@ -109,6 +109,7 @@ func (w *twin) expectExit() {
 
 var needLeader = titled("kraken-spot", "hyperliquid-futures")
 
+//suite:slow
 func TestBotWithOneEndpointKeepsItsExitAtAFollower(t *testing.T) {
 	forClosingMarkets(t, needLeader, func(t *testing.T, w *twin) {
 		enterWithStop(t, w, 3, false)
@@ -117,6 +118,7 @@ func TestBotWithOneEndpointKeepsItsExitAtAFollower(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestBotBehindABalancerFollowsTheLeader(t *testing.T) {
 	forClosingMarkets(t, needLeader, func(t *testing.T, w *twin) {
 		c := enterWithStop(t, w, 3, false)
@@ -137,6 +139,7 @@ func TestBotBehindABalancerFollowsTheLeader(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestOperatorClosesThroughAFollower(t *testing.T) {
 	forClosingMarkets(t, needLeader, func(t *testing.T, w *twin) {
 		c := enterWithStop(t, w, 3, false)
@@ -156,6 +159,7 @@ func TestOperatorClosesThroughAFollower(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestBotHearsWhichLeaderItCannotReach(t *testing.T) {
 	forClosingMarkets(t, needLeader, func(t *testing.T, w *twin) {
 		c := enterWithStop(t, w, 3, false)
@@ -179,6 +183,7 @@ func TestBotHearsWhichLeaderItCannotReach(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestBotLeavesAFrozenLeaderThatItsEndpointsDoNotList(t *testing.T) {
 	forClosingMarkets(t, needLeader, func(t *testing.T, w *twin) {
 		c := enterWithStop(t, w, 3, false)
@@ -235,6 +240,7 @@ func TestBotBehindABalancerKeepsItsExitWithoutQuorum(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestFrozenNodeBehindABalancerDoesNotHideTheLeader(t *testing.T) {
 	forClosingMarkets(t, needLeader, func(t *testing.T, w *twin) {
 		c := enterWithStop(t, w, 3, false)
@@ -252,6 +258,7 @@ func TestFrozenNodeBehindABalancerDoesNotHideTheLeader(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestBotIsAddedAlthoughTheBalancerChoosesALateNode(t *testing.T) {
 	forClosingMarkets(t, titled("binance-spot"), func(t *testing.T, w *twin) {
 		w.node = startVirtualNode(t, 3, w.stub)

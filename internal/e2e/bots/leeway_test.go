@@ -9,6 +9,8 @@ import (
 )
 
 // The bot buys 0.006 BTC, of which the fee takes a part, and sells 0.006. The owner's coins cover the difference.
+//
+//suite:slow
 func TestBotMovesItsStopDuringFaults(t *testing.T) {
 	withNode(t, func(t *testing.T, f *fixture) {
 		s, u := f.newSessionAt(t, "binance")

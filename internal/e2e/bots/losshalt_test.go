@@ -7,6 +7,7 @@ import (
 	"warder/internal/testkit/stubexchange/engine"
 )
 
+//suite:slow
 func TestLossHaltCancelsAPlainStopWhenItsPositionEnds(t *testing.T) {
 	inLimitedMarkets(t, "binance-futures", func(b *ordinaryBot) {
 		b.limitLoss(false)

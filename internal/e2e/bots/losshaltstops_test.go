@@ -36,6 +36,7 @@ func (b *ordinaryBot) moveAtTheFirstCancellation(factor float64) {
 	}
 }
 
+//suite:slow
 func TestEntryThatFillsDuringALossHaltKeepsItsStop(t *testing.T) {
 	stopEntry := func(b *ordinaryBot) { b.submit(entering, b.stopEntry(), engine.Buy, b.lots(400), 1.02) }
 	for name, c := range map[string]struct {
@@ -74,6 +75,7 @@ func TestEntryThatFillsDuringALossHaltKeepsItsStop(t *testing.T) {
 	}
 }
 
+//suite:slow
 func TestLossHaltCancelsAStopOnceItsEntryIsGone(t *testing.T) {
 	inLimitedMarkets(t, "binance-futures", func(b *ordinaryBot) {
 		b.haltForLoss(func() {
@@ -99,6 +101,7 @@ func (b *ordinaryBot) haltWithATightStop(stop *call) {
 	})
 }
 
+//suite:slow
 func TestLossHaltCancelsTheFartherStopRightAfterTheNearerOne(t *testing.T) {
 	inLimitedMarkets(t, "binance-futures", func(b *ordinaryBot) {
 		b.haltWithATightStop(unmarked(b.Stop))
@@ -137,6 +140,7 @@ func (b *ordinaryBot) wantStopBack() {
 	}
 }
 
+//suite:slow
 func TestStopThatALossHaltHasCancelledTooEarlyComesBack(t *testing.T) {
 	for name, isAtMarket := range map[string]bool{"stop-limit": false, "stop at the market": true} {
 		t.Run(name, func(t *testing.T) {
@@ -173,6 +177,7 @@ func TestOwnerHearsOfAStopThatALossHaltCannotPutBack(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestEntryThatFillsUnseenBeforeALossHaltCancelsKeepsItsStop(t *testing.T) {
 	inLimitedMarkets(t, "binance-futures", func(b *ordinaryBot) {
 		b.haltForLoss(func() {
@@ -199,6 +204,7 @@ func TestEntryThatFillsUnseenBeforeALossHaltCancelsKeepsItsStop(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestLossHaltCancelsStopsWhileThePriceCrossesTheirMiddle(t *testing.T) {
 	inLimitedMarkets(t, "binance-futures", func(b *ordinaryBot) {
 		b.haltForLoss(func() {
@@ -217,6 +223,8 @@ func TestLossHaltCancelsStopsWhileThePriceCrossesTheirMiddle(t *testing.T) {
 }
 
 // An entry is filled at a random moment of the halt. Its position must keep the stop, or get it back.
+//
+//suite:slow
 func TestLossHaltHistories(t *testing.T) {
 	t.Parallel()
 	random := seedtest.Rand(t)
@@ -244,6 +252,8 @@ func TestLossHaltHistories(t *testing.T) {
 }
 
 // Without the flag for exits, each order of a round trip could have opened a position that the exchange does not show yet.
+//
+//suite:slow
 func TestLossHaltCancelsEntriesSoonAfterAPlainRoundTrip(t *testing.T) {
 	for _, held := range []time.Duration{0, 3 * time.Second, 20 * time.Second} {
 		t.Run(held.String(), func(t *testing.T) {

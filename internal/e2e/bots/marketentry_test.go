@@ -32,6 +32,7 @@ func (b *ordinaryBot) becomeFlat(side string) engine.Order {
 	return exit
 }
 
+//suite:slow
 func TestMarketEntryIsNotFilledInAThinBook(t *testing.T) {
 	inLimitedMarkets(t, boundedMarkets, func(b *ordinaryBot) {
 		for _, side := range b.entrySides() {
@@ -53,6 +54,8 @@ func TestMarketEntryIsNotFilledInAThinBook(t *testing.T) {
 }
 
 // The price moves by more than the band's width after Warder has read the band.
+//
+//suite:slow
 func TestBoundOfAMarketEntryKeepsToTheExchangesBand(t *testing.T) {
 	inLimitedMarkets(t, boundedMarkets, func(b *ordinaryBot) {
 		b.stub.SetRules(b.exchange.name, b.instrument, engine.Rules{Band: 0.01})
@@ -65,6 +68,7 @@ func TestBoundOfAMarketEntryKeepsToTheExchangesBand(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAccountWithExactlyTheBudgetHasTheCashForTheBound(t *testing.T) {
 	inLimitedMarkets(t, "^(binance|bybit|okx|kraken|kucoin)-spot", func(b *ordinaryBot) {
 		b.account.SetBalance(b.instrument.Wallet, b.instrument.Quote, budget)
@@ -73,6 +77,7 @@ func TestAccountWithExactlyTheBudgetHasTheCashForTheBound(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestStopEntryGetsABoundAroundItsTrigger(t *testing.T) {
 	inLimitedMarkets(t, "^(binance|bybit|okx|kucoin|bitget|gate)-futures|binance-spot", func(b *ordinaryBot) {
 		spotStop := map[string]any{"symbol": "$symbol", "side": "BUY", "quantity": "$qty", "type": "STOP_LOSS", "stopPrice": "$stop"}
@@ -89,6 +94,7 @@ func TestStopEntryGetsABoundAroundItsTrigger(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestMarketEntriesOfABatchGetBounds(t *testing.T) {
 	inLimitedMarkets(t, "^(binance|bybit|okx|bitget|gate)-futures", func(b *ordinaryBot) {
 		entry := batched{call: unmarked(b.MarketExit), order: b.newOrder(engine.Buy, b.lots(300), b.price())}
@@ -101,6 +107,7 @@ func TestMarketEntriesOfABatchGetBounds(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestExitThatOvertakesAReversalMakesItCountAnew(t *testing.T) {
 	inLimitedMarkets(t, mainMarkets+"futures", func(b *ordinaryBot) {
 		b.distance.roundTrip.Store(int64(farAway))
@@ -130,6 +137,7 @@ func (w *twin) overtakeReversal(dollars float64, delay time.Duration) {
 	sending.Wait()
 }
 
+//suite:slow
 func TestExitThroughAnotherNodeMakesAReversalCountAnew(t *testing.T) {
 	t.Parallel()
 	memnet.TestAt(t, noon, func(t *testing.T) {

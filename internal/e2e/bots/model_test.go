@@ -56,6 +56,7 @@ func TestAModelTradesWithoutFalseAlarms(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestModelsLeaveThePortOfBotsFree(t *testing.T) {
 	withNode(t, func(t *testing.T, f *fixture) {
 		s, u := f.newSessionAt(t, "binance")
@@ -95,6 +96,7 @@ func TestTheOwnerHearsOfAStreamThatIsNeverOpened(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAnAccountWithoutAssetsIsNoLoss(t *testing.T) {
 	t.Parallel()
 	memnet.Test(t, func(t *testing.T) {

@@ -70,6 +70,7 @@ func TestRootResumesOnlyLocalHaltsWithoutQuorum(t *testing.T) {
 }
 
 //suite:short
+//suite:slow
 func TestEntryWithoutQuorumGetsTheExchangesCodeForTryAgain(t *testing.T) {
 	forClosingMarkets(t, titled("binance-spot", "bybit-futures", "okx-spot", "kraken-spot", "gate-spot", "bitget-spot", "kucoin-spot"), func(t *testing.T, w *twin) {
 		c := enterWithStop(t, w, 3, false)

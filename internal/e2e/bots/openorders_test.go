@@ -43,6 +43,8 @@ func TestOpenOrdersAreSeenAndCancelled(t *testing.T) {
 }
 
 // TestStrategyOfTheOwnerLimitsTheBot starts a strategy at Bybit, where one can also lack a size.
+//
+//suite:slow
 func TestStrategyOfTheOwnerLimitsTheBot(t *testing.T) {
 	t.Parallel()
 	bybit := loadExchange(t, "bybit")

@@ -60,6 +60,8 @@ var ordinaryConditions = map[string]conditions{
 
 // TestOrdinaryBots measures false refusals. Without lag, there must be none at any distance. With lag, one entry in 200 may be told to
 // try again.
+//
+//suite:slow
 func TestOrdinaryBots(t *testing.T) {
 	t.Parallel()
 	for title, c := range ordinaryConditions {

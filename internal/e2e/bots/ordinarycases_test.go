@@ -60,6 +60,7 @@ func (b *ordinaryBot) awaitReading() {
 	time.Sleep(b.exchange.profile.Account.ReadingInterval() + roundTime)
 }
 
+//suite:slow
 func TestEntryPassesAfterATakeProfit(t *testing.T) {
 	inLimitedMarkets(t, "", func(b *ordinaryBot) {
 		for _, seconds := range [][2]time.Duration{{2, 15}, {30, 15}, {13, 0}, {2, 1}, {2, 0}} {
@@ -75,6 +76,8 @@ func TestEntryPassesAfterATakeProfit(t *testing.T) {
 }
 
 // The position is the same at each reading.
+//
+//suite:slow
 func TestPositionThatIsOpenedAgainCountsOnce(t *testing.T) {
 	inLimitedMarkets(t, "futures", func(b *ordinaryBot) {
 		b.bid(400, 1.001)
@@ -89,6 +92,7 @@ func TestPositionThatIsOpenedAgainCountsOnce(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAmendedBidCountsOnce(t *testing.T) {
 	inLimitedMarkets(t, "binance|(bybit|okx|gate)-futures", func(b *ordinaryBot) {
 		amend := func(dollars, share float64) (hasPassed bool, reply botReply) {
@@ -113,6 +117,7 @@ func TestAmendedBidCountsOnce(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestCancelledStopEntryFreesItsRoom(t *testing.T) {
 	inLimitedMarkets(t, "futures", func(b *ordinaryBot) {
 		for _, pause := range []time.Duration{0, 20 * time.Second, time.Second} {
@@ -153,6 +158,7 @@ func TestOneOrderReversesAPosition(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestClosedPositionGivesNoRoomForAReversal(t *testing.T) {
 	inLimitedMarkets(t, "futures", func(b *ordinaryBot) {
 		for _, lag := range []time.Duration{0, 10 * time.Second} {
@@ -171,6 +177,7 @@ func TestClosedPositionGivesNoRoomForAReversal(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestPairMovesWhileReadsFail(t *testing.T) {
 	pair := &call{"POST /api/v3/orderList/oco", map[string]any{
 		"symbol": "$symbol", "side": "SELL", "quantity": "$qty", "aboveType": "LIMIT_MAKER", "abovePrice": "$price",
@@ -194,6 +201,7 @@ func TestPairMovesWhileReadsFail(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestLossHaltCancelsEntriesAndKeepsExits(t *testing.T) {
 	inLimitedMarkets(t, "", func(b *ordinaryBot) {
 		b.limitLoss(false)
@@ -218,6 +226,7 @@ func TestLossHaltCancelsEntriesAndKeepsExits(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestLossHaltBelievesAnEmptyAccountOnlyIfThatLasts(t *testing.T) {
 	inLimitedMarkets(t, "binance-futures", func(b *ordinaryBot) {
 		b.limitLoss(false)
@@ -241,6 +250,7 @@ func TestLossHaltBelievesAnEmptyAccountOnlyIfThatLasts(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestLossIsReadAtTheStatedIntervalWhileAPositionIsOpen(t *testing.T) {
 	inLimitedMarkets(t, "binance|bybit", func(b *ordinaryBot) {
 		b.limitLoss(true)
@@ -256,6 +266,7 @@ func refusalWithCode(code int) stubexchange.Response {
 	return stubexchange.Response{Status: http.StatusBadRequest, Body: json.RawMessage(fmt.Sprintf(`{"code":%d,"msg":"Refused."}`, code))}
 }
 
+//suite:slow
 func TestLossIsClosedSoonAfterAnOutage(t *testing.T) {
 	inLimitedMarkets(t, "binance", func(b *ordinaryBot) {
 		b.limitLoss(true)

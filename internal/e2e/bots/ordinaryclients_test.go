@@ -92,6 +92,7 @@ func TestExitOfABatchPassesJustAfterTheLeaderIsLost(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestUnmarkedExitOfABatchGetsTheFlag(t *testing.T) {
 	t.Parallel()
 	inMarkets(t, titled("bybit-futures", "hyperliquid-futures"), func(t *testing.T, w *twin) {
@@ -103,6 +104,7 @@ func TestUnmarkedExitOfABatchGetsTheFlag(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestExitOfABatchDoesNotWaitForItsEntries(t *testing.T) {
 	t.Parallel()
 	inMarkets(t, titled("binance-futures", "okx-spot"), func(t *testing.T, w *twin) {
@@ -136,6 +138,7 @@ func TestSaleForMoneyTakesOnlyTheBotsCoins(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAmendmentOfAFuturesEntryPassesIfItAddsNoRisk(t *testing.T) {
 	t.Parallel()
 	inMarkets(t, titled("bybit-futures", "okx-futures", "binance-futures", "gate-futures"), func(t *testing.T, w *twin) {
@@ -167,6 +170,7 @@ func TestAmendmentOfAFuturesEntryPassesIfItAddsNoRisk(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAHigherPriceMakesAShortEntryGrow(t *testing.T) {
 	t.Parallel()
 	inMarkets(t, titled("binance-futures"), func(t *testing.T, w *twin) {
@@ -190,6 +194,8 @@ func TestAHigherPriceMakesAShortEntryGrow(t *testing.T) {
 }
 
 // freqtrade cancels its stop, sets the leverage, and places the next stop only if that has worked.
+//
+//suite:slow
 func TestRefusedStepBeforeAStopIsABlockedExit(t *testing.T) {
 	t.Parallel()
 	for cancelled, want := range map[action][]string{stopping: {"refused-exit"}, bidding: nil} {

@@ -19,6 +19,8 @@ import (
 // TestOrdinaryBotsFillAsTheirTwins runs each ordinary bot twice, 300 ms away from the exchange: through Warder, and directly. Both get the
 // same prices. The price also moves just after each direct order has arrived, so an order that Warder delays meets another market.
 // All exits must be filled alike, and 199 of 200 entries.
+//
+//suite:slow
 func TestOrdinaryBotsFillAsTheirTwins(t *testing.T) {
 	t.Parallel()
 	random := seedtest.Rand(t)

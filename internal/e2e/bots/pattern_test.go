@@ -12,6 +12,7 @@ import (
 	"warder/internal/testkit/stubexchange/engine"
 )
 
+//suite:slow
 func TestPatternHoldsThePositionLimit(t *testing.T) {
 	t.Parallel()
 	tradesShares := func(e *exchange) bool { return e.profile.ShareCurrency != "" } // TestPatternsInCommands has the refusal

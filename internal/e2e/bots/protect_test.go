@@ -120,6 +120,7 @@ func TestProtectingChangesAtATerminal(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestTheFirstCommandAtADevelopmentNodeIsShort(t *testing.T) {
 	person := newTypist(t)
 	withNode(t, func(t *testing.T, f *fixture) {

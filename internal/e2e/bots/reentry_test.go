@@ -59,6 +59,7 @@ func (b *ordinaryBot) enterPatiently(side string, dollars float64) {
 	}
 }
 
+//suite:slow
 func TestEntryFollowsAPlainExit(t *testing.T) {
 	for name, c := range map[string]struct {
 		hold, lag, delay time.Duration // the last two are those of the positions
@@ -93,6 +94,8 @@ func TestEntryFollowsAPlainExit(t *testing.T) {
 }
 
 // A stop could have closed the first position. The sale would then have opened a short one, and the last purchase would be its exit.
+//
+//suite:slow
 func TestOwnerHearsOfACutThatMayBeAnExit(t *testing.T) {
 	whileFlat(t, func(b *ordinaryBot) {
 		b.turnTo(engine.Buy, 800)
@@ -109,6 +112,8 @@ func TestOwnerHearsOfACutThatMayBeAnExit(t *testing.T) {
 }
 
 // Bybit and OKX do not say in their answers to a cancellation how much of the order was filled.
+//
+//suite:slow
 func TestCancelledEntryFreesItsRoomWithoutAReading(t *testing.T) {
 	for name, pause := range map[string]time.Duration{"unlisted": 0, "listed": 20 * time.Second} {
 		t.Run(name, func(t *testing.T) {
@@ -125,6 +130,8 @@ func TestCancelledEntryFreesItsRoomWithoutAReading(t *testing.T) {
 }
 
 // The exchanges refuse an order whose timestamp is five seconds old.
+//
+//suite:slow
 func TestEntryIsNotHeldBeyondItsValidity(t *testing.T) {
 	for name, delay := range map[string]time.Duration{"late positions": 0, "slow positions": 3 * time.Second} {
 		t.Run(name, func(t *testing.T) {
@@ -198,6 +205,8 @@ func (b *ordinaryBot) acknowledgeAlerts() {
 }
 
 // Late positions can show an earlier trade, and Warder must then take an entry for a possible exit. That is rare, and never silent.
+//
+//suite:slow
 func TestQuickTradesAreRarelyCut(t *testing.T) {
 	for _, lag := range []time.Duration{0, latePositions} {
 		t.Run(fmt.Sprint("lag ", lag), func(t *testing.T) {

@@ -31,6 +31,8 @@ func (b *ordinaryBot) wantRefusal(c *call, dollars float64, pattern string) (mat
 }
 
 // Binance's "General Info" for derivatives calls this response a failure.
+//
+//suite:slow
 func TestFuturesEntryCanBeRepeatedAfterAnInternalError(t *testing.T) {
 	inLimitedMarkets(t, "binance-futures", func(b *ordinaryBot) {
 		b.failNextOrder(http.StatusServiceUnavailable)
@@ -39,6 +41,7 @@ func TestFuturesEntryCanBeRepeatedAfterAnInternalError(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestRefusalSaysHowLongAnUnknownEntryCounts(t *testing.T) {
 	for name, entry := range map[string]func(*ordinaryBot) *call{
 		"limit":  func(b *ordinaryBot) *call { return b.Entry },
@@ -62,6 +65,7 @@ func TestRefusalSaysHowLongAnUnknownEntryCounts(t *testing.T) {
 	}
 }
 
+//suite:slow
 func TestRefusalNamesTheMarginOfAMarketOrder(t *testing.T) {
 	inLimitedMarkets(t, "binance", func(b *ordinaryBot) {
 		const advice = `a market order counts with a margin of 5 %, so this limit has room for one of ([\d.]+)`
@@ -79,6 +83,8 @@ func TestRefusalNamesTheMarginOfAMarketOrder(t *testing.T) {
 }
 
 // Bitget's answers state no fill, so no reading can prove that an order just after a market exit has nothing to close.
+//
+//suite:slow
 func TestRepeatedEntryAfterAnUnstatedExitCausesFewReadings(t *testing.T) {
 	t.Parallel()
 	withOrdinaryBot(t, twinMarketNamed(t, "bitget-futures"), func(b *ordinaryBot) {

@@ -26,6 +26,7 @@ type relayTest struct {
 	hook *atomic.Pointer[func(*stubexchange.Request) (isLost bool)]
 }
 
+//suite:slow
 func TestRelay(t *testing.T) {
 	t.Parallel()
 	memnet.Test(t, func(t *testing.T) {

@@ -13,6 +13,8 @@ import (
 )
 
 // TestUnansweredMessages has a bot whose cancellations the exchange answers without an ID, as OKX answers a message that it cannot parse.
+//
+//suite:slow
 func TestUnansweredMessages(t *testing.T) {
 	t.Parallel()
 	memnet.Test(t, func(t *testing.T) {

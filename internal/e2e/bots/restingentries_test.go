@@ -13,6 +13,8 @@ import (
 )
 
 // No response names these stops. That is also so for all but the first one of a batch.
+//
+//suite:slow
 func TestStopEntriesThatAreCancelledTogetherFreeTheirRoom(t *testing.T) {
 	all := &call{"DELETE /fapi/v1/algoOpenOrders", map[string]any{"symbol": "$symbol"}}
 	inLimitedMarkets(t, "futures", func(b *ordinaryBot) {
@@ -40,6 +42,7 @@ func TestStopEntriesThatAreCancelledTogetherFreeTheirRoom(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestOrderNearTheLastPriceIsNoReversal(t *testing.T) {
 	inLimitedMarkets(t, "binance-futures", func(b *ordinaryBot) {
 		params := maps.Clone(b.Entry.Params.(map[string]any))
@@ -84,6 +87,8 @@ func TestEntryIsNotRefusedWhileAnotherOneReadsTheAccount(t *testing.T) {
 }
 
 // All seven bids would fit if they closed the short position, but an exit can do that first.
+//
+//suite:slow
 func TestRestingBidsGetNoRoomFromAShortPosition(t *testing.T) {
 	inLimitedMarkets(t, "binance-futures", func(b *ordinaryBot) {
 		b.submit(entering, b.Entry, engine.Sell, b.lots(150), 0.99)
@@ -96,6 +101,7 @@ func TestRestingBidsGetNoRoomFromAShortPosition(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestBotShowStatesTheToleranceWithTheLimits(t *testing.T) {
 	withNode(t, func(t *testing.T, f *fixture) {
 		s, u := f.newSessionAt(t, "binance")

@@ -50,6 +50,7 @@ func (b *ordinaryBot) turnPatiently(side string, dollars float64, pause time.Dur
 	}
 }
 
+//suite:slow
 func TestPositionIsReversedWhilePositionsAreSlow(t *testing.T) {
 	whileLong(t, func(b *ordinaryBot) {
 		b.disturbPositions(stubexchange.Fault{Delay: 2 * time.Second})
@@ -63,6 +64,7 @@ func TestPositionIsReversedWhilePositionsAreSlow(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestPositionIsReversedWhilePositionsAreLate(t *testing.T) {
 	whileLong(t, func(b *ordinaryBot) {
 		b.account.SetPositionLag(1500 * time.Millisecond)
@@ -78,6 +80,8 @@ func TestPositionIsReversedWhilePositionsAreLate(t *testing.T) {
 }
 
 // The late positions are as large as the order, so it looks like an exit.
+//
+//suite:slow
 func TestPositionIsReversedJustAfterAPartialExit(t *testing.T) {
 	whileLong(t, func(b *ordinaryBot) {
 		b.inSecondSymbol(func() { b.turnTo(engine.Sell, 700) })
@@ -89,6 +93,7 @@ func TestPositionIsReversedJustAfterAPartialExit(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestReversalOnlyClosesAfterTenSecondsWithoutPositions(t *testing.T) {
 	for name, c := range map[string]struct {
 		fault stubexchange.Fault
@@ -130,6 +135,7 @@ func TestReversalPassesWhenPositionsReturn(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAnExitEndsThePostponementOfAReversal(t *testing.T) {
 	whileLong(t, func(b *ordinaryBot) {
 		for range 2 {
@@ -147,6 +153,8 @@ func TestAnExitEndsThePostponementOfAReversal(t *testing.T) {
 }
 
 // A bot that does not try again keeps a position that it wanted to close.
+//
+//suite:slow
 func TestOwnerHearsOfAReversalThatMustBeRepeated(t *testing.T) {
 	whileLong(t, func(b *ordinaryBot) {
 		b.poll(2 * time.Minute)
@@ -158,6 +166,7 @@ func TestOwnerHearsOfAReversalThatMustBeRepeated(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestExitDoesNotWaitLikeAReversal(t *testing.T) {
 	for name, c := range map[string]struct {
 		prepare func(*ordinaryBot)
@@ -189,6 +198,7 @@ func TestExitDoesNotWaitLikeAReversal(t *testing.T) {
 	}
 }
 
+//suite:slow
 func TestReversalThatCannotFitClosesWithoutTryingAgain(t *testing.T) {
 	limits := map[string]func(*warderv1.TradingLimit){
 		"position":      func(l *warderv1.TradingLimit) { l.MaxPosition = "700" },
@@ -218,6 +228,7 @@ func TestReversalThatCannotFitClosesWithoutTryingAgain(t *testing.T) {
 }
 
 //suite:short
+//suite:slow
 func TestReversalOnlyClosesWithoutQuorum(t *testing.T) {
 	forClosingMarkets(t, titled("binance-futures", "bybit-futures", "okx-futures"), func(t *testing.T, w *twin) {
 		enterWithStop(t, w, 3, false)
@@ -231,6 +242,8 @@ func TestReversalOnlyClosesWithoutQuorum(t *testing.T) {
 }
 
 // Bybit's answer does not say that it has trimmed an order, so Warder must know the position.
+//
+//suite:slow
 func TestNoCutIsSilentWhilePositionsAreLate(t *testing.T) {
 	t.Parallel()
 	random := seedtest.Rand(t)

@@ -29,6 +29,7 @@ func (b *ordinaryBot) turnShortWithStop(dollars float64) botReply {
 	return reply
 }
 
+//suite:slow
 func TestPositionIsReversedWithAnAttachedStop(t *testing.T) {
 	whileLongAtBybit(t, func(b *ordinaryBot) {
 		b.turnShortWithStop(750)
@@ -41,6 +42,7 @@ func TestPositionIsReversedWithAnAttachedStop(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestOwnerHearsOfARefusedReversalWithAnAttachedStop(t *testing.T) {
 	whileLongAtBybit(t, func(b *ordinaryBot) {
 		if reply := b.turnShortWithStop(1050); !strings.Contains(reply.body, "close the position first") {
@@ -52,6 +54,7 @@ func TestOwnerHearsOfARefusedReversalWithAnAttachedStop(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestReversalWithAnAttachedStopWaitsForPositions(t *testing.T) {
 	whileLongAtBybit(t, func(b *ordinaryBot) {
 		end := b.disturbPositions(stubexchange.Fault{Failure: stubexchange.Busy})

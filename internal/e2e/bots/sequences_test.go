@@ -89,6 +89,7 @@ func unmarked(c *call) *call {
 	return &call{c.At, strip(c.Params)}
 }
 
+//suite:slow
 func TestExitWithoutReduceOnlyGetsTheFlag(t *testing.T) {
 	t.Parallel()
 	inMarkets(t, inFutures, func(t *testing.T, w *twin) {
@@ -106,6 +107,7 @@ func TestExitWithoutReduceOnlyGetsTheFlag(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestOrderThatIsLargerThanThePositionOnlyClosesIt(t *testing.T) {
 	t.Parallel()
 	inMarkets(t, func(m *twinMarket) bool { return inFutures(m) && m.exchange.name != "deribit" }, func(t *testing.T, w *twin) {
@@ -168,6 +170,7 @@ func TestAmendmentOfAnExitIsAnExit(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestMarketExitAtHyperliquidMaySlipBeyondTheCollar(t *testing.T) {
 	t.Parallel()
 	inMarkets(t, at("hyperliquid"), func(_ *testing.T, w *twin) {
@@ -179,6 +182,8 @@ func TestMarketExitAtHyperliquidMaySlipBeyondTheCollar(t *testing.T) {
 }
 
 // In release 0.2.0, the collar bounded every exit at Hyperliquid.
+//
+//suite:slow
 func TestStoredCollarAtHyperliquidBoundsMarketExits(t *testing.T) {
 	t.Parallel()
 	inMarkets(t, at("hyperliquid"), func(t *testing.T, w *twin) {
@@ -222,6 +227,7 @@ func TestStopsWhileReadsFailAndTheOwnerHasNoCoins(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestBotReadsBeforeItsExitAlthoughTheRateLimitIsNearlyUsed(t *testing.T) {
 	t.Parallel()
 	inMarkets(t, at("binance"), func(t *testing.T, w *twin) {

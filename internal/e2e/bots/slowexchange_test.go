@@ -16,6 +16,7 @@ func timeOf(step func()) time.Duration {
 	return time.Since(began)
 }
 
+//suite:slow
 func TestMarkedExitWaitsForNoReading(t *testing.T) {
 	t.Parallel()
 	inMarkets(t, func(m *twinMarket) bool { return inFutures(m) && at("gate", "bitget")(m) }, func(t *testing.T, w *twin) {
@@ -27,6 +28,7 @@ func TestMarkedExitWaitsForNoReading(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestUnmarkedExitWaitsBrieflyForAPrice(t *testing.T) {
 	t.Parallel()
 	inMarkets(t, func(m *twinMarket) bool { return m.title == "binance-futures" }, func(t *testing.T, w *twin) {
@@ -40,6 +42,7 @@ func TestUnmarkedExitWaitsBrieflyForAPrice(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestLostSaleIsNotOversoldAfterTheNodeWasStopped(t *testing.T) {
 	t.Parallel()
 	inMarkets(t, func(m *twinMarket) bool { return m.title == "binance-spot" }, func(_ *testing.T, w *twin) {
@@ -68,6 +71,7 @@ func (w *twin) mustEnter() {
 	}
 }
 
+//suite:slow
 func TestDelistedCoinsOfNoBotStopNoEntry(t *testing.T) {
 	t.Parallel()
 	for _, m := range loadTwinMarkets(t) {

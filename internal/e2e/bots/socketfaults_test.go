@@ -59,6 +59,7 @@ func (f *fixture) asTwoNodes(t *testing.T, link *memnet.Link) client.Config {
 	}
 }
 
+//suite:slow
 func TestAnIdleAgentLeavesAFrozenNodeBeforeTheNextOrder(t *testing.T) {
 	t.Parallel()
 	memnet.Test(t, func(t *testing.T) {
@@ -75,6 +76,7 @@ func TestAnIdleAgentLeavesAFrozenNodeBeforeTheNextOrder(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAWebSocketLeavesAFrozenNode(t *testing.T) {
 	t.Parallel()
 	memnet.Test(t, func(t *testing.T) {
@@ -97,6 +99,7 @@ func TestAWebSocketLeavesAFrozenNode(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAWebSocketOutlivesItsCertificate(t *testing.T) {
 	t.Parallel()
 	memnet.Test(t, func(t *testing.T) {

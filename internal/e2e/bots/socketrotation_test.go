@@ -40,6 +40,7 @@ func (s *session) rotate(grace time.Duration) {
 	s.rotateTo(key, grace)
 }
 
+//suite:slow
 func TestNoOrderFailsWhileTheKeyRotates(t *testing.T) {
 	t.Parallel()
 	exchanges := []string{"binance", "kraken"} // each message is signed, or has a token
@@ -95,6 +96,7 @@ func expectPassed(t *testing.T, got answer) {
 	}
 }
 
+//suite:slow
 func TestWhenARotationEndsAWebSocket(t *testing.T) {
 	t.Parallel()
 	memnet.Test(t, func(t *testing.T) {

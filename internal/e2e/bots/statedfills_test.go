@@ -50,6 +50,7 @@ func (w *twin) heldDollars() float64 {
 	return w.account.Holding(w.instrument) * w.account.Price(w.instrument)
 }
 
+//suite:slow
 func TestLossesInALoopStopEntriesBeforeTheNextReading(t *testing.T) {
 	t.Parallel()
 	withSpotBot(t, followsOrders, false, func(t *testing.T, w *twin) {
@@ -82,6 +83,7 @@ func TestLossesInALoopStopEntriesBeforeTheNextReading(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestMarketPurchaseCountsAtItsRealCost(t *testing.T) {
 	t.Parallel()
 	withSpotBot(t, at("binance", "bybit", "kraken", "kucoin", "okx", "alpaca"), false, func(t *testing.T, w *twin) {
@@ -135,6 +137,7 @@ func (w *twin) loseAnswerAndCancel(side string, dollars, share float64) {
 	}
 }
 
+//suite:slow
 func TestFillOfALostOrderCountsAfterItsCancellationByClientID(t *testing.T) {
 	t.Parallel()
 	const owners, pause = 5 * budget, 4 * time.Minute // the pause is longer than an order's validity and the exchange's lag
@@ -159,6 +162,7 @@ func TestFillOfALostOrderCountsAfterItsCancellationByClientID(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestCancellationOfAllOrdersStatesWhatWasSoldWhileReadsFail(t *testing.T) {
 	t.Parallel()
 	cancelAll := map[string]*call{

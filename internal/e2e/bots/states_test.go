@@ -133,6 +133,7 @@ func TestEveryCommandShowsTheSameState(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAnOrderThatIsRejectedWithTheStatus200IsNotShownAsAccepted(t *testing.T) {
 	withNode(t, func(t *testing.T, f *fixture) {
 		s, u := f.newSessionAt(t, "bybit")

@@ -27,6 +27,8 @@ func (w *twin) worstCase() *warderv1.WorstCase {
 }
 
 // TestStolenBot compares what the bot loses by the exchange's books with its worst case. The account has twenty budgets.
+//
+//suite:slow
 func TestStolenBot(t *testing.T) {
 	t.Parallel()
 	for _, m := range loadTwinMarkets(t) {

@@ -22,6 +22,7 @@ func (b *ordinaryBot) fillTakeProfit() {
 	b.poll(300 * time.Millisecond)
 }
 
+//suite:slow
 func TestEntryFollowsAPlainTakeProfit(t *testing.T) {
 	for name, c := range map[string]struct {
 		side       string
@@ -50,6 +51,7 @@ func TestEntryFollowsAPlainTakeProfit(t *testing.T) {
 	}
 }
 
+//suite:slow
 func TestExitBesideAnOpenTakeProfitIsNeitherDelayedNorReported(t *testing.T) {
 	whileFlat(t, func(b *ordinaryBot) {
 		b.disturbPositions(stubexchange.Fault{Delay: 2 * time.Second})
@@ -62,6 +64,8 @@ func TestExitBesideAnOpenTakeProfitIsNeitherDelayedNorReported(t *testing.T) {
 }
 
 // Bybit's answer does not say that it has trimmed an order.
+//
+//suite:slow
 func TestOwnerHearsOfACutAfterAnUnseenTakeProfit(t *testing.T) {
 	whileFlat(t, func(b *ordinaryBot) {
 		b.restTakeProfit(400)

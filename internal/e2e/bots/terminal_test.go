@@ -123,6 +123,7 @@ func TestBotAddAtATerminal(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestBotAddLeavesPastedCommandsToTheShell(t *testing.T) {
 	withNode(t, func(t *testing.T, f *fixture) {
 		u := f.newUserAt(t, "binance")

@@ -36,6 +36,7 @@ func (b *ordinaryBot) amendBid(qty, share float64) {
 	}
 }
 
+//suite:slow
 func TestCancelledStopEntryReturnsItsTurnoverOnce(t *testing.T) {
 	inLimitedMarkets(t, "binance|futures", func(b *ordinaryBot) {
 		b.limitTurnover(1100)
@@ -62,6 +63,7 @@ func TestCancelledStopEntryReturnsItsTurnoverOnce(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAmendmentUsesOnlyItsIncreaseOfTheTurnover(t *testing.T) {
 	inLimitedMarkets(t, "(binance|bybit|okx|gate)-futures", func(b *ordinaryBot) {
 		b.limitTurnover(1000)

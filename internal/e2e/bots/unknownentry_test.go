@@ -42,6 +42,7 @@ var unknownOutcomes = map[string]stubexchange.Fault{
 	},
 }
 
+//suite:slow
 func TestAnswerSettlesAnEntryOfUnknownOutcome(t *testing.T) {
 	for name, settle := range map[string]func(b *ordinaryBot, id string){
 		"lookup and cancellation": func(b *ordinaryBot, id string) {
@@ -83,6 +84,8 @@ func TestAnswerSettlesAnEntryOfUnknownOutcome(t *testing.T) {
 }
 
 // The order can still arrive, or the exchange can show it late.
+//
+//suite:slow
 func TestOtherAnswersSettleNoEntryOfUnknownOutcome(t *testing.T) {
 	const id = "reused"
 	lose := func(b *ordinaryBot) { b.bidUnanswered(id, stubexchange.Fault{Failure: stubexchange.Disconnected}) }
@@ -112,6 +115,7 @@ func TestOtherAnswersSettleNoEntryOfUnknownOutcome(t *testing.T) {
 	}
 }
 
+//suite:slow
 func TestLaterOrderWithTheSameClientIDSettlesNoEntry(t *testing.T) {
 	inLimitedMarkets(t, mainMarkets+"futures", func(b *ordinaryBot) {
 		named := b.withClientID(b.Entry, "reused")
@@ -126,6 +130,7 @@ func TestLaterOrderWithTheSameClientIDSettlesNoEntry(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestLookupStatesTheFillOfAnEntryOfUnknownOutcome(t *testing.T) {
 	inLimitedMarkets(t, mainMarkets, func(b *ordinaryBot) {
 		b.account.SetPositionLag(1500 * time.Millisecond)
@@ -152,6 +157,7 @@ func TestLookupSettlesAFuturesEntryWithoutAClientID(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAnOrderThatOverlapsALostEntrySettlesNothing(t *testing.T) {
 	inLimitedMarkets(t, mainMarkets+"futures", func(b *ordinaryBot) {
 		b.account.SetPositionLag(time.Minute)

@@ -66,7 +66,7 @@ func Check(t *testing.T, property func(*rapid.T)) {
 	rapid.Check(struct{ *testing.T }{t}, property) // rapid asks a plain T for its deadline, which panics in virtual time
 }
 
-// Size returns short in `make test`, which passes -short, and long in `make nightly`.
+// Size returns short in `make test` and `make test-slow`, which pass -short, and long in `make nightly`.
 func Size[T any](short, long T) T {
 	if testing.Short() {
 		return short

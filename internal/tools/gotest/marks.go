@@ -82,16 +82,24 @@ func narrowPackages(args []string, tests []testFunction) (narrowed []string) {
 	return narrowed
 }
 
-// namePattern returns the value of -run or -skip for the tests with a mark.
+// namePattern returns the value of -run or -skip for the tests with a mark. The whole tests share one pair of brackets, because package
+// testing compiles each alternative outside brackets again for every test and subtest.
 func namePattern(tests []testFunction, mark string) string {
-	patterns := map[string]bool{}
+	names, patterns := map[string]bool{}, map[string]bool{}
 	for _, test := range tests {
-		pattern := "^" + test.name + "$"
 		if subtest := test.marks[mark]; subtest != "" {
-			pattern += "/^" + regexp.QuoteMeta(subtest) + "$"
+			patterns["^"+test.name+"$/^"+regexp.QuoteMeta(subtest)+"$"] = true
+		} else {
+			names[test.name] = true
 		}
-		patterns[pattern] = true
 	}
+	if len(names) > 0 {
+		patterns["^("+anyOf(names)+")$"] = true
+	}
+	return anyOf(patterns)
+}
+
+func anyOf(patterns map[string]bool) string {
 	return strings.Join(slices.Sorted(maps.Keys(patterns)), "|")
 }
 

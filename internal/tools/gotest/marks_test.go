@@ -19,10 +19,10 @@ func TestMarksSelectTestsAndPackages(t *testing.T) {
 	}
 	for args, want := range map[string]string{
 		"-short ./a":                       "-short ./a",
-		"-marked smoke -short ./a/... -v":  "-run ^TestCrash$/^leader$|^TestOne$ -short ./a ./a/b -v",
-		"-marked smoke ./a/b/ ./a/...":     "-run ^TestCrash$/^leader$|^TestOne$ ./a/b ./a",
-		"-marked race ./a/...":             "-run ^TestOne$ ./a",
-		"-unmarked race -short ./a/ ./a/c": "-skip ^TestOne$ -short ./a/ ./a/c",
+		"-marked smoke -short ./a/... -v":  "-run ^(TestOne)$|^TestCrash$/^leader$ -short ./a ./a/b -v",
+		"-marked smoke ./a/b/ ./a/...":     "-run ^(TestOne)$|^TestCrash$/^leader$ ./a/b ./a",
+		"-marked race ./a/...":             "-run ^(TestOne)$ ./a",
+		"-unmarked race -short ./a/ ./a/c": "-skip ^(TestOne)$ -short ./a/ ./a/c",
 		"-unmarked race ./a/c":             "./a/c",
 		"-marked smok ./a/...":             "no test of these packages has the mark //suite:smok",
 		"-unmarked race ./a ./twin":        "TestOne has the mark //suite:race in a, but not in twin: rename one of the two",

@@ -72,7 +72,7 @@ type testCommand struct {
 
 // testCommands returns the commands of all targets that run tests.
 func testCommands(t *testing.T) (commands []testCommand) {
-	for _, targets := range []string{"test checks nightly bench", "e2e SUITE=faults", "e2e SUITE=release-test"} {
+	for _, targets := range []string{"test test-slow checks nightly bench", "e2e SUITE=faults", "e2e SUITE=release-test"} {
 		// Root runs the tests with the tag root.
 		recipes, err := dryRun(t, append(strings.Fields(targets), "TAGS=-tags root")...)
 		if err != nil {
