@@ -88,7 +88,7 @@ func TestDraftsPermitWhatVaultPermits(t *testing.T) {
 		{[]string{hcl("transit/decrypt/sops update")}, "!secret/a", "key.decrypt"},
 	} {
 		drafts, set := draft(t, webRole, test.policies...)
-		for _, word := range strings.Fields(test.paths) {
+		for word := range strings.FieldsSeq(test.paths) {
 			if path, isRefused := strings.CutPrefix(word, "!"); permits(set, len(test.policies), path) == isRefused {
 				t.Errorf("%q: want %s:\n%v", test.policies, word, drafts.Files)
 			}

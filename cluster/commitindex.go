@@ -50,7 +50,7 @@ func (n *Node) advanceCommitIndex(at logPosition) {
 		return
 	}
 	n.transport.injectAppendEntries(&raft.AppendEntriesRequest{
-		RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(leader), Addr: n.transport.EncodePeer(leader, address)},
-		Term:      term, PrevLogEntry: at.index, PrevLogTerm: at.term, LeaderCommitIndex: at.index,
+		ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(leader), Addr: n.transport.EncodePeer(leader, address),
+		Term: term, PrevLogEntry: at.index, PrevLogTerm: at.term, LeaderCommitIndex: at.index,
 	})
 }

@@ -56,7 +56,7 @@ func TestEveryChangingRPCHasBystanders(t *testing.T) {
 		for _, line := range section["change"] {
 			listed[path.Base(strings.Fields(line)[0])] = true
 		}
-		for _, method := range strings.Fields(strings.Join(section["exempt"], " ")) {
+		for method := range strings.FieldsSeq(strings.Join(section["exempt"], " ")) {
 			listed[method] = true
 		}
 	}

@@ -159,7 +159,7 @@ func (w rightsWorld) observe() judgetest.Behaviour {
 
 func openRightsWorld(t *testing.T, random *rand.Rand) rightsWorld {
 	n := testnode.New(t, "one")
-	w := rightsWorld{chainWorld: chainWorld{T: t, Rand: random, node: n}}
+	w := rightsWorld{T: t, Rand: random, node: n}
 	n.Features = []daemon.Feature{{
 		Name: "judged", Keys: inventory.None, Restore: []backup.RevocationFinder{feature.NothingToList},
 		New: func(node *feature.Node) feature.Parts {

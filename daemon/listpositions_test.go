@@ -25,7 +25,7 @@ func TestARefusedItemCountsAtEachPosition(t *testing.T) {
 			permit (principal, action == Action::"token.federate", resource) when { ["b", "d"].contains(context.audience) };
 			permit (principal, action in [Action::"token.issue", Action::"identity.create", Action::"identity.set-groups",
 				Action::"device.enrolment-token"], resource);`
-		for _, name := range strings.Fields("a b c d e") {
+		for name := range strings.FieldsSeq("a b c d e") {
 			f.PutSecret("shop/" + name)
 			policy += fmt.Sprintf(`permit (principal in Group::"shop/%s", action, resource == Credential::"shop/%[1]s");`, name)
 		}

@@ -30,7 +30,7 @@ func (withoutGroups) Lookup(identity.Principal) (registry.Identity, bool) {
 }
 
 func shopPolicy(text string) policy.Write {
-	return policy.Write{Document: policy.Document{Namespace: identity.MustName("shop"), ID: identity.MustName("all"), Text: text}}
+	return policy.Write{Namespace: identity.MustName("shop"), ID: identity.MustName("all"), Text: text}
 }
 
 const permitEverything = `permit (principal, action, resource);`

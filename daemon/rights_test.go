@@ -253,7 +253,7 @@ func TestDeletingAPermitLoosensOnlyIfItCanFail(t *testing.T) {
 		`context.vault_path like "a*" && ["a"].contains(resource.name)`: false, `9223372036854775807 + 1 > 0`: true, `Workload::"shop/web".name == "web"`: true,
 	} {
 		text := `permit (principal, action == Action::"credential.reveal", resource) when { ` + condition + ` };`
-		if policy.DeletionLoosens(policy.Stored{Document: policy.Document{Namespace: probedSecret.Namespace, ID: probedSecret.Name, Text: text}}) != loosens {
+		if policy.DeletionLoosens(policy.Stored{Namespace: probedSecret.Namespace, ID: probedSecret.Name, Text: text}) != loosens {
 			t.Errorf("%s: want %t", condition, loosens)
 		}
 	}

@@ -18,7 +18,7 @@ func (c *Client) streamWithFailover(next connect.ClientFunc) connect.ClientFunc 
 		if err != nil {
 			return nil, err
 		}
-		f := &failover{call: call{client: c, requested: requested}, ctx: ctx, spec: spec, next: next, at: c.firstEndpoint(requested)}
+		f := &failover{client: c, requested: requested, ctx: ctx, spec: spec, next: next, at: c.firstEndpoint(requested)}
 		if spec.StreamType != connect.StreamTypeServer {
 			return f.open()
 		}

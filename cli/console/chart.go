@@ -38,7 +38,7 @@ type shape struct {
 
 func drawChart(_ context.Context, r chartRequest) (any, error) {
 	style := func(class string) chartdraw.Style {
-		return chartdraw.Style{ClassName: class, StrokeWidth: 1, StrokeColor: chartdraw.ColorBlack, FontStyle: chartdraw.FontStyle{FontSize: 9}}
+		return chartdraw.Style{ClassName: class, StrokeWidth: 1, StrokeColor: chartdraw.ColorBlack, FontSize: 9}
 	}
 	if len(r.Ticks) < 2 {
 		return nil, failure.New("report this as a bug", "a chart needs a first and a last time")

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"warder/daemon/alerts/notify"
-	"warder/daemon/alerts/notify/channel"
 	"warder/daemon/alerts/watch"
 	"warder/daemon/core/authorization/approval"
 	"warder/daemon/core/authorization/identity"
@@ -51,14 +50,14 @@ func (s sources) events(ctx context.Context) (events []notify.Event, err error) 
 }
 
 func alertEvent(a *watch.Alert) notify.Event {
-	return notify.Event{Namespaces: []identity.Name{a.Namespace}, Message: channel.Message{
+	return notify.Event{Namespaces: []identity.Name{a.Namespace},
 		ID: notify.EventID(notify.Alert, a.Namespace, a.ID), Event: notify.Alert, Time: a.Raised,
 		Title: fmt.Sprintf("Warder: alert %s in %s", a.Kind, a.Namespace),
 		Text:  fmt.Sprintf("%s\nwarder alert show %s/%s", strings.TrimSpace(a.Summary+" "+a.Outcome), a.Namespace, a.ID),
 		Details: map[string]string{
 			"namespace": a.Namespace.String(), "alert": a.ID, "kind": string(a.Kind), "identity": nameOf(a.Identity), "credential": a.Credential, "response": string(a.Response),
 		},
-	}}
+	}
 }
 
 func haltEvent(h *risk.Halt) notify.Event {
@@ -83,11 +82,9 @@ func haltEvent(h *risk.Halt) notify.Event {
 	}
 	return notify.Event{
 		Namespaces: slices.DeleteFunc([]identity.Name{h.Scope.Namespace, h.Scope.Identity.Namespace}, identity.Name.IsZero),
-		Message: channel.Message{
-			ID: notify.EventID(id...), Event: event, Time: h.At, Title: title,
-			Text:    fmt.Sprintf("Halted by %s: %s. %s\nReason: %s%s", h.Author(), h.Scope, allowed, h.Reason, next),
-			Details: map[string]string{"scope": h.Scope.String(), "reduce_only": fmt.Sprint(h.ReduceOnly)},
-		},
+		ID:         notify.EventID(id...), Event: event, Time: h.At, Title: title,
+		Text:    fmt.Sprintf("Halted by %s: %s. %s\nReason: %s%s", h.Author(), h.Scope, allowed, h.Reason, next),
+		Details: map[string]string{"scope": h.Scope.String(), "reduce_only": fmt.Sprint(h.ReduceOnly)},
 	}
 }
 
@@ -97,11 +94,11 @@ func approvalEvent(r *approval.Request) notify.Event {
 		namespace = identity.MustName("system")
 	}
 	resource := strings.TrimRight(r.Resource.Type+":"+r.Resource.Namespace+"/"+r.Resource.Name, ":/")
-	event := notify.Event{Namespaces: []identity.Name{namespace}, Message: channel.Message{
+	event := notify.Event{Namespaces: []identity.Name{namespace},
 		ID: notify.EventID(notify.Approval, r.Hash), Event: notify.Approval, Time: r.Expires.Add(-approval.Lifetime).UTC(), Title: "Warder: a request waits for approval",
 		Text:    fmt.Sprintf("%s asks for %s on %s, until %s.\nwarder approval show %s", r.Requester, r.Action, resource, r.Expires.UTC().Format(time.RFC3339), r.Hash),
 		Details: map[string]string{"hash": r.Hash, "requester": r.Requester.String(), "action": string(r.Action), "resource": resource},
-	}}
+	}
 	if e := r.Entry; e != nil {
 		event.Time, event.Title, event.Details["entry"] = e.Asked, "Warder: an entry waits for your approval", e.String()
 		event.Text = fmt.Sprintf("%s asks to %s with %s. Nothing was sent. The request ends at %s.\nwarder approval approve %s",

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"warder/daemon/alerts/notify"
-	"warder/daemon/alerts/notify/channel"
 	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/feature"
@@ -55,23 +54,23 @@ func (r *outageReporter) events(now time.Time) (events []notify.Event) {
 	for namespace := range namespaces {
 		lines := r.trading.DescribeOutage(now, func(of credential.Handle) bool { return of.Namespace == namespace })
 		ended := strings.Count(strings.Join(lines, ""), trading.TimeIsOver) // each end is news
-		events = append(events, notify.Event{Namespaces: []identity.Name{namespace}, Message: channel.Message{
+		events = append(events, notify.Event{Namespaces: []identity.Name{namespace},
 			ID: notify.EventID(notify.Alert, name, namespace, r.since.Unix(), ended), Event: notify.Alert, Time: now.UTC(),
 			Title:   fmt.Sprintf("Warder: node %s %s", name, problem),
 			Text:    strings.Join(lines[:min(len(lines), maxOutageLines)], "\n") + "\n" + remedy,
 			Details: map[string]string{"namespace": namespace.String(), "kind": attention.NoQuorum.String(), "node": name},
-		}})
+		})
 	}
 	// The other receivers learn it later. A node that knows a leader only catches up, and the leader reports it.
 	if leader, _ := r.node.Cluster.Leader(); leader == "" && now.Sub(r.since) >= feature.DownTime {
 		if len(namespaces) > 0 {
 			namespaces[policy.SystemNamespace()] = true
 		}
-		events = append(events, notify.Event{Except: slices.Collect(maps.Keys(namespaces)), Message: channel.Message{
+		events = append(events, notify.Event{Except: slices.Collect(maps.Keys(namespaces)),
 			ID: notify.EventID(notify.Alert, name, r.since.Unix()), Event: notify.Alert, Time: now.UTC(), Title: fmt.Sprintf("Warder: node %s %s", name, problem),
 			Text:    fmt.Sprintf("The node %s has refused requests since %s, also the exits of your bots.\n%s", name, r.since.UTC().Format(time.RFC3339), remedy),
 			Details: map[string]string{"kind": attention.NoQuorum.String(), "node": name},
-		}})
+		})
 	}
 	for _, h := range r.trading.Risk.Halts.All() {
 		if h.IsLocal {

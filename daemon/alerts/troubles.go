@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"warder/daemon/alerts/notify"
-	"warder/daemon/alerts/notify/channel"
 	"warder/daemon/alerts/uptime"
 	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/feature"
@@ -59,10 +58,10 @@ func findTroubles(ctx context.Context, sources attention.Sources) (troubles []no
 		found, err := s.Find(ctx)
 		failures = errors.Join(failures, err)
 		for _, c := range slices.DeleteFunc(found, func(c attention.Condition) bool { return c.Kind == attention.NoMessage }) {
-			event := notify.Event{Message: channel.Message{
+			event := notify.Event{
 				ID: notify.EventID(c.Kind.String(), c.Subject), Event: notify.Alert, Title: "Warder: " + c.Title, Text: c.Warning(),
 				Details: map[string]string{"kind": c.Kind.String()},
-			}}
+			}
 			if !c.Namespace.IsZero() {
 				event.Namespaces, event.Details["namespace"] = []identity.Name{c.Namespace}, c.Namespace.String()
 			}
@@ -85,9 +84,9 @@ func (r *troubleReporter) announceOutage(ctx context.Context, o uptime.Outage) e
 	}
 	kind := attention.NodeWasDown.String()
 	name, from, to := r.node.Self.Node, o.From.UTC().Format(time.RFC3339), o.To.UTC().Format(time.RFC3339)
-	return r.notifier.Announce(ctx, kind+" "+name, notify.Event{Message: channel.Message{
+	return r.notifier.Announce(ctx, kind+" "+name, notify.Event{
 		ID: notify.EventID(kind, name, o.From.UnixNano()), Event: notify.Alert, Time: o.To.UTC(), Title: fmt.Sprintf("Warder: node %s was down, and is back", name),
 		Text:    fmt.Sprintf("The node %s was down or not ready for %s, from %s to %s. %s\nwarder diagnose", name, max(o.To.Sub(o.From), time.Second).Round(time.Second), from, to, o.Cause),
 		Details: map[string]string{"kind": kind, "node": name, "from": from, "to": to},
-	}})
+	})
 }

@@ -135,10 +135,10 @@ func exposureOf(devices *fleet.Store, clock func() time.Time) func(context.Conte
 		device, err := devices.Get(ctx, who)
 		for _, c := range device.Certificates {
 			if c.NotAfter.After(clock()) {
-				all = append(all, review.Exposure{Holding: review.Holding{
+				all = append(all, review.Exposure{
 					Resource: policy.Resource{Type: policy.DeviceCA, Namespace: who.Namespace, Name: c.CA}, Expires: c.NotAfter,
 					Kind: "certificate", Part: c.Serial, Next: "warder identity revoke " + who.String(),
-				}})
+				})
 			}
 		}
 		return all, err

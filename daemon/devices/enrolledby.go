@@ -23,10 +23,10 @@ func enrolledBy(ctx context.Context, devices *fleet.Store, trail review.Trail) (
 		} else if err != nil {
 			return nil, err
 		}
-		all = append(all, review.Exposure{State: warderv1.ExposureState_EXPOSURE_STATE_ISSUED, Holding: review.Holding{
+		all = append(all, review.Exposure{State: warderv1.ExposureState_EXPOSURE_STATE_ISSUED,
 			Kind: "device", Resource: u.Resource, Issued: u.Last,
 			Next: fmt.Sprintf("if it has kept the private key: warder device revoke %s/%s", u.Resource.Namespace, u.Resource.Name),
-		}})
+		})
 	}
 	return all, nil
 }

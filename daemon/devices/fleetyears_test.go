@@ -317,7 +317,7 @@ func (f *agingFleet) fetchBrokersFiles() (authorities []*x509.Certificate) {
 		return text
 	}
 	f.agent.anchors = fetch("/authority/ca.pem")
-	for _, name := range strings.Fields(string(fetch("/device-ca/plant/devices.issuers"))) {
+	for name := range strings.FieldsSeq(string(fetch("/device-ca/plant/devices.issuers"))) {
 		chain := parseAll(f.T, fetch("/device-ca/"+name+".pem"))
 		list, err := x509.ParseRevocationList(fetch("/device-ca/" + name + ".crl"))
 		f.Check(err)

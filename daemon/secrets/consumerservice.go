@@ -72,7 +72,7 @@ func consumerParts(n *feature.Node, credentials *credential.Store, consumers *co
 func (s consumerService) ReportUse(ctx context.Context, request *warderv1.ReportUseRequest) (*warderv1.ReportUseResponse, error) {
 	caller := rpc.CallerOf(ctx)
 	report := consumer.Report{
-		Key: consumer.Key{Identity: caller.Principal, ID: request.GetConsumer()}, Sequence: request.GetSequence(),
+		Identity: caller.Principal, ID: request.GetConsumer(), Sequence: request.GetSequence(),
 		Host: request.GetHost(), Program: request.GetProgram(), Destination: request.GetDestination(),
 		MaxAge: request.GetMaxAge().AsDuration(), Expires: request.GetExpires(), HasEnded: request.GetEnded(),
 		SignIn: caller.SignIn.Source(caller.NotAfter()),

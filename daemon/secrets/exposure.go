@@ -89,7 +89,7 @@ func (s exposedSecrets) list(ctx context.Context, trail review.Trail) ([]review.
 				fields = append(fields, k.formerLogin(tx, &r, history.Credential, logins)...)
 				markUnknownForms(tx, h, fields)
 			}
-			verdict := rotation.Judge(rotation.Facts{Status: consumer.Status{Entries: others[h]}})
+			verdict := rotation.Judge(rotation.Facts{Entries: others[h]})
 			for i, e := range fields {
 				isReplaced := e.State == warderv1.ExposureState_EXPOSURE_STATE_REPLACED
 				isDeleted := e.State == warderv1.ExposureState_EXPOSURE_STATE_DELETED && !k.hidesChanges // else it would confirm a guess
@@ -187,7 +187,7 @@ func (k knowledge) fields(history *credential.History, firstStored map[string]ti
 		names[""] = true
 	}
 	for name := range names {
-		e := review.Exposure{Holding: review.Holding{Kind: "secret", Resource: history.Handle.Resource(), Part: name, Issued: k.last}}
+		e := review.Exposure{Kind: "secret", Resource: history.Handle.Resource(), Part: name, Issued: k.last}
 		switch first, exists := firstStored[name]; {
 		case name == "" && history.Exists(): // the secret was created again, or has forgotten its oldest versions
 			e.State, e.Next = warderv1.ExposureState_EXPOSURE_STATE_UNKNOWN, compareOldValue
@@ -244,9 +244,9 @@ func (k knowledge) formerLogin(tx *kv.Tx, r *rotation.Record, c credential.Crede
 		}
 	}
 	const format = "end it as warder rotation status %s says; then check with warder rotation source %[1]s"
-	return []review.Exposure{{Holding: review.Holding{
+	return []review.Exposure{{
 		Kind: "earlier login", Resource: r.Secret.Resource(), Part: r.Former, Issued: k.last, Next: fmt.Sprintf(format, r.Secret),
-	}}}
+	}}
 }
 
 // markUnknownForms corrects the fields that a rotation would have to guess. None starts while a secret has such a field.
@@ -304,9 +304,9 @@ func (k knowledge) copiedLogins(tx *kv.Tx, h credential.Handle, logins []databas
 // copiedLogin lists a login under the secret for which Warder has made it, because only that secret's rotation ends it without harm.
 func (k knowledge) copiedLogin(tx *kv.Tx, l database.KnownLogin) review.Exposure {
 	original := credential.Handle{Namespace: l.Database.Namespace, Name: l.Secrets[0]}
-	e := review.Exposure{Holding: review.Holding{
+	e := review.Exposure{
 		Kind: "copied login", Resource: original.Resource(), Part: l.Name, Issued: k.last, Next: l.Remedy(tx),
-	}}
+	}
 	_, hasSource, _ := rotation.Find(tx, original) // in doubt, a person must revoke the login
 	held, _ := rotation.HeldLogins(tx, original.Namespace, original.Name)
 	if _, isHeld := held[l.Name]; isHeld && hasSource {
@@ -337,7 +337,7 @@ func (s databaseService) exposure(ctx context.Context, trail review.Trail) (all 
 		if u.Method != "PutDatabase" {
 			continue
 		}
-		e := review.Exposure{Holding: review.Holding{Kind: "database administrator", Resource: u.Resource, Issued: u.Last}}
+		e := review.Exposure{Kind: "database administrator", Resource: u.Resource, Issued: u.Last}
 		id := database.ID{Namespace: u.Resource.Namespace, Name: u.Resource.Name}
 		switch at := slices.IndexFunc(databases, func(d database.Database) bool { return d.ID == id }); {
 		case at < 0:

@@ -95,7 +95,7 @@ func ignoreMember(request *warderv1.ReportMemberRequest) *warderv1.ReportMemberR
 
 func toReport(who identity.Principal, request *warderv1.ReportMemberRequest) group.Report {
 	report := group.Report{
-		Key: group.Key{Identity: who, ID: request.GetConsumer()}, Host: request.GetHost(), Sequence: request.GetSequence(),
+		Identity: who, ID: request.GetConsumer(), Host: request.GetHost(), Sequence: request.GetSequence(),
 		OutlastsCommand: request.GetOutlastsCommand(),
 		HasProbe:        request.GetHasProbe(), State: memberStates[request.GetState()], Limit: request.GetLimit().AsDuration(),
 		Secrets: map[string]group.Use{},

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
 	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/authorization/review"
 	"warder/daemon/core/feature"
@@ -77,7 +76,7 @@ func (s Stores) factsForReview(ctx context.Context, of policy.Resource, now time
 		var key signingkey.Key
 		key, err = s.Keys.Get(ctx, of.Namespace, of.Name)
 		facts = func(who identity.Principal) []map[string]any {
-			return []map[string]any{keyPolicyContext(key.Spec, access.Caller{Identity: registry.Identity{Principal: who}})}
+			return []map[string]any{keyPolicyContext(key.Spec, access.Caller{Principal: who})}
 		}
 	default:
 	}

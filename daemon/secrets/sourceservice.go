@@ -322,7 +322,7 @@ func (s sourceService) fromSource(ctx context.Context, r *rotation.Record) *ward
 		message.Summary, message.Remedy, message.NextAt = "no rotation can start: "+obstacle.Problem, obstacle.Remedy, nil
 	}
 	failures, _ := s.store.Consumers.Failures(ctx, r.Secret) // the waiting step reports the error
-	facts := rotation.Facts{Status: consumer.Status{Entries: failures}, Rotation: r, Needing: r.LockTest.Needing, Now: now}
+	facts := rotation.Facts{Entries: failures, Rotation: r, Needing: r.LockTest.Needing, Now: now}
 	if verdict := rotation.Judge(facts); verdict.HasFailedProgram {
 		message.Failure, message.Remedy = verdict.Failure, verdict.Remedy
 	}

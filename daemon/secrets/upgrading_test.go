@@ -34,9 +34,9 @@ func TestUpgradeMovesARotationsValuesIntoTheKeystore(t *testing.T) {
 		value := func(password string) machine.Value {
 			return machine.Value{Fields: map[string]string{"password": password}}
 		}
-		old := rotation.Record{Secret: h, Fields: []string{"password"}, FormerPassword: "pw-former", Password: "pw-new", State: machine.State{
+		old := rotation.Record{Secret: h, Fields: []string{"password"}, FormerPassword: "pw-former", Password: "pw-new",
 			Step: machine.Creating, Active: value("pw-active"), Other: value("pw-new"), Leftovers: []machine.Value{value("pw-left")},
-		}}
+		}
 		check(nil, db.Update(ctx, func(tx *kv.Tx) error { return kvjson.Put(tx, rotation.Key(h), old) }))
 		leading, cancel := context.WithTimeout(ctx, 2500*time.Millisecond)
 		defer cancel()

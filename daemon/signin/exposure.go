@@ -14,10 +14,10 @@ func otherIdentities(issuers *issuer.Store) review.Source {
 	return review.Source{Exposure: func(ctx context.Context, trail review.Trail) (all []review.Exposure, _ error) {
 		people, err := issuers.OtherIdentities(ctx, trail.Identity)
 		for _, p := range people {
-			all = append(all, review.Exposure{State: warderv1.ExposureState_EXPOSURE_STATE_UNKNOWN, Holding: review.Holding{
+			all = append(all, review.Exposure{State: warderv1.ExposureState_EXPOSURE_STATE_UNKNOWN,
 				Kind: "other identity", Resource: policy.Resource{Type: policy.Identity, Namespace: p.Namespace, Name: p.Name},
 				Next: "it has the same account, so also run warder identity exposure " + p.String(),
-			}})
+			})
 		}
 		return all, err
 	}}

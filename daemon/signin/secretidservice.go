@@ -178,10 +178,10 @@ func (s secretIDService) exposure(ctx context.Context, trail review.Trail) (know
 	for _, one := range all {
 		isKnown := one.Identity == trail.Identity || one.CreatedBy == trail.Identity
 		if isKnown && !one.HasExpired(s.clock()) {
-			known = append(known, review.Exposure{Holding: review.Holding{
+			known = append(known, review.Exposure{
 				Kind: "secret ID", Resource: one.Issuer.Resource(), Part: one.Accessor, Issued: one.Created, Expires: one.Expires,
 				Next: fmt.Sprintf("warder issuer secret-id revoke %s %s", one.Issuer, one.Accessor),
-			}})
+			})
 		}
 	}
 	return known, err

@@ -74,7 +74,7 @@ func TestLimitCommandChecksSymbolsAtEveryExchange(t *testing.T) {
 		for _, name := range []string{"okx", "kucoin", "bitget"} {
 			putAt(t, n, name, key, "secret", true)
 		}
-		for _, name := range strings.Fields("binance bybit kraken gate alpaca okx kucoin bitget") {
+		for name := range strings.FieldsSeq("binance bybit kraken gate alpaca okx kucoin bitget") {
 			code, printed := n.RunCommand(t, "limit", "set", "default/"+name, "--symbols", "btc-usdt,BTCUSTD")
 			_, warnings, _ := strings.Cut(printed, "warning: ")
 			isRight := strings.Contains(warnings, "does not list BTCUSTD") && strings.Contains(warnings, "did you mean")

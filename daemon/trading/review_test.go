@@ -207,8 +207,8 @@ func TestDiagnosisNamesOnlyRulesThatTheCallerMayRead(t *testing.T) {
 		`permit (principal, action == Action::"cluster.read", resource);`: "that you may not read: 1",
 	} {
 		s.PutPolicy(t, "system", policy)
-		caller := access.Caller{}
-		caller.Principal = identity.Principal{Kind: identity.Operator, Namespace: identity.MustName("system"), Name: identity.MustName("anna")}
+		caller := access.Caller{
+			Principal: identity.Principal{Kind: identity.Operator, Namespace: identity.MustName("system"), Name: identity.MustName("anna")}}
 		if got := s.diagnoseRules(t, caller); len(got) != 1 || !strings.Contains(got[0].GetMessage(), want) {
 			t.Errorf("%s: got %v, want %q", policy, got, want)
 		}

@@ -34,7 +34,7 @@ func NewRSAKey() (*rsa.PrivateKey, error) {
 	}
 	one := big.NewInt(1)
 	order := new(big.Int).Mul(new(big.Int).Sub(p, one), new(big.Int).Sub(q, one))
-	key := &rsa.PrivateKey{PublicKey: rsa.PublicKey{N: new(big.Int).Mul(p, q), E: 65537}, Primes: []*big.Int{p, q}}
+	key := &rsa.PrivateKey{N: new(big.Int).Mul(p, q), E: 65537, Primes: []*big.Int{p, q}}
 	key.D = new(big.Int).ModInverse(big.NewInt(int64(key.E)), order)
 	key.Precomputed = rsa.PrecomputedValues{ // Precompute would calculate them in constant time, which is slow
 		Dp: new(big.Int).Mod(key.D, new(big.Int).Sub(p, one)), Dq: new(big.Int).Mod(key.D, new(big.Int).Sub(q, one)),

@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -159,9 +160,7 @@ func (o *modelOwner) follow(section *runbook.Section) (output string) {
 		if !matches || succeeded == strings.Contains(line, "limit set") {
 			o.t.Fatalf("models.md:%d: %s\n%s\nwant: %q", command.Line, line, output, command.Output)
 		}
-		for shown, real := range ids {
-			o.ids[shown] = real
-		}
+		maps.Copy(o.ids, ids)
 	}
 	return output
 }

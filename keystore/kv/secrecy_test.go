@@ -27,7 +27,7 @@ func TestKeysAndValuesAreEncrypted(t *testing.T) {
 	dir := keystoretest.TempDir(t)
 	s, err := kv.OpenStore(kv.StoreConfig{Dir: dir})
 	must(t, err)
-	log := &recordingLog{localLog: localLog{store: s}}
+	log := &recordingLog{store: s}
 	db := kv.New(s, log, newKeys(t))
 	for range 3 {
 		update(t, db, func(tx *kv.Tx) {
@@ -55,7 +55,7 @@ func TestKeysAndValuesAreEncrypted(t *testing.T) {
 // TestMovedValueCannotBeDecrypted writes one record's encrypted value to another record, as a malicious member could.
 func TestMovedValueCannotBeDecrypted(t *testing.T) {
 	s := newStore(t)
-	log := &recordingLog{localLog: localLog{store: s}}
+	log := &recordingLog{store: s}
 	db := kv.New(s, log, newKeys(t))
 	a, b := kv.K("ns", "a"), kv.K("ns", "b")
 	update(t, db, func(tx *kv.Tx) { tx.Put(a, []byte("of a")) })

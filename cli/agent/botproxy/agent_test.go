@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"encoding/base64"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"strings"
@@ -158,9 +159,7 @@ func TestRefusedRequests(t *testing.T) {
 		}
 		for _, test := range tests {
 			header := http.Header{"X-Api-Key": {lease}}
-			for name, values := range test.header {
-				header[name] = values
-			}
+			maps.Copy(header, test.header)
 			if response, body := a.send(t, "POST", test.target, test.body, header); response.StatusCode != test.status || !strings.Contains(body, `"error"`) {
 				t.Errorf("%s %v: got %d %s, want %d", test.target, test.header, response.StatusCode, body, test.status)
 			}

@@ -105,7 +105,7 @@ func TestTheJournalOutlastsTheAgent(t *testing.T) {
 
 		// The journal keeps at least its last 4 MiB, and at most two files.
 		long, messages := "|52=then|58="+strings.Repeat("x", 1500_000), []string{"1 35=A|34=1"}
-		for _, number := range strings.Split("2345678", "") {
+		for number := range strings.SplitSeq("2345678", "") {
 			messages = append(messages, number+" 35=8|34="+number+long)
 		}
 		session(logon("|553="+lease), "50 40 31 2", messages...)

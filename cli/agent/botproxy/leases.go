@@ -63,7 +63,7 @@ func (l *leaseRenewer) keep(lease string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.known[lease] == nil {
-		l.known[lease] = &trackedLease{leaseRecord: leaseRecord{Lease: lease}}
+		l.known[lease] = &trackedLease{Lease: lease}
 	}
 	l.known[lease].isKept = true
 }
@@ -83,7 +83,7 @@ func (l *leaseRenewer) markUsedAt(lease, service string) (renewal string) {
 	defer l.mu.Unlock()
 	one := l.known[lease]
 	if one == nil && len(l.known) < maxLeases {
-		one = &trackedLease{leaseRecord: leaseRecord{Lease: lease}}
+		one = &trackedLease{Lease: lease}
 		l.known[lease] = one
 	}
 	if one == nil {

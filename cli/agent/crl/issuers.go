@@ -31,7 +31,7 @@ func findIssuers(ctx context.Context, c Config) (found issuers) {
 				found.cause = err
 			}
 		}
-		for _, name := range strings.Fields(string(text)) {
+		for name := range strings.FieldsSeq(string(text)) {
 			if !slices.Contains(found.names, name) {
 				found.names = append(found.names, name)
 			}

@@ -201,11 +201,11 @@ func parseConditions(texts []string) (conditions []*warderv1.ClaimCondition, err
 // parseGroupMappings parses texts such as devs=shop/developers. The provider's name can contain =, as those from LDAP do.
 func parseGroupMappings(texts []string) (mappings []*warderv1.GroupMapping, _ error) {
 	for _, text := range texts {
-		at := strings.LastIndex(text, "=")
-		if at < 0 {
+		before, after, ok := strings.CutLast(text, "=")
+		if !ok {
 			return nil, failure.New("write it as THEIRS=NAMESPACE/GROUP, for example devs=shop/developers", "--map-group %q has no =", text)
 		}
-		mappings = append(mappings, &warderv1.GroupMapping{From: text[:at], To: text[at+1:]})
+		mappings = append(mappings, &warderv1.GroupMapping{From: before, To: after})
 	}
 	return mappings, nil
 }

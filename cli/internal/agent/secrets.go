@@ -121,8 +121,8 @@ func keepSecrets(c *session.Client, o *secretsOptions) error {
 		return secretfiles.Run(c.Context(), secretfiles.Config{
 			Secrets: secrets, Copy: o.copy.file, Program: cmp.Or(o.proof.program, "agent secrets"),
 			Files: files, Tokens: tokens, Vault: served,
-			Permissions: secretfiles.Permissions{Mode: fs.FileMode(mode), Owner: owner}, //nolint:gosec // it was parsed as permission bits
-			Reload:      o.reload, Probe: o.proof.probe, TakesTurns: o.reload != "" || c.Cmd.Flags().Changed("spread"),
+			Mode: fs.FileMode(mode), Owner: owner, //nolint:gosec // it was parsed as permission bits
+			Reload: o.reload, Probe: o.proof.probe, TakesTurns: o.reload != "" || c.Cmd.Flags().Changed("spread"),
 			Once: o.once, IsEphemeral: o.ephemeral,
 		})
 	})

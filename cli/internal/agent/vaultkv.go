@@ -63,8 +63,8 @@ func (o *kvOptions) parse(namespace string) (credentials []string, err error) {
 
 // cutAtLastEquals splits NAME=VALUE, because a path in Vault may contain an equals sign.
 func cutAtLastEquals(text string) (name, value string) {
-	if at := strings.LastIndex(text, "="); at >= 0 {
-		return text[:at], text[at+1:]
+	if before, after, ok := strings.CutLast(text, "="); ok {
+		return before, after
 	}
 	return text, ""
 }

@@ -66,7 +66,7 @@ func (m *memory) find(log string) *rememberedLog {
 }
 
 func (r rememberedLog) saved() verify.Saved {
-	return verify.Saved{Anchor: verify.Anchor{Origin: r.origin, Size: r.Entries, Root: r.Root, Time: r.Time}, By: "this machine"}
+	return verify.Saved{Origin: r.origin, Size: r.Entries, Root: r.Root, Time: r.Time, By: "this machine"}
 }
 
 // save remembers the checkpoints of the logs whose entries are proved. A default file that cannot be written causes only a warning.

@@ -85,7 +85,7 @@ const flagGroupKey = "group"
 // GroupFlags shows some of a command's flags under a title of their own. Spaces separate the flags, which must exist.
 // The help shows the groups after the other flags, in the order of their titles.
 func GroupFlags(cmd *cobra.Command, title, flags string) {
-	for _, flag := range strings.Fields(flags) {
+	for flag := range strings.FieldsSeq(flags) {
 		if err := cmd.Flags().SetAnnotation(flag, flagGroupKey, []string{title}); err != nil {
 			panic(err)
 		}
@@ -153,7 +153,7 @@ func splitFlags(cmd *cobra.Command) (own *pflag.FlagSet, global []string) {
 // wrap fills lines with the words of text. The first line begins with prefix, and the others with as many spaces.
 func wrap(prefix, text string) string {
 	var lines []string
-	for _, word := range strings.Fields(text) {
+	for word := range strings.FieldsSeq(text) {
 		if last := len(lines) - 1; last >= 0 && utf8.RuneCountInString(lines[last]+" "+word) <= helpWidth {
 			lines[last] += " " + word
 			continue

@@ -50,9 +50,9 @@ type Session struct {
 // New returns a session that reads and writes the streams of env.
 func New(env Env) *Session {
 	return &Session{
-		Printer: output.Printer{Stdout: env.Stdout, Stderr: env.Stderr},
-		Reader:  input.Reader{Stdin: env.Stdin, Prompts: env.Stderr, Getenv: env.Getenv},
-		Env:     env,
+		Stdout: env.Stdout, Stderr: env.Stderr,
+		Stdin: env.Stdin, Prompts: env.Stderr, Getenv: env.Getenv,
+		Env: env,
 	}
 }
 

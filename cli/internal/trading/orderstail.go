@@ -118,7 +118,7 @@ func (t *orderTail) start(ctx context.Context, node session.Node) {
 
 // followNode prints the orders of one node until ctx ends.
 func (t *orderTail) followNode(ctx context.Context, c *session.Client, node session.Node) error {
-	log := followedLog{NodeSearch: audit.NodeSearch{Node: node, Query: proto.CloneOf(t.query)}, seen: map[recordKey]time.Time{}}
+	log := followedLog{Node: node, Query: proto.CloneOf(t.query), seen: map[recordKey]time.Time{}}
 	var reported time.Time // when the node's failure was last reported; zero while it answers
 	for {
 		entries, err := log.readNew(ctx, c)

@@ -67,7 +67,7 @@ func (f *fixture) put(n *notify.Notifier, namespace string, events ...string) {
 }
 
 func (f *fixture) happen(event, text string, namespaces ...identity.Name) {
-	f.events = append(f.events, notify.Event{Namespaces: namespaces, Message: channel.Message{ID: notify.EventID(text), Event: event, Time: f.now, Text: text}})
+	f.events = append(f.events, notify.Event{Namespaces: namespaces, ID: notify.EventID(text), Event: event, Time: f.now, Text: text})
 	f.now = f.now.Add(time.Second)
 }
 

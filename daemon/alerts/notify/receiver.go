@@ -223,7 +223,7 @@ func (n *Notifier) AwaitReceiver(ctx context.Context) {
 // HasReceiver reports whether some receiver gets the alerts of a namespace.
 func HasReceiver(ctx context.Context, db *kv.DB, namespace identity.Name) (bool, error) {
 	all, err := kvread.List[Receiver](ctx, db, kv.K(receiverPrefix))
-	alert := Event{Message: channel.Message{Event: Alert}, Namespaces: []identity.Name{namespace}, isLasting: true}
+	alert := Event{Event: Alert, Namespaces: []identity.Name{namespace}, isLasting: true}
 	return slices.ContainsFunc(all, func(r Receiver) bool { return r.wants(&alert) }), err
 }
 

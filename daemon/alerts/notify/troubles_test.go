@@ -25,7 +25,9 @@ func (l *leader) see(d time.Duration, texts ...string) {
 	l.t.Helper()
 	var troubles []notify.Trouble
 	for _, text := range texts {
-		troubles = append(troubles, notify.Trouble{Patience: 45 * time.Second, Event: notify.Event{Message: channel.Message{ID: notify.EventID(text), Event: notify.Alert, Text: text}}})
+		troubles = append(troubles, notify.Trouble{
+			Patience: 45 * time.Second, Message: channel.Message{ID: notify.EventID(text), Event: notify.Alert, Text: text},
+		})
 	}
 	for range d / (10 * time.Second) {
 		var err error
@@ -76,7 +78,7 @@ func TestANewReceiverLearnsOfPresentTroublesOnly(t *testing.T) {
 
 func (l *leader) announce(text string) {
 	l.t.Helper()
-	event := notify.Event{Message: channel.Message{ID: notify.EventID(text), Event: notify.Alert, Time: l.now, Text: text}}
+	event := notify.Event{ID: notify.EventID(text), Event: notify.Alert, Time: l.now, Text: text}
 	if err := l.notifier.Announce(l.t.Context(), "crashes", event); err != nil {
 		l.t.Fatal(err)
 	}
@@ -88,7 +90,7 @@ func TestAnnouncementsAreSentOnceAndBounded(t *testing.T) {
 		f := newFixture(t)
 		l := f.newLeader()
 		f.put(l.notifier, "a")
-		for _, text := range strings.Fields("1 1 2 3 4 5 6") {
+		for text := range strings.FieldsSeq("1 1 2 3 4 5 6") {
 			l.announce(text)
 		}
 		fifth := f.last.Text

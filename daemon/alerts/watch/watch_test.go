@@ -96,8 +96,8 @@ func TestAnAlertFiresOnceUntilItIsAcknowledged(t *testing.T) {
 
 func TestThrottleTouchesOneIdentityAndEnds(t *testing.T) {
 	f := newFixture(t)
-	must(t, f.SetRule(t.Context(), trading, watch.Rule{Selector: watch.Selector{Kind: detect.Decoy}, Response: watch.Throttle}))
-	must(t, f.SetRule(t.Context(), trading, watch.Rule{Selector: watch.Selector{Kind: detect.Decoy, Identity: other}, Response: watch.Record}))
+	must(t, f.SetRule(t.Context(), trading, watch.Rule{Kind: detect.Decoy, Response: watch.Throttle}))
+	must(t, f.SetRule(t.Context(), trading, watch.Rule{Kind: detect.Decoy, Identity: other, Response: watch.Record}))
 	for _, p := range []identity.Principal{admin, other, bot} {
 		if f.raise(detect.Decoy, p, true); f.IsThrottled(p) != (p == bot) {
 			t.Errorf("%s is throttled: %v", p, f.IsThrottled(p))
@@ -116,7 +116,7 @@ func TestThrottleTouchesOneIdentityAndEnds(t *testing.T) {
 
 func TestAMuteOnlyRecordsAndEnds(t *testing.T) {
 	f := newFixture(t)
-	must(t, f.SetRule(t.Context(), trading, watch.Rule{Selector: watch.Selector{Kind: detect.Errors}, Response: watch.Halt}))
+	must(t, f.SetRule(t.Context(), trading, watch.Rule{Kind: detect.Errors, Response: watch.Halt}))
 	_, err := f.Mute(t.Context(), trading, watch.Selector{Kind: detect.Errors, Identity: bot}, time.Hour, admin)
 	must(t, err)
 	f.raise(detect.Errors, bot, true)
@@ -134,12 +134,12 @@ func TestAMuteOnlyRecordsAndEnds(t *testing.T) {
 func TestSettingsThatWouldDoNothingAreRefused(t *testing.T) {
 	f := newFixture(t)
 	for _, rule := range []watch.Rule{
-		{Selector: watch.Selector{Kind: "order-rat"}, Response: watch.Halt},
-		{Selector: watch.Selector{Kind: detect.Decoy, Identity: admin}, Response: watch.Suspend},
-		{Selector: watch.Selector{Kind: detect.BadPrice}, Response: watch.Halt},
-		{Selector: watch.Selector{Kind: detect.ForeignOrder}, Response: watch.Suspend},
-		{Selector: watch.Selector{Kind: detect.ForeignOrder, Identity: bot}, Response: watch.Halt},
-		{Selector: watch.Selector{Kind: detect.Silence}},
+		{Kind: "order-rat", Response: watch.Halt},
+		{Kind: detect.Decoy, Identity: admin, Response: watch.Suspend},
+		{Kind: detect.BadPrice, Response: watch.Halt},
+		{Kind: detect.ForeignOrder, Response: watch.Suspend},
+		{Kind: detect.ForeignOrder, Identity: bot, Response: watch.Halt},
+		{Kind: detect.Silence},
 	} {
 		if err := f.SetRule(t.Context(), trading, rule); !errors.Is(err, watch.ErrInvalid) {
 			t.Errorf("%+v: %v", rule, err)

@@ -93,7 +93,7 @@ func (s policyService) putTarget(_ context.Context, _ access.Caller, message any
 
 // policyWriteOf returns what a request to store or delete a policy writes.
 func policyWriteOf(at policy.Resource, request any) policy.Write {
-	write := policy.Write{Document: policy.Document{ID: at.Name, Namespace: at.Namespace}}
+	write := policy.Write{ID: at.Name, Namespace: at.Namespace}
 	switch request := request.(type) {
 	case *warderv1.PutPolicyRequest:
 		write.Text, write.Expected = request.GetText(), request.ExpectedRevision

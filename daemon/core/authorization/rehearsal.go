@@ -50,7 +50,7 @@ type rehearsal struct {
 func (s planService) rehearse(ctx context.Context, tx *kv.Tx, caller access.Caller, p *plan) ([]stepResult, error) {
 	requests, losses := p.requests, s.newLossWatch(ctx, caller)
 	r := &rehearsal{
-		planService: s, Rehearsal: access.Rehearsal{Tx: tx, Policies: losses.original}, caller: caller,
+		planService: s, Tx: tx, Policies: losses.original, caller: caller,
 		plan: p, losses: losses, namespaces: p.namespaces, noSignIn: map[string]bool{},
 	}
 	var err error

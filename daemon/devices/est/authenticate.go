@@ -62,7 +62,7 @@ func (s *Server) authenticateByManufacturer(ctx context.Context, e evidence) (ac
 		return access.Caller{}, err
 	}
 	return access.Caller{
-		Identity: registry.Identity{Principal: application.Device}, Method: byManufacturer, CertificateHash: sha256.Sum256(chain[0].Raw),
+		Principal: application.Device, Method: byManufacturer, CertificateHash: sha256.Sum256(chain[0].Raw),
 		Proof: application,
 	}, nil
 }

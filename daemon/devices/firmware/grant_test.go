@@ -34,7 +34,7 @@ func newGrant(t *testing.T) *granted {
 	g.use = firmware.Use{Signer: identity.Creator{Principal: holder, Epoch: 3}, Digest: make([]byte, 32)}
 	g.use.Key = g.createKey("boot")
 	var err error
-	g.use.ID, err = g.CreateGrant(t.Context(), g.use.Key, &firmware.Grant{Signed: signingkey.Signed{Signer: holder}, Epoch: 3, Left: 2, Expires: g.now.Add(time.Hour)})
+	g.use.ID, err = g.CreateGrant(t.Context(), g.use.Key, &firmware.Grant{Signer: holder, Epoch: 3, Left: 2, Expires: g.now.Add(time.Hour)})
 	g.check(err)
 	return g
 }

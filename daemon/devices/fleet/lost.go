@@ -37,7 +37,7 @@ func (r *record) recoverLost(tx *kv.Tx, leaf *x509.Certificate) (issued bool, er
 		}
 	}
 	hash := sha256.Sum256(leaf.Raw)
-	lost := certificate{Issued: ca.Issued{CA: cas[at].Name, Serial: leaf.SerialNumber.Text(16), NotAfter: leaf.NotAfter}, Hash: hash[:]}
+	lost := certificate{CA: cas[at].Name, Serial: leaf.SerialNumber.Text(16), NotAfter: leaf.NotAfter, Hash: hash[:]}
 	revoked, err := ca.IsRevoked(tx, r.Principal.Namespace, lost.Issued)
 	if err == nil && !revoked {
 		r.Certificates = append(r.Certificates, lost)

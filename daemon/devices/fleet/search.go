@@ -118,7 +118,7 @@ func (s *Store) Names(ctx context.Context, namespace identity.Name, filter Filte
 		if filter.State == "" && filter.AdmittedBy == "" {
 			return true
 		}
-		r := record{Entry: Entry{Suspended: one.suspended, Revoked: one.revoked, AdmittedBy: one.admittedBy}}
+		r := record{Suspended: one.suspended, Revoked: one.revoked, AdmittedBy: one.admittedBy}
 		r.known, r.registered = s.cfg.Identities.Lookup(Principal(namespace, one.name))
 		if filter.AdmittedBy != "" && filter.AdmittedBy != r.admittedBy() && !slices.Contains(one.keptBy, filter.AdmittedBy) {
 			return false

@@ -72,7 +72,7 @@ func (a *Spec) newOrderRead(l *OrderListSpec, q *Query) OrderRead {
 	for name := range values {
 		read.params[name] = values.Get(name)
 	}
-	for _, name := range strings.Fields(a.Selectors + " " + q.pageParam) {
+	for name := range strings.FieldsSeq(a.Selectors + " " + q.pageParam) {
 		read.params[name] = anyValue
 	}
 	return read

@@ -160,7 +160,9 @@ func shareRPCMethod(a, b []string) bool {
 
 // rowOf returns a row that matches only this request.
 func (p *Profile) rowOf(r *wire.Parsed) *Endpoint {
-	row := &Endpoint{Match: Match{Methods: []string{r.Method}, Paths: []wire.PathPattern{r.Segments}}, plainPaths: []wire.PathPattern{wire.NormalizePath(r.Segments)}}
+	row := &Endpoint{
+		Methods: []string{r.Method}, Paths: []wire.PathPattern{r.Segments}, plainPaths: []wire.PathPattern{wire.NormalizePath(r.Segments)},
+	}
 	if p.RPCMethod != "" && r.RPCMethod(p.RPCMethod) != "" {
 		row.RPCMethods = []string{r.RPCMethod(p.RPCMethod)}
 	}

@@ -106,7 +106,7 @@ func (c *Call) batchForm() *batchForm {
 
 func (f *batchForm) links(c *Call, objects []*wire.Object) bool {
 	return slices.ContainsFunc(objects, func(o *wire.Object) bool {
-		r := orderReader{profile: c.profile, endpoint: c.endpoint, Evaluation: expr.Evaluation{Request: c.request, Order: o}}
+		r := orderReader{profile: c.profile, endpoint: c.endpoint, Request: c.request, Order: o}
 		return r.holds(&f.Linked) || r.err != nil
 	})
 }

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/exchange/expr"
 	"warder/daemon/exchange/loginspec"
 	"warder/daemon/exchange/secretfield"
 	"warder/daemon/exchange/trade"
@@ -231,7 +230,7 @@ func (c *Call) sign(f *secretfield.Fields, now time.Time, purpose signingPurpose
 	}
 	request := c.request.Clone()
 	if err := putTokens(request, c.tokens); err != nil || c.isUnsigned() {
-		return &signer{Evaluation: expr.Evaluation{Request: request}}, err
+		return &signer{Request: request}, err
 	}
 	if purpose != verifying {
 		if err := c.profile.AccountID.bind(request, f); err != nil {
@@ -242,7 +241,7 @@ func (c *Call) sign(f *secretfield.Fields, now time.Time, purpose signingPurpose
 	if err != nil {
 		return nil, err
 	}
-	e := &signer{profile: c.profile, purpose: purpose, Evaluation: expr.Evaluation{Request: request, Fields: f, Now: now, TimeUnit: c.profile.Clock.Unit, Seen: written}}
+	e := &signer{profile: c.profile, purpose: purpose, Request: request, Fields: f, Now: now, TimeUnit: c.profile.Clock.Unit, Seen: written}
 	if err := s.sign(e); errors.Is(err, wire.ErrAbsent) {
 		return nil, fmt.Errorf("%w: %w", wire.ErrMalformed, err)
 	} else if err != nil {

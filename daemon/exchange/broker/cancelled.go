@@ -75,8 +75,8 @@ func (c *Call) cancellationsInRequest(spec *cancelledSpec, named trade.Cancellat
 	if err != nil || len(objects) != 1 {
 		return nil
 	}
-	r := orderReader{profile: c.profile, endpoint: c.endpoint, Evaluation: expr.Evaluation{Request: c.request, Order: objects[0]}}
-	r.Seen = wire.HostAndPath{Host: c.profile.listedHost(c.request.Host), Path: c.request.Path}
+	r := orderReader{profile: c.profile, endpoint: c.endpoint, Request: c.request, Order: objects[0],
+		Seen: wire.HostAndPath{Host: c.profile.listedHost(c.request.Host), Path: c.request.Path}}
 	named.ID, named.ClientID, named.IsAll = r.text(&spec.ID), r.text(&spec.ClientID), r.holds(&spec.All)
 	if isAmbiguous := named.ID != "" && named.ClientID != ""; r.err != nil || isAmbiguous || cmp.Or(named.ID, named.ClientID) == "" && !named.IsAll {
 		return nil

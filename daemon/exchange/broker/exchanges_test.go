@@ -466,12 +466,12 @@ func coinbaseRequests() []wire.Request {
 
 func jwt(s receivedRequest) (claims map[string]any, input string, signature []byte) {
 	token := strings.TrimPrefix(s.get("Authorization"), "Bearer ")
-	at := strings.LastIndexByte(token, '.')
-	if at < 0 {
+	before, after, ok := strings.CutLast(token, ".")
+	if !ok {
 		return nil, "", nil
 	}
-	signature, _ = base64.RawURLEncoding.DecodeString(token[at+1:])
-	_, middle, _ := strings.Cut(token[:at], ".")
+	signature, _ = base64.RawURLEncoding.DecodeString(after)
+	_, middle, _ := strings.Cut(before, ".")
 	text, _ := base64.RawURLEncoding.DecodeString(middle)
-	return parseObject(string(text)), token[:at], signature
+	return parseObject(string(text)), before, signature
 }

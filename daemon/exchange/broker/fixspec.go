@@ -121,7 +121,7 @@ func (g *FIXGateway) deriveProfile(parent *Profile) *Profile {
 	p := *parent
 	p.socket, p.Sockets, p.FIX, p.Schemes, p.RateLimits, p.Tokens, p.Refusals = &Socket{}, nil, nil, g.Schemes, g.RateLimits, nil, nil
 	p.RPCMethod, p.QueryParams, p.Clock.Unit, p.keyHint, p.Batches = "/35", nil, "ms", g.KeyHint, g.Batches
-	logon := Endpoint{Match: Match{RPCMethods: []string{TypeLogon}}, Class: ClassRead, Params: new("8 34 49 52 56 98 108 141 " + g.Logon)}
+	logon := Endpoint{RPCMethods: []string{TypeLogon}, Class: ClassRead, Params: new("8 34 49 52 56 98 108 141 " + g.Logon)}
 	p.Endpoints = append([]Endpoint{logon}, g.Messages...)
 
 	p.OrderID, p.Account.OK, p.Account.Rejected = []string{"/ids/0"}, expr.Expression{}, expr.Expression{Source: "on('/rejected')"}

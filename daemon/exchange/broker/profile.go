@@ -166,7 +166,7 @@ func load(text []byte, version uint32) (*Profile, error) {
 	}
 	decoder := yaml.NewDecoder(bytes.NewReader(text))
 	decoder.KnownFields(true)
-	p := &Profile{Version: version, storedParts: storedParts{source: text}}
+	p := &Profile{Version: version, source: text}
 	if err := decoder.Decode(p); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrProfile, err)
 	}
@@ -324,7 +324,7 @@ func (p *Profile) Source() string { return string(p.source) }
 
 // LoadOwn reads a whole profile that an administrator has stored. The caller must have bounded the size of the document.
 func LoadOwn(decoder *yaml.Decoder, version uint32) (*Profile, error) {
-	p := &Profile{Version: version, storedParts: storedParts{IsOwn: true}}
+	p := &Profile{Version: version, IsOwn: true}
 	if err := decoder.Decode(p); err != nil {
 		return nil, err
 	}

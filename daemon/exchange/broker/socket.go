@@ -117,7 +117,7 @@ func (s *Socket) deriveProfile(parent *Profile) *Profile {
 	p := *parent
 	p.socket, p.Sockets, p.Schemes, p.RateLimits, p.Tokens, p.Refusals = s, nil, s.Schemes, s.RateLimits, s.Tokens, nil
 	p.RPCMethod, p.PayloadHeader, p.BodyInBase64, p.AcceptsOther, p.MaxBody, p.Port, p.QueryParams = "/", "", false, false, 0, 0, nil
-	p.Endpoints = append([]Endpoint{{Match: Match{Content: []wire.BodyKind{wire.ContentNone}}, Class: ClassRead, Params: &s.Query}}, s.Messages...)
+	p.Endpoints = append([]Endpoint{{Content: []wire.BodyKind{wire.ContentNone}, Class: ClassRead, Params: &s.Query}}, s.Messages...)
 	p.Batches = s.Batches
 	if s.Clock != nil {
 		p.Clock = *s.Clock

@@ -83,7 +83,7 @@ type RowReader struct {
 	Err error
 }
 
-func (r Row) Reader() *RowReader { return &RowReader{Evaluation: Evaluation{Row: r}} }
+func (r Row) Reader() *RowReader { return &RowReader{Row: r} }
 
 func (r *RowReader) Failf(format string, args ...any) {
 	if r.Err == nil {

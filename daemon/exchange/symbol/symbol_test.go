@@ -48,7 +48,7 @@ func TestSpellings(t *testing.T) {
 		{"BAC.P", symbol.Pair{Base: "BAC", Rest: "P"}},
 		{"BRK.B", symbol.Pair{Base: "BRK", Rest: "B"}},
 	} {
-		for _, spelling := range strings.Fields(c.spellings) {
+		for spelling := range strings.FieldsSeq(c.spellings) {
 			if got := symbol.Parse(spelling); got != c.want {
 				t.Errorf("%s: got %+v, want %+v", spelling, got, c.want)
 			}

@@ -191,15 +191,15 @@ func (x *JSON) Set(pointer, value string) ([]byte, error) {
 	if i, ok := x.ByPointer[pointer]; ok {
 		return x.replace(x.Nodes[i].start, x.Nodes[i].end, QuoteJSON(value)), nil
 	}
-	slash := strings.LastIndexByte(pointer, '/')
-	if slash < 0 {
+	before, after, ok0 := strings.CutLast(pointer, "/")
+	if !ok0 {
 		return nil, Malformedf("the JSON body must be an object")
 	}
-	i, ok := x.ByPointer[pointer[:slash]]
+	i, ok := x.ByPointer[before]
 	if !ok || x.Nodes[i].Kind != JSONObject {
-		return nil, Malformedf("the JSON body must have an object at %q", pointer[:slash])
+		return nil, Malformedf("the JSON body must have an object at %q", before)
 	}
-	member := QuoteJSON(pointer[slash+1:]) + ":" + QuoteJSON(value)
+	member := QuoteJSON(after) + ":" + QuoteJSON(value)
 	if x.Nodes[i].Members > 0 {
 		member = "," + member
 	}

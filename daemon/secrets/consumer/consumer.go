@@ -69,7 +69,7 @@ type record struct {
 
 // update changes a consumer's record, which is empty if there is none. change reports whether there is something to store.
 func update(tx *kv.Tx, key Key, change func(c *record, exists bool) bool) error {
-	c := record{Report: Report{Key: key}}
+	c := record{Key: key}
 	exists, err := kvjson.Find(tx, key.RecordKey(), &c)
 	if err != nil || !change(&c, exists) {
 		return err

@@ -41,7 +41,7 @@ func (m member) name() string { return m.secret.Handle.String() }
 func (m member) troubleEntry(state State) Entry {
 	trouble, active := m.Troubles[m.name()], activeOf(m.secret.Credential)
 	e := Entry{
-		Key: Key(m.Key), Use: Use{Secret: m.secret.Handle, Version: active, Since: cmp.Or(trouble.Time, m.Since)}, Active: active,
+		Key: Key(m.Key), Secret: m.secret.Handle, Version: active, Since: cmp.Or(trouble.Time, m.Since), Active: active,
 		Host: m.Host, Program: m.view.Program, State: state, Detail: trouble.Cause,
 		Blocks: m.view.Blocks(m.Member, m.name()), group: m.group,
 	}

@@ -42,7 +42,7 @@ type Read struct {
 //	ID/NUMBER          the consumer has held the secret since its read with this number
 //	ID/0               the consumer discards the value
 func NewRead(reader identity.Principal, secret credential.Handle, header string) (Read, error) {
-	read := Read{Key: Key{Identity: reader}, Secret: secret, IsByProgram: header != ""}
+	read := Read{Identity: reader, Secret: secret, IsByProgram: header != ""}
 	if header == "" || header == "none" {
 		return read, nil
 	}

@@ -251,7 +251,7 @@ func (r *Reader) entries(secret credential.Credential, now time.Time) (found []E
 		return nil
 	}
 	for _, g := range r.unreported(secret) {
-		e := Entry{Key: Key{Identity: r.Identity}, Use: Use{Secret: r.Credential, Version: g.Version, Since: g.Time}, Active: activeOf(secret)}
+		e := Entry{Identity: r.Identity, Secret: r.Credential, Version: g.Version, Since: g.Time, Active: activeOf(secret)}
 		e.IsPersonal = g.IsPersonal
 		if !g.IsLeft {
 			e.QuietSince = g.Time

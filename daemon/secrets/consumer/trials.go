@@ -93,7 +93,7 @@ func (t *Tracker) Failures(ctx context.Context, only credential.Handle) (entries
 		for program, trial := range r.Programs {
 			for _, f := range trial.Failures {
 				entries = append(entries, Entry{
-					Key: Key{r.Identity, f.ID}, Use: Use{Secret: r.Secret, Version: trial.Version, Since: f.Time}, Active: active.Version,
+					Key: Key{r.Identity, f.ID}, Secret: r.Secret, Version: trial.Version, Since: f.Time, Active: active.Version,
 					Host: f.Host, Program: program, State: Failed, Detail: f.Cause, Blocks: true, Good: trial.Good,
 				})
 			}

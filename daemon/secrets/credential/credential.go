@@ -224,8 +224,9 @@ func fromEntry(h Handle, entry keystore.Entry) (Credential, error) {
 	if err != nil {
 		return Credential{}, err
 	}
-	c := Credential{Handle: h, Profile: stored.Profile, ProfileVersion: stored.ProfileVersion, Environment: stored.Environment, Revision: entry.Revision}
-	c.Labels = stored.Labels
+	c := Credential{Handle: h, Profile: stored.Profile, ProfileVersion: stored.ProfileVersion, Environment: stored.Environment,
+		Revision: entry.Revision,
+		Labels:   stored.Labels}
 	for _, v := range entry.Versions {
 		version, err := fromVersion(v)
 		if err != nil {

@@ -69,7 +69,7 @@ func PastValues(tx *kv.Tx, h Handle, number uint32, now time.Time) (Values, erro
 
 // ReadHistory returns the history of a name, which may be empty. It leaves out what is past the recovery window.
 func ReadHistory(tx *kv.Tx, name Handle, now time.Time) (h *History, err error) {
-	h = &History{Credential: Credential{Handle: name}, now: now}
+	h = &History{Handle: name, now: now}
 	h.entry, err = keystore.Get(tx, name.ref())
 	if err == nil {
 		h.Credential, err = fromEntry(name, h.entry)

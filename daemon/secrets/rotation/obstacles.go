@@ -15,7 +15,6 @@ import (
 	"warder/daemon/secrets/database"
 	"warder/daemon/secrets/database/connstring"
 	"warder/daemon/secrets/database/engine"
-	"warder/internal/dblogin"
 	"warder/keystore/kv"
 )
 
@@ -73,7 +72,7 @@ func (r *Record) obstacle(tx *kv.Tx) (*FieldProblem, error) {
 
 // checkSameLogin finds a further field with the login that a rotation replaces. The rotation would wait for that field for ever.
 func (r *Record) checkSameLogin(c content, dbname string) *FieldProblem {
-	for _, l := range c.findLogins(database.Destination{Login: dblogin.Login{DBName: dbname}}) {
+	for _, l := range c.findLogins(database.Destination{DBName: dbname}) {
 		if l.user == r.login(r.Active).Name {
 			return &FieldProblem{
 				fmt.Sprintf("a rotation of %s would leave the present login in the field %s", r.Secret, l.field),

@@ -49,7 +49,7 @@ func (s *Signer) SignSSH(r SSHRequest, l Lifetime) (line string, expires time.Ti
 	}
 	certificate := &ssh.Certificate{
 		Key: r.Key, CertType: ssh.UserCert, KeyId: r.KeyID, ValidPrincipals: r.Principals, ValidAfter: uint64(from), ValidBefore: uint64(until),
-		Permissions: ssh.Permissions{Extensions: map[string]string{"permit-pty": ""}},
+		Extensions: map[string]string{"permit-pty": ""},
 	}
 	for _, name := range r.Extensions {
 		certificate.Extensions[name] = ""

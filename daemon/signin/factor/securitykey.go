@@ -51,7 +51,7 @@ func (s *Store) AddKey(ctx context.Context, invitation string, name identity.Nam
 	}
 	data := attestation.AuthData
 	return s.redeem(ctx, invitation, storedFactor{
-		Info: Info{Name: name, Kind: SecurityKey}, Hash: hashCredentialID(data.AttData.CredentialID),
+		Name: name, Kind: SecurityKey, Hash: hashCredentialID(data.AttData.CredentialID),
 		Key: &keyState{PublicKey: data.AttData.CredentialPublicKey, Counter: data.Counter},
 	})
 }

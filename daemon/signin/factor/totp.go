@@ -37,7 +37,7 @@ func (s *Store) AddApp(ctx context.Context, invitation string, name identity.Nam
 	}
 	password = passwordPrefix + rand.Text()
 	added, err = s.redeem(ctx, invitation, storedFactor{
-		Info: Info{Name: name, Kind: TOTP}, Hash: hashPassword(password), App: &appState{Secret: secret, LastStep: step},
+		Name: name, Kind: TOTP, Hash: hashPassword(password), App: &appState{Secret: secret, LastStep: step},
 	})
 	if err != nil {
 		return Info{}, "", err

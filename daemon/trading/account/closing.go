@@ -42,7 +42,7 @@ type Held struct {
 // Coins returns the coins of a spot symbol, without a quantity. name is the broker's spelling.
 func (c ClosingClient) Coins(ctx context.Context, market *trade.Market, name string) Held {
 	facts := trade.OrderFacts{Symbol: name, Side: "buy", Kind: trade.Spot, Market: market}
-	return Held{Position: trade.Position{OrderFacts: facts}, name: accountspec.NameOfCoins(market, name, c.lookup(ctx))}
+	return Held{OrderFacts: facts, name: accountspec.NameOfCoins(market, name, c.lookup(ctx))}
 }
 
 func (c ClosingClient) lookup(ctx context.Context) trade.SymbolLookup {

@@ -116,7 +116,7 @@ func (b *newBot) send(form trade.OrderFacts, side string, qty int64, price money
 func (b *newBot) sendAsItIs(o trade.OrderFacts) error {
 	b.request.Orders = []trade.OrderFacts{o}
 	reserved, err := b.controls.Admission.Reserve(b.t.Context(), b.request)
-	reserved.Settle(time.Now(), risk.Settlement{IsSent: true, Placement: trade.Placement{OrderID: "1"}})
+	reserved.Settle(time.Now(), risk.Settlement{IsSent: true, OrderID: "1"})
 	return err
 }
 

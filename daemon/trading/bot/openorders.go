@@ -87,7 +87,7 @@ func (f OrderFinder) Find(ctx context.Context, open []trade.ListedOrder, seen []
 	for _, s := range seen {
 		name := [3]string{s.List, s.Symbol, s.ID}
 		if byName[name] == nil && f.Spec.FollowsOrders(s.List) && f.MayBeBots(s.Symbol, s.ID) {
-			o := &OpenOrder{ListedOrder: trade.ListedOrder{ID: s.ID, OrderFacts: trade.OrderFacts{List: s.List, Symbol: s.Symbol}}}
+			o := &OpenOrder{ID: s.ID, List: s.List, Symbol: s.Symbol}
 			orders, ended, byName[name] = append(orders, o), append(ended, o), o
 		}
 		if o := byName[name]; o != nil {

@@ -18,7 +18,7 @@ func TestOnlyFollowedOrdersMoveIn(t *testing.T) {
 		t.Fatal(err)
 	}
 	listed := func(list, id string, kind trade.MarketKind) trade.ListedOrder {
-		return trade.ListedOrder{ID: id, OrderFacts: trade.OrderFacts{List: list, Symbol: "BTCUSDT", Side: "buy", Qty: money.Int(4), Kind: kind}}
+		return trade.ListedOrder{ID: id, List: list, Symbol: "BTCUSDT", Side: "buy", Qty: money.Int(4), Kind: kind}
 	}
 	finder := bot.OrderFinder{
 		MayBeBots: func(_, id string) bool { return id != "of another bot" },

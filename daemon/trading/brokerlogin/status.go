@@ -113,7 +113,7 @@ func (k *Keeper) List(ctx context.Context) (all []Status, err error) {
 		own := slices.DeleteFunc(slices.Clone(stored), func(l *login) bool { return l.Credential != c.Handle })
 		if len(own) == 0 {
 			recipe := &c.Profile.Logins[0]
-			own = []*login{{record: record{loginID: loginID{Credential: c.Handle, Recipe: recipe.Name}, NeedsPerson: recipe.NeedsPerson()}, recipe: recipe}}
+			own = []*login{{Credential: c.Handle, Recipe: recipe.Name, NeedsPerson: recipe.NeedsPerson(), recipe: recipe}}
 			own[0].key.Profile = c.Profile
 		}
 		for _, l := range own {

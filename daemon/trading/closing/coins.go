@@ -103,7 +103,9 @@ func (r *run) findCoins(ctx context.Context) (all []*coins, err error) {
 	})
 	add := func(h book.Holding) {
 		if market := r.account.Market(h.Market); market != nil {
-			all = append(all, &coins{run: r, Item: Item{Symbol: h.Symbol, Kind: trade.Spot, Side: "buy", Owner: h.Owner}, held: r.account.Coins(ctx, market, h.Symbol), holding: h})
+			all = append(all, &coins{
+				run: r, Symbol: h.Symbol, Kind: trade.Spot, Side: "buy", Owner: h.Owner, held: r.account.Coins(ctx, market, h.Symbol), holding: h,
+			})
 		} else {
 			err = fmt.Errorf("the profile has no market %q for %s", h.Market, h.Symbol)
 		}
@@ -130,7 +132,7 @@ func (r *run) findCoins(ctx context.Context) (all []*coins, err error) {
 				return filter(all, func(c *coins) bool { return symbol.Key(c.Symbol) == symbol.Key(name) })
 			}
 			if len(same()) == 0 {
-				add(book.Holding{Coins: book.Coins{Owner: r.Scope.Identity, Symbol: name}, Market: market})
+				add(book.Holding{Owner: r.Scope.Identity, Symbol: name, Market: market})
 			}
 			if found := same(); len(found) > 0 {
 				found[len(found)-1].takesRest = true

@@ -186,7 +186,7 @@ func (w *positionsRun) at(name string, kind trade.MarketKind, side string) *posi
 			return p
 		}
 	}
-	p := &position{Item: Item{Symbol: name, Kind: kind, Side: side}}
+	p := &position{Symbol: name, Kind: kind, Side: side}
 	if slices.Contains(w.kinds, kind) && w.selects(name, kind) {
 		w.positions = append(w.positions, p)
 	}

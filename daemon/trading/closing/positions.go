@@ -179,7 +179,7 @@ func (w *positionsRun) readPositions(ctx context.Context) {
 	for _, row := range filter(rows, func(row account.Held) bool { return w.Scope.HasSymbol(row.Symbol) }) {
 		at := slices.IndexFunc(w.positions, func(p *position) bool { return p.is(row) })
 		if at < 0 {
-			at, w.positions = len(w.positions), append(w.positions, &position{Item: Item{Symbol: row.Symbol, Kind: row.Kind, Side: row.Side}})
+			at, w.positions = len(w.positions), append(w.positions, &position{Symbol: row.Symbol, Kind: row.Kind, Side: row.Side})
 		}
 		p := w.positions[at]
 		if p.seenAt.IsZero() {
@@ -335,7 +335,7 @@ func (w *positionsRun) count(orders []account.Open) {
 	for _, o := range orders {
 		at := slices.IndexFunc(w.positions, func(p *position) bool { return p.hasOrder(o) && (p.Side == "" || p.Qty.Add(p.unshown).Sign() > 0) })
 		if at < 0 {
-			at, w.positions = len(w.positions), append(w.positions, &position{Item: Item{Symbol: o.Symbol, Kind: o.Kind}})
+			at, w.positions = len(w.positions), append(w.positions, &position{Symbol: o.Symbol, Kind: o.Kind})
 		}
 		w.positions[at].Orders++
 	}

@@ -149,7 +149,7 @@ type Request struct {
 }
 
 func (r *Request) evidence() *leased.Evidence {
-	return &leased.Evidence{Connection: r.Connection, Presented: lease.Presented{Text: r.Lease.Text, Renewal: r.Lease.Renewal, Request: r.ID}}
+	return &leased.Evidence{Connection: r.Connection, Text: r.Lease.Text, Renewal: r.Lease.Renewal, Request: r.ID}
 }
 
 // Send takes a bot's request along the path. Call [Response.Release] on the result.

@@ -91,7 +91,7 @@ func TestCallerDisconnectsWhileTheNodeConnects(t *testing.T) {
 				node, exchange := net.Pipe()
 				return recordedConn{node, &sent}, exchange.Close()
 			}
-			signed := &broker.Signed{Class: class, Request: wire.Request{Method: "POST", URL: "https://exchange.test/"}}
+			signed := &broker.Signed{Class: class, Method: "POST", URL: "https://exchange.test/"}
 			_, err := brokers.Send(ctx, signed, netip.Prefix{})
 			if (sent.Len() > 0) != wantSent || errors.Is(err, ErrNotSent) == wantSent {
 				t.Errorf("%s: %d bytes were sent, and the error is %v", class, sent.Len(), err)

@@ -87,7 +87,7 @@ func TestEffects(t *testing.T) {
 
 func TestFewerSymbolsLoosenOnlyIfTheyLeaveAPositionOut(t *testing.T) {
 	held := &book.Book{}
-	held.Reading.AddExposure(book.Exposure{Slot: book.Slot{Symbol: "BTCUSDT", Kind: trade.Spot, Side: book.Buy}, Value: money.Int(950)})
+	held.Reading.AddExposure(book.Exposure{Symbol: "BTCUSDT", Kind: trade.Spot, Side: book.Buy, Value: money.Int(950)})
 	before := limit(t, "'symbols':['BTCUSDT','ETHUSDT'],'max_position':'1000','dedicated':true")
 	for after, loosens := range map[string]bool{
 		"'symbols':['BTCUSDT'],'dedicated':true":                                 false,

@@ -62,7 +62,7 @@ func (e *exchange) OpenOrders(context.Context, account.Filter) ([]trade.ListedOr
 func (e *exchange) Positions(_ context.Context, f account.Filter) (all []trade.Position, err error) {
 	e.meanwhile()
 	if f.Selects("BTCUSDT", trade.Futures) {
-		all = []trade.Position{{OrderFacts: trade.OrderFacts{Symbol: "BTCUSDT", Side: "buy", Kind: trade.Futures, Qty: money.Int(1)}}}
+		all = []trade.Position{{Symbol: "BTCUSDT", Side: "buy", Kind: trade.Futures, Qty: money.Int(1)}}
 	}
 	return all, e.read()
 }

@@ -96,7 +96,7 @@ func TestSaleOnCreditCanBeAmendedButNotEnlarged(t *testing.T) {
 			r := request(o)
 			r.Profile = coinbase
 			reserved, err := n.Admission.Reserve(t.Context(), r)
-			reserved.Settle(e.now(), risk.Settlement{IsSent: true, Placement: trade.Placement{OrderID: id}})
+			reserved.Settle(e.now(), risk.Settlement{IsSent: true, OrderID: id})
 			return err
 		}
 		sale := &trade.ListedOrder{ID: "2"}

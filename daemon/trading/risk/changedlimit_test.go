@@ -20,8 +20,8 @@ func (e *exchange) buyUntilRefused(n *risk.Controls) (spent int) {
 		} else if err != nil {
 			e.t.Fatal(err)
 		}
-		settlement := risk.Settlement{IsSent: true}
-		settlement.OrderID = e.place(futures("buy", 1)).ID
+		settlement := risk.Settlement{IsSent: true,
+			OrderID: e.place(futures("buy", 1)).ID}
 		reserved.Settle(e.now(), settlement)
 	}
 	return spent

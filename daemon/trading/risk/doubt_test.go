@@ -54,7 +54,7 @@ func TestStopThatNeverFiredNeedsNoAllowance(t *testing.T) {
 		e.status(n)
 		e.err = errNoReads
 		inList := func(list string, o *trade.ListedOrder) trade.ListedOrder {
-			return trade.ListedOrder{OrderFacts: trade.OrderFacts{List: list, Kind: trade.Spot}, ID: o.ID, Ended: true}
+			return trade.ListedOrder{List: list, Kind: trade.Spot, ID: o.ID, Ended: true}
 		}
 		for range 20 {
 			stop := e.rest(n, spot("sell", 100))
@@ -108,7 +108,7 @@ func (e *exchange) sellRepeatedly(n *risk.Controls, sale *trade.OrderFacts, answ
 
 func (e *exchange) accept(reserved risk.Reservation, o trade.OrderFacts) *trade.ListedOrder {
 	placed := e.place(o)
-	reserved.Settle(e.now(), risk.Settlement{IsSent: true, Placement: trade.Placement{OrderID: placed.ID}})
+	reserved.Settle(e.now(), risk.Settlement{IsSent: true, OrderID: placed.ID})
 	return placed
 }
 

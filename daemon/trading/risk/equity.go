@@ -34,7 +34,7 @@ func (a *admission) checkEquity(ctx context.Context, l *Limit, needs *snapshot.N
 		if o.Kind != trade.Spot && (o.Market == nil || !a.request.Profile.Account.HasEquity(o.Market.Name)) {
 			return l.exceededError("the equity is limited, and Warder cannot read it in the market of this request")
 		}
-		if err := a.accounts.ledger.AdmitEntries(ctx, l.Credential, &snapshot.Needs{Rules: book.Rules{Scope: needs.Scope}}); err != nil {
+		if err := a.accounts.ledger.AdmitEntries(ctx, l.Credential, &snapshot.Needs{Scope: needs.Scope}); err != nil {
 			return l.explainReading(err)
 		}
 		switch held := a.accounts.ledger.Book(l.Credential).Reading.Collateral; {

@@ -179,7 +179,9 @@ func (e *exchange) Positions(context.Context, account.Filter) (positions []trade
 	}
 	for at, size := range sizes {
 		if size > 0 {
-			positions = append(positions, trade.Position{OrderFacts: trade.OrderFacts{Symbol: at[0], Side: at[1], Qty: money.FromUnits(size), Kind: trade.Futures, Leverage: e.leverage, MarginMode: e.marginMode}})
+			positions = append(positions, trade.Position{
+				Symbol: at[0], Side: at[1], Qty: money.FromUnits(size), Kind: trade.Futures, Leverage: e.leverage, MarginMode: e.marginMode,
+			})
 		}
 	}
 	e.mu.Lock()
@@ -281,7 +283,7 @@ func (e *exchange) refuse(n *risk.Controls, o trade.OrderFacts, refusal string) 
 func (e *exchange) rest(n *risk.Controls, o trade.OrderFacts) *trade.ListedOrder {
 	e.t.Helper()
 	reserved, placed := e.reserve(n, bot("one"), o, ""), e.place(o)
-	reserved.Settle(e.now(), risk.Settlement{IsSent: true, Placement: trade.Placement{OrderID: placed.ID}})
+	reserved.Settle(e.now(), risk.Settlement{IsSent: true, OrderID: placed.ID})
 	return placed
 }
 

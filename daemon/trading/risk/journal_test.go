@@ -261,7 +261,7 @@ func TestJournalHasEachFillOnce(t *testing.T) {
 			reserved, placed := e.reserve(n, bot("two"), futures("sell", 2), ""), e.place(futures("sell", 2))
 			e.fill(placed)
 			placed.QtyInCoins = isInCoins
-			reserved.Settle(e.now(), risk.Settlement{IsSent: true, Placement: trade.Placement{OrderID: placed.ID, Order: placed}})
+			reserved.Settle(e.now(), risk.Settlement{IsSent: true, OrderID: placed.ID, Order: placed})
 		}
 		e.readFor(n, time.Minute)
 		e.wantFills(allBots, append([]string{"two sell 0.2 futures at 0", "two sell 0.2 futures at 100"}, ofOne...)...)

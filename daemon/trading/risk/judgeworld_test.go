@@ -128,8 +128,8 @@ func (s situation) open(t *testing.T) world {
 	}
 	send := func(r risk.Request, outcome string) {
 		reserved, err := w.reserve(r)
-		settlement := risk.Settlement{IsSent: true}
-		settlement.Rejected = outcome == "rejected"
+		settlement := risk.Settlement{IsSent: true,
+			Rejected: outcome == "rejected"}
 		if err == nil && (outcome == "open" || outcome == "filled") {
 			placed := e.place(r.Orders[0])
 			settlement.OrderID = placed.ID

@@ -113,7 +113,7 @@ func TestExitsPassInDoubt(t *testing.T) {
 					t.Error("the reservation does not report the doubt")
 				}
 				e.fill(sale)
-				reserved.Settle(e.now(), risk.Settlement{IsSent: true, Placement: trade.Placement{OrderID: sale.ID, Order: new(*sale)}})
+				reserved.Settle(e.now(), risk.Settlement{IsSent: true, OrderID: sale.ID, Order: new(*sale)})
 				e.refuse(n, spot("sell", 1), ownCoins) // the doubt is used up
 				e.err = nil
 				e.wantNoCoins(n)
@@ -226,7 +226,7 @@ func TestEverySaleIsAnExitInADedicatedAccount(t *testing.T) {
 		e.wait(time.Second)
 		reserved, sale := e.reserve(n, bot("one"), spot("sell", 500), ""), e.place(spot("sell", 500))
 		e.fill(sale)
-		reserved.Settle(e.now(), risk.Settlement{IsSent: true, Placement: trade.Placement{OrderID: sale.ID, Order: new(*sale)}})
+		reserved.Settle(e.now(), risk.Settlement{IsSent: true, OrderID: sale.ID, Order: new(*sale)})
 		e.refuse(n, with(spot("sell", 0), func(o *trade.OrderFacts) { o.QuoteQty = money.Int(5) }), "")
 		for _, change := range []func(*trade.OrderFacts){
 			func(o *trade.OrderFacts) { o.Borrows = true },
@@ -260,7 +260,7 @@ func TestTurnoverCountsFills(t *testing.T) {
 			case 1:
 				e.rest(n, spot("buy", 25)).Ended = true
 			default:
-				e.reserve(n, bot("one"), futures("buy", 25), "").Settle(e.now(), risk.Settlement{IsSent: true, Placement: trade.Placement{Rejected: true}})
+				e.reserve(n, bot("one"), futures("buy", 25), "").Settle(e.now(), risk.Settlement{IsSent: true, Rejected: true})
 			}
 		}
 		for range 3 {
@@ -292,7 +292,7 @@ func TestTurnoverNeverRefusesTheSaleOfWhatWasOrdered(t *testing.T) {
 			reserved.Settle(e.now(), result)
 			return err
 		}
-		rejected := risk.Settlement{IsSent: true, Placement: trade.Placement{Rejected: true}}
+		rejected := risk.Settlement{IsSent: true, Rejected: true}
 		limit := risk.Limit{SellInDoubt: true, CountFills: true, Rates: map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(1000)}}
 		e.limit(n, limit)
 		for i, step := range []struct {

@@ -17,7 +17,7 @@ import (
 func (e *exchange) observe(n *risk.Controls, o trade.OrderFacts, wouldRefuse string) risk.Observation {
 	e.t.Helper()
 	reserved, placed := e.reserve(n, bot("one"), o, ""), e.place(o)
-	reserved.Settle(e.now(), risk.Settlement{IsSent: true, Placement: trade.Placement{OrderID: placed.ID}})
+	reserved.Settle(e.now(), risk.Settlement{IsSent: true, OrderID: placed.ID})
 	e.fill(placed)
 	seen := reserved.Observation()
 	if (wouldRefuse == "") != (seen.WouldRefuse == "") || !strings.Contains(seen.WouldRefuse, wouldRefuse) {

@@ -158,7 +158,7 @@ func TestOutcomeOfASale(t *testing.T) {
 		n := e.node()
 		e.limit(n, risk.Limit{MaxPosition: money.Int(1000)})
 		e.trade(n, spot("buy", 10))
-		for _, s := range []risk.Settlement{{}, {IsSent: true, Placement: trade.Placement{Rejected: true}}, {IsSent: true}} {
+		for _, s := range []risk.Settlement{{}, {IsSent: true, Rejected: true}, {IsSent: true}} {
 			e.reserve(n, bot("one"), spot("sell", 10), "").Settle(e.now(), s)
 		}
 		e.wait(time.Minute)

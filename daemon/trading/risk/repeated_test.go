@@ -16,7 +16,7 @@ func (e *exchange) tryTrade(n *risk.Controls, o trade.OrderFacts) error {
 	if err == nil {
 		p := e.place(o)
 		e.fill(p)
-		r.Settle(e.now(), risk.Settlement{IsSent: true, Placement: trade.Placement{OrderID: p.ID, Order: new(*p)}})
+		r.Settle(e.now(), risk.Settlement{IsSent: true, OrderID: p.ID, Order: new(*p)})
 	}
 	return err
 }

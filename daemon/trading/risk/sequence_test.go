@@ -207,7 +207,7 @@ func TestRejectedOrderReturnsItsTurnoverOnce(t *testing.T) {
 		e.trade(n, futures("buy", 50))
 		reserved, rejected := e.reserve(n, bot("one"), bid, ""), e.place(bid)
 		rejected.Ended = true
-		reserved.Settle(e.now(), risk.Settlement{IsSent: true, Placement: trade.Placement{OrderID: rejected.ID, Rejected: true}})
+		reserved.Settle(e.now(), risk.Settlement{IsSent: true, OrderID: rejected.ID, Rejected: true})
 		e.trade(n, futures("buy", 50))
 		e.wait(time.Minute)
 		e.refuse(n, futures("buy", 1), usedTurnover)

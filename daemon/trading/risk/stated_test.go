@@ -38,7 +38,7 @@ func (e *exchange) fillAt(n *risk.Controls, o trade.OrderFacts, price int64) err
 	}
 	placed := e.place(o)
 	placed.Filled, placed.Cost, placed.Ended = o.Qty, o.Qty.Mul(money.Int(price)), true
-	reserved.Settle(e.now(), risk.Settlement{IsSent: true, Placement: trade.Placement{OrderID: placed.ID, Order: new(*placed)}})
+	reserved.Settle(e.now(), risk.Settlement{IsSent: true, OrderID: placed.ID, Order: new(*placed)})
 	return nil
 }
 

@@ -32,7 +32,7 @@ func (OldRules) CheckHalt(halt *warderv1.Halt) diagnose.Findings {
 // CheckLimit names what a limit decides differently since release 0.2.0. profile is the name of its credential's profile, or "" if that is
 // not known.
 func (OldRules) CheckLimit(limit *warderv1.TradingLimit, profile string, isIdentityMissing bool) diagnose.Findings {
-	l := oldLimit{TradingLimit: limit, Report: diagnose.Report{Check: warderv1.Check_CHECK_RULES}, name: limit.GetNamespace() + "/" + limit.GetName()}
+	l := oldLimit{TradingLimit: limit, Check: warderv1.Check_CHECK_RULES, name: limit.GetNamespace() + "/" + limit.GetName()}
 	if who := limit.GetIdentity(); who != nil {
 		kind := strings.ToLower(strings.TrimPrefix(who.GetKind().String(), "PRINCIPAL_KIND_"))
 		l.name += " --identity " + kind + ":" + who.GetNamespace() + "/" + who.GetName()

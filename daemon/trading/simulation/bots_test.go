@@ -74,7 +74,7 @@ func (w *world) amend(s step) {
 		o.qty = round(o.qty + added)
 		w.exchange.publish(o)
 	}
-	reserved.Settle(time.Now(), risk.Settlement{IsSent: true, IsAnswered: true, Placement: trade.Placement{OrderID: o.id}})
+	reserved.Settle(time.Now(), risk.Settlement{IsSent: true, IsAnswered: true, OrderID: o.id})
 }
 
 func (w *world) newOrder(s step, side string, qty float64, reduces bool) *order {

@@ -193,7 +193,7 @@ func (t *truth) isRightAbout(b *book.Book, symbol int) bool {
 		}
 	}
 	for bot, who := range bots {
-		known, h := b.HoldingAt(book.Place{Slot: book.Slot{Owner: who, Symbol: name}}), t.holding(bot, symbol)
+		known, h := b.HoldingAt(book.Place{Owner: who, Symbol: name}), t.holding(bot, symbol)
 		isOver := t.inOpenSales(bot, symbol) > h.coins*1.01+epsilon
 		isSearching := slices.ContainsFunc(b.PossibleOrders(), func(o *book.Order) bool { return o.ID == "" && o.Symbol == name })
 		if isOver || isSearching || math.Abs(known.Qty.Float64()-h.coins) > epsilon {

@@ -332,9 +332,9 @@ func (e *exchange) publish(o *order) {
 
 // stateAt returns what the exchange said about an order at a time. ok is false if it did not know the order yet.
 func (o *order) stateAt(t time.Time) (listed trade.ListedOrder, ok bool) {
-	for i := len(o.versions) - 1; i >= 0; i-- {
-		if !o.versions[i].at.After(t) {
-			return o.versions[i].listed, true
+	for _, v := range slices.Backward(o.versions) {
+		if !v.at.After(t) {
+			return v.listed, true
 		}
 	}
 	return listed, false

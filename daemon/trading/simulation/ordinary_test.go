@@ -101,7 +101,7 @@ func (b *ordinaryBot) submit(side string, qty float64, kind string, off float64,
 	time.Sleep(10 * time.Millisecond)
 	b.exchange.place(o, 0, 0)
 	state, _ := o.stateAt(time.Now())
-	reserved.Settle(time.Now(), risk.Settlement{IsSent: true, IsAnswered: true, Placement: trade.Placement{OrderID: o.id, Order: &state}})
+	reserved.Settle(time.Now(), risk.Settlement{IsSent: true, IsAnswered: true, OrderID: o.id, Order: &state})
 	time.Sleep(10 * time.Millisecond)
 }
 

@@ -159,7 +159,7 @@ func run(t *testing.T, h history, options runOptions) (result outcome) {
 }
 
 func newWorld(ctx context.Context, h history, dir string) *world {
-	w := &world{ctx: ctx, setup: h.setup, outcome: outcome{reached: map[string]int{}}, heard: messages{}}
+	w := &world{ctx: ctx, setup: h.setup, reached: map[string]int{}, heard: messages{}}
 	name, market := "binance", "spot"
 	switch w.list = "spot"; h.setup.Account {
 	case "futures":

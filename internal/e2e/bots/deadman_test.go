@@ -3,6 +3,7 @@ package bots_test
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"net/http"
 	"strings"
@@ -42,9 +43,7 @@ func (s *session) disarm() answer {
 	if s.name == "hyperliquid" {
 		params["nonce"] = nextNonce()
 	}
-	for name, value := range c.params {
-		params[name] = value
-	}
+	maps.Copy(params, c.params)
 	return s.send(request{http.MethodPost, host, "/" + path, params})
 }
 

@@ -43,7 +43,7 @@ func withFuturesBot(t *testing.T, isHedged bool, test func(*futuresBot)) {
 	for name, m := range quick(t, markets, "binance") {
 		t.Run(name, func(t *testing.T) {
 			memnet.TestAt(t, noon, func(t *testing.T) {
-				b := &futuresBot{watchedBot: watchedBot{twin: newTwin(t, m)}, interval: m.exchange.profile.Account.ReadingInterval() + 2*time.Second}
+				b := &futuresBot{twin: newTwin(t, m), interval: m.exchange.profile.Account.ReadingInterval() + 2*time.Second}
 				b.stub.Answer = func(r *stubexchange.Request) *stubexchange.Response {
 					if answer := b.answer.Load(); answer != nil {
 						return (*answer)(r)

@@ -267,7 +267,7 @@ func TestLookupFreesTheCoinsOfALostExitWithoutQuorum(t *testing.T) {
 			forClosingMarkets(t, titled("binance-spot", "bybit-spot", "okx-spot"), func(t *testing.T, w *twin) {
 				w.giveCoins(5000)
 				w.connectThrough(startVirtualNode(t, 3, w.stub), false)
-				b := &ordinaryBot{watchedBot: watchedBot{twin: w}, usualPrice: w.account.Price(w.instrument), distance: &distantExchange{}}
+				b := &ordinaryBot{twin: w, usualPrice: w.account.Price(w.instrument), distance: &distantExchange{}}
 				owners := b.held(engine.Buy)
 				b.bid(900, 1.001)
 				b.awaitReading()

@@ -117,7 +117,7 @@ func withOrdinaryBot(t *testing.T, m *twinMarket, test func(*ordinaryBot)) {
 
 // newOrdinaryBot returns a bot that is not connected yet.
 func newOrdinaryBot(t *testing.T, m *twinMarket) *ordinaryBot {
-	b := &ordinaryBot{watchedBot: watchedBot{twin: newTwin(t, m), random: seedtest.Rand(t)}}
+	b := &ordinaryBot{twin: newTwin(t, m), random: seedtest.Rand(t)}
 	b.usualPrice, b.distance = b.price(), &distantExchange{exchangeProxy: b.stub}
 	if m.isFutures() && at("okx", "bitget")(m) { // as the bot's orders say
 		for _, name := range m.Symbols {

@@ -41,7 +41,7 @@ func TestStolenBot(t *testing.T) {
 }
 
 func steal(t *testing.T, m *twinMarket) {
-	b := thief{&ordinaryBot{watchedBot: watchedBot{twin: newTwin(t, m), random: seedtest.Rand(t)}}}
+	b := thief{&ordinaryBot{twin: newTwin(t, m), random: seedtest.Rand(t)}}
 	for _, balance := range b.account.Balances(b.instrument.Wallet) {
 		b.account.SetBalance(b.instrument.Wallet, balance.Asset, 0)
 	}

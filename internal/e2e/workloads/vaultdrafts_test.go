@@ -193,7 +193,7 @@ func readDecisions(t *testing.T, cluster *testcluster.Cluster, folder string) fu
 			t.Fatal(err)
 		}
 		name := identity.MustName(strings.TrimSuffix(filepath.Base(file), ".cedar"))
-		stored = append(stored, policy.Stored{Document: policy.Document{ID: name, Namespace: shop, Text: string(text)}})
+		stored = append(stored, policy.Stored{ID: name, Namespace: shop, Text: string(text)})
 	}
 	set := policy.Compile(nil, stored)
 	return func(workload string) func(probe) bool {

@@ -16,7 +16,7 @@ var Primes string
 
 // NewKey returns the key of the first two primes.
 func NewKey() (*rsa.PrivateKey, error) {
-	key, order := &rsa.PrivateKey{PublicKey: rsa.PublicKey{N: big.NewInt(1), E: 65537}}, big.NewInt(1)
+	key, order := &rsa.PrivateKey{N: big.NewInt(1), E: 65537}, big.NewInt(1)
 	for _, text := range strings.Fields(Primes)[:2] {
 		prime, _ := new(big.Int).SetString(text, 16)
 		key.Primes = append(key.Primes, prime)

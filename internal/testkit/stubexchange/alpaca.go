@@ -95,7 +95,7 @@ func alpacaAsset(i engine.Instrument) object {
 
 func alpacaLatestTrades(prices map[string]float64, r *Request) Response {
 	trades := object{}
-	for _, symbol := range strings.Split(r.queryFields().text("symbols"), ",") {
+	for symbol := range strings.SplitSeq(r.queryFields().text("symbols"), ",") {
 		if prices[symbol] > 0 {
 			trades[symbol] = object{"p": prices[symbol], "s": 1, "t": time.Now().UTC()}
 		}

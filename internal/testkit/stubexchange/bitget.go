@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"errors"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -294,9 +295,7 @@ func bitgetIDs(o engine.Order) object {
 
 // bitgetOrder describes what all lists say about an order, and adds the fields of one list.
 func bitgetOrder(o engine.Order, more object) object {
-	for name, value := range bitgetIDs(o) {
-		more[name] = value
-	}
+	maps.Copy(more, bitgetIDs(o))
 	if more["symbol"], more["side"], more["orderType"] = o.Symbol, o.Side, "limit"; o.Price == 0 {
 		more["orderType"] = "market"
 	}

@@ -19,7 +19,7 @@ func (s *Server) Withdraw(name, asset string, amount float64) {
 
 // OpenOptionSpread adds an open order with several legs at Alpaca, as if someone had used the website. Its row has no symbol and no side.
 func (s *Server) OpenOptionSpread() {
-	s.Account("alpaca").Rest(engine.Order{Instrument: engine.Instrument{Market: alpacaSpreads}, Qty: 1, Price: 0.5})
+	s.Account("alpaca").Rest(engine.Order{Market: alpacaSpreads, Qty: 1, Price: 0.5})
 }
 
 // withdrawals returns what has left a wallet since a time, oldest first and with positive amounts.

@@ -109,7 +109,7 @@ func (l *errorList) addBinance(isSpot bool) {
 		l.add(isUnclear, http.StatusRequestTimeout, "-1007")
 		return
 	}
-	for _, filter := range strings.Fields("PRICE_FILTER PERCENT_PRICE LOT_SIZE MARKET_LOT_SIZE NOTIONAL MAX_NUM_ORDERS MAX_NUM_ALGO_ORDERS") {
+	for filter := range strings.FieldsSeq("PRICE_FILTER PERCENT_PRICE LOT_SIZE MARKET_LOT_SIZE NOTIONAL MAX_NUM_ORDERS MAX_NUM_ALGO_ORDERS") {
 		l.addEach(isClear, http.StatusBadRequest, "-1013 Filter failure: "+filter)
 	}
 	l.addEach(isClear, http.StatusBadRequest, "-2010 Market is closed.", "-2010 Account has insufficient balance for requested action.",

@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -44,11 +45,11 @@ func (s *brokerSecrets) secretUsedFor(url string) string {
 	if err != nil {
 		return ""
 	}
-	for i := len(s.all) - 1; i >= 0; i-- {
-		mac := hmac.New(sha256.New, []byte(s.all[i]))
+	for _, v := range slices.Backward(s.all) {
+		mac := hmac.New(sha256.New, []byte(v))
 		mac.Write([]byte(payload))
 		if hmac.Equal(mac.Sum(nil), signature) {
-			return s.all[i]
+			return v
 		}
 	}
 	return ""

@@ -44,12 +44,10 @@ func (r *release) deb(ctx context.Context, arch string) ([]byte, error) {
 	info := nfpm.WithDefaults(&nfpm.Info{
 		Name: "warder", Version: r.version, Arch: arch, Section: "admin", Description: description, MTime: r.time, DisableGlobbing: true,
 		Maintainer: "Warder maintainers <maintainers@warder.invalid>",
-		Overridables: nfpm.Overridables{
-			Depends:    []string{"libc6 (>= " + glibc + ")", "ca-certificates", "passwd"},
-			Recommends: []string{"softhsm2", "libtpm2-pkcs11-1"}, // for warder setup
-			Contents:   contents,
-			Scripts:    nfpm.Scripts{PostInstall: script("postinst"), PreRemove: script("prerm"), PostRemove: script("postrm")},
-		},
+		Depends:    []string{"libc6 (>= " + glibc + ")", "ca-certificates", "passwd"},
+		Recommends: []string{"softhsm2", "libtpm2-pkcs11-1"}, // for warder setup
+		Contents:   contents,
+		Scripts:    nfpm.Scripts{PostInstall: script("postinst"), PreRemove: script("prerm"), PostRemove: script("postrm")},
 	})
 	var packed bytes.Buffer
 	err = deb.Default.Package(info, &packed)

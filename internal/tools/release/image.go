@@ -35,7 +35,7 @@ func (r *release) imageArchive(ctx context.Context) ([]byte, error) {
 			return nil, fmt.Errorf("%s: %w", arch, err)
 		}
 		index = mutate.AppendManifests(index, mutate.IndexAddendum{
-			Add: image, Descriptor: v1.Descriptor{Platform: &v1.Platform{OS: "linux", Architecture: arch}},
+			Add: image, Platform: &v1.Platform{OS: "linux", Architecture: arch},
 		})
 	}
 	dir, err := layout.Write(filepath.Join(r.work, "image"), empty.Index)

@@ -14,7 +14,6 @@ import (
 
 	"golang.org/x/crypto/cryptobyte"
 
-	"warder/api/client"
 	"warder/cli/agent/delivery/rollout"
 )
 
@@ -91,7 +90,7 @@ func (c contents) values() rollout.Values {
 			fields[field] = string(data)
 		}
 		values[name] = rollout.Value{
-			Secret: client.Secret{Version: s.Version, Fields: fields}, Tag: s.Tag, StoredAt: s.StoredAt,
+			Version: s.Version, Fields: fields, Tag: s.Tag, StoredAt: s.StoredAt,
 		}
 	}
 	return values

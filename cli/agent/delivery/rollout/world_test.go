@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"warder/api/client"
 	"warder/cli/agent/delivery/rollout"
 	"warder/daemon/core/authorization/identity"
 	"warder/daemon/secrets/group"
@@ -41,8 +40,8 @@ type version struct {
 
 func (v *version) value() rollout.Value {
 	return rollout.Value{
-		Secret: client.Secret{Version: v.id.Number, Fields: map[string]string{}},
-		Tag:    []byte{byte(v.id.Number)}, StoredAt: time.Unix(0, v.id.Stored),
+		Version: v.id.Number, Fields: map[string]string{},
+		Tag: []byte{byte(v.id.Number)}, StoredAt: time.Unix(0, v.id.Stored),
 	}
 }
 

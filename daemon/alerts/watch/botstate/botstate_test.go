@@ -20,7 +20,7 @@ type scene struct {
 }
 
 func newScene() *scene {
-	s := &scene{Facts: botstate.Facts{Now: time.Date(2027, 3, 1, 9, 0, 0, 0, time.UTC), Identity: bot, Credential: key}, nodes: [3]botstate.Notes{{}, {}, {}}}
+	s := &scene{Now: time.Date(2027, 3, 1, 9, 0, 0, 0, time.UTC), Identity: bot, Credential: key, nodes: [3]botstate.Notes{{}, {}, {}}}
 	s.HowToClose = `with "warder close trading/grid"`
 	s.live(time.Second)
 	return s

@@ -50,7 +50,7 @@ func (s *Set) PossibleActions(of Subject) (names []string) {
 		namespaces = slicesx.AppendNew(namespaces, group.Namespace)
 	}
 	for spec := range Actions() {
-		asked := Question{Request: Request{Principal: of.Principal, Groups: of.Groups, SignIn: of.SignIn, Action: spec.Name}, OnlyScope: true}
+		asked := Question{Principal: of.Principal, Groups: of.Groups, SignIn: of.SignIn, Action: spec.Name, OnlyScope: true}
 		isPossibleIn := func(namespace identity.Name) bool {
 			asked.within = namespace
 			return len(s.Estimate(asked).Permits) > 0

@@ -97,7 +97,7 @@ func boundCondition(n ast.IsNode, always bool, isUnknown func(ast.IsNode) bool) 
 	case ast.NodeTypeOr:
 		return ast.NodeTypeOr{BinaryNode: both(n.BinaryNode)}
 	case ast.NodeTypeNot:
-		return ast.NodeTypeNot{UnaryNode: ast.UnaryNode{Arg: boundCondition(n.Arg, !always, isUnknown)}}
+		return ast.NodeTypeNot{Arg: boundCondition(n.Arg, !always, isUnknown)}
 	case ast.NodeTypeIfThenElse:
 		if !isUnknown(n.If) {
 			return ast.NodeTypeIfThenElse{If: n.If, Then: boundCondition(n.Then, always, isUnknown), Else: boundCondition(n.Else, always, isUnknown)}

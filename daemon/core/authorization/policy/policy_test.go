@@ -3,6 +3,7 @@ package policy_test
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -55,9 +56,7 @@ func resource(t testing.TB, kind policy.ResourceType, path string) policy.Resour
 
 func signContext(more map[string]any) map[string]any {
 	m := map[string]any{"broker": "binance", "class": "trade", "host": "api.binance.com", "method": "POST"}
-	for k, v := range more {
-		m[k] = v
-	}
+	maps.Copy(m, more)
 	return m
 }
 

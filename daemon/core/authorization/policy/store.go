@@ -229,7 +229,7 @@ func decode(item kv.Item) (Stored, error) {
 	if err := errors.Join(err1, err2); err != nil {
 		return Stored{}, fmt.Errorf("%w: a stored policy has the invalid name %s/%s: %w", ErrInvalid, parts[1], parts[2], err)
 	}
-	one := Stored{Document: Document{ID: name, Namespace: namespace}, Revision: item.Rev}
+	one := Stored{ID: name, Namespace: namespace, Revision: item.Rev}
 	r, err := kvjson.Decode[record](item.Value)
 	if err != nil {
 		one.Fault = fmt.Errorf("%w: cannot decode the stored policy %s: %w", ErrInvalid, one.fullName(), err)

@@ -25,7 +25,7 @@ func (r Request) NeedsToken() bool {
 func TokenQuestion(use Request) Question {
 	own := Resource{Type: Token, Namespace: use.Principal.Namespace, Name: use.Principal.Name}
 	return Question{
-		Request: Request{Principal: use.Principal, Groups: use.Groups, Action: TokenIssue, Resource: own},
+		Principal: use.Principal, Groups: use.Groups, Action: TokenIssue, Resource: own,
 		Unknown: []string{"bound", "ttl", SignInAttribute}, tokenFor: &use,
 	}
 }

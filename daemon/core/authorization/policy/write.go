@@ -45,7 +45,7 @@ func (s *Store) Put(ctx context.Context, doc Document, expected *uint64) (Stored
 
 // Delete deletes one policy with [Store.Write].
 func (s *Store) Delete(ctx context.Context, namespace, name identity.Name, expected *uint64) error {
-	return s.Write(ctx, Write{Document: Document{ID: name, Namespace: namespace}, Deletes: true, Expected: expected})
+	return s.Write(ctx, Write{ID: name, Namespace: namespace, Deletes: true, Expected: expected})
 }
 
 // Write validates, stores and deletes policies in one transaction. So no request is decided with only some of the changes. When it

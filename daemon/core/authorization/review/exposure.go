@@ -127,10 +127,10 @@ func (n *Node) issued(t Trail, isEnabled bool, now time.Time) (all []Exposure) {
 	disable := "warder identity disable " + t.Identity.String()
 	own := policy.Resource{Type: policy.Identity, Namespace: t.Identity.Namespace, Name: t.Identity.Name}
 	if isEnabled {
-		all = append(all, Exposure{Holding: Holding{Kind: "identity", Resource: own, Next: disable}})
+		all = append(all, Exposure{Kind: "identity", Resource: own, Next: disable})
 	}
 	for _, u := range t.Uses {
-		e := Exposure{Holding: Holding{Resource: u.Resource, Part: u.IssuedFor, Issued: u.Last}}
+		e := Exposure{Resource: u.Resource, Part: u.IssuedFor, Issued: u.Last}
 		switch {
 		case offlineKinds[u.Action] != "" && u.Expires.After(now):
 			e.Kind, e.Expires, e.Next = offlineKinds[u.Action], u.Expires, "wait until it expires"

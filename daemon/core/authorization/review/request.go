@@ -124,10 +124,10 @@ func (n *Node) rowOf(method string) *access.Operation {
 // newRequest returns a request with today's groups, whose context and sign-in are unknown.
 func (n *Node) newRequest(who identity.Principal, method string, action policy.Action, on policy.Resource) *request {
 	known, _ := n.Identities.Lookup(who)
-	return &request{method: method, row: plainRow, Question: policy.Question{
-		Request: policy.Request{Principal: who, Groups: known.Groups, SignIn: n.lastSeen(known), Action: action, Resource: on},
+	return &request{method: method, row: plainRow,
+		Principal: who, Groups: known.Groups, SignIn: n.lastSeen(known), Action: action, Resource: on,
 		Unknown: append(attributesOf(action), policy.LoosensAttribute, policy.SignInAttribute), MayGrantMore: true,
-	}}
+	}
 }
 
 // lastSeen is [policy.LastSeen]. It notes that the answer depends on groups that may be out of date.

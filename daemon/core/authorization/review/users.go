@@ -175,8 +175,8 @@ func (n *Node) estimateUse(known registry.Identity, action policy.Action, secret
 
 func (n *Node) useQuestion(known registry.Identity, action policy.Action, secret policy.Resource, facts map[string]any) policy.Question {
 	who := known.Principal
-	asked := policy.Question{Request: policy.Request{Principal: who, Groups: known.Groups, Action: action, Resource: secret}}
-	asked.SignIn = n.lastSeen(known)
+	asked := policy.Question{Principal: who, Groups: known.Groups, Action: action, Resource: secret,
+		SignIn: n.lastSeen(known)}
 	asked.Context, asked.Unknown = map[string]any{}, []string{policy.SignInAttribute}
 	for _, name := range attributesOf(action) {
 		if value, isKnown := facts[name]; isKnown {

@@ -20,7 +20,7 @@ type spool struct {
 }
 
 func newSpool(path string) *spool {
-	return &spool{Folder: storage.Folder{Path: path, Reserve: DiskReserve, Temporary: true}, inUse: semaphore.NewWeighted(1)}
+	return &spool{Path: path, Reserve: DiskReserve, Temporary: true, inUse: semaphore.NewWeighted(1)}
 }
 
 // lock waits until no other job uses the spool. Unless it fails, the caller must call unlock.

@@ -178,7 +178,7 @@ func TestRSAKeyWithASmallExponentIsRefused(t *testing.T) {
 			primes = append(primes, prime)
 		}
 	}
-	key := &rsa.PrivateKey{PublicKey: rsa.PublicKey{N: new(big.Int).Mul(primes[0], primes[1]), E: 3}, Primes: primes}
+	key := &rsa.PrivateKey{N: new(big.Int).Mul(primes[0], primes[1]), E: 3, Primes: primes}
 	key.D = new(big.Int).ModInverse(three, new(big.Int).Mul(less(primes[0]), less(primes[1])))
 	if _, err := newCA(t).Issue(newCSR(t, key), bot, time.Hour, noon); !errors.Is(err, pki.ErrRequest) {
 		t.Errorf("got %v, want %v", err, pki.ErrRequest)

@@ -56,11 +56,11 @@ func TestExampleShowsEveryKeyAndDefault(t *testing.T) {
 
 func keys(t reflect.Type, prefix string) map[string]bool {
 	all := map[string]bool{}
-	for i := range t.NumField() {
-		path := prefix + t.Field(i).Tag.Get("yaml")
+	for field := range t.Fields() {
+		path := prefix + field.Tag.Get("yaml")
 		all[path] = true
-		if t.Field(i).Type.Kind() == reflect.Struct {
-			for k := range keys(t.Field(i).Type, path+".") {
+		if field.Type.Kind() == reflect.Struct {
+			for k := range keys(field.Type, path+".") {
 				all[k] = true
 			}
 		}

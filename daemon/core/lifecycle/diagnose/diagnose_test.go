@@ -27,7 +27,7 @@ const down = time.Duration(-1)
 // voters returns the voters n1, n2, … with clocks that are ahead by the given times.
 func voters(ahead ...time.Duration) (probes []cluster.Probe) {
 	for i, offset := range ahead {
-		probes = append(probes, cluster.Probe{Member: cluster.Member{ID: fmt.Sprint("n", i+1), Voter: true}, Responds: offset != down, ClockAhead: offset})
+		probes = append(probes, cluster.Probe{ID: fmt.Sprint("n", i+1), Voter: true, Responds: offset != down, ClockAhead: offset})
 	}
 	return probes
 }
@@ -41,7 +41,7 @@ func TestChecks(t *testing.T) {
 	fullIn := func(hours uint64) diagnose.Findings {
 		return diagnose.AuditGrowth(audit.Usage{BytesPerDay: 24, Observed: time.Hour}, config.Retention{}, hours)
 	}
-	learner := cluster.Probe{Member: cluster.Member{ID: "far"}, Responds: true}
+	learner := cluster.Probe{ID: "far", Responds: true}
 	for _, test := range []struct {
 		name string
 		got  diagnose.Findings

@@ -57,7 +57,7 @@ func (a authenticator) authenticate(ctx context.Context, presented Evidence) (ac
 	if err != nil {
 		return access.Caller{Method: method}, err
 	}
-	return access.Caller{Identity: registry.Identity{Principal: admitted}, Method: method}, nil
+	return access.Caller{Principal: admitted, Method: method}, nil
 }
 
 func (a authenticator) principalForToken(ctx context.Context, presented Evidence) (identity.Principal, error) {

@@ -27,6 +27,6 @@ func (Evidence) Verified() bool { return true }
 // NewAuthenticator returns the authenticator that accepts every caller on the socket.
 func NewAuthenticator() access.Authenticator {
 	return access.NewAuthenticator(method, access.Local, func(context.Context, access.Evidence) (access.Caller, error) {
-		return access.Caller{Identity: registry.Identity{Principal: registry.LocalSocketPrincipal()}, Method: method}, nil
+		return access.Caller{Principal: registry.LocalSocketPrincipal(), Method: method}, nil
 	})
 }

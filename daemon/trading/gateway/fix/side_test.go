@@ -21,7 +21,7 @@ type testSide struct {
 }
 
 func newTestSide(t *testing.T) *testSide {
-	s := &testSide{side: side{version: "FIX.4.4", interval: 30 * time.Second}}
+	s := &testSide{version: "FIX.4.4", interval: 30 * time.Second}
 	s.deliver = func(m received) { s.delivered = append(s.delivered, m.number) }
 	s.reportGap = func(uint32, uint32) {}
 	s.write = func(data []byte) error {

@@ -28,8 +28,9 @@ func readRequest(r *http.Request) (gateway.Request, error) {
 	remote, _ := netip.ParseAddrPort(r.RemoteAddr) // net/http always sets a valid one for TCP
 	request := gateway.Request{
 		ID: listener.RequestID(r.Context()), Remote: remote,
-		Request: wire.Request{Method: r.Header.Get(protocol.MethodHeader), URL: r.Header.Get(protocol.URLHeader), Base: r.Header.Get(protocol.BaseHeader), Header: header},
-		Lease:   lease.Presented{Text: r.Header.Get(protocol.LeaseHeader), Renewal: r.Header.Get(protocol.RenewalHeader)},
+		Method: r.Header.Get(protocol.MethodHeader), URL: r.Header.Get(protocol.URLHeader), Base: r.Header.Get(protocol.BaseHeader),
+		Header: header,
+		Lease:  lease.Presented{Text: r.Header.Get(protocol.LeaseHeader), Renewal: r.Header.Get(protocol.RenewalHeader)},
 	}
 	if r.Method != http.MethodPost {
 		return request, fmt.Errorf("%w: the gateway accepts only POST", wire.ErrMalformed)

@@ -22,7 +22,7 @@ func (g *reading) readBalances(ctx context.Context) error {
 	if len(symbols) == 0 || (!g.WantsBalances && !b.AreBalancesDue(&g.s)) {
 		return nil
 	}
-	read := &book.BalanceReading{Balances: book.Balances{At: g.exchange.clock(), Splits: b.Balances.Splits}}
+	read := &book.BalanceReading{At: g.exchange.clock(), Splits: b.Balances.Splits}
 	ofLimits := slices.DeleteFunc(slices.Clone(symbols), func(name string) bool {
 		return symbol.Parse(name).IsContract || symbol.IsPattern(name) || !selects(g.Needs.Filter, name)
 	})

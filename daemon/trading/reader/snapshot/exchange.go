@@ -82,7 +82,7 @@ func (e Exchange) FindSpotSymbol(ctx context.Context, slot book.Slot) (at book.P
 				continue
 			}
 			if price, err = e.prices.Price(ctx, market, name); err == nil {
-				return book.Place{Slot: book.Slot{Owner: slot.Owner, Symbol: name}, Market: market.Name}, price, nil
+				return book.Place{Owner: slot.Owner, Symbol: name, Market: market.Name}, price, nil
 			}
 		}
 	}

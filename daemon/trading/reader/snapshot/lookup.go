@@ -159,7 +159,7 @@ func (e Exchange) findInHistory(ctx context.Context, orders []*book.Order) (ende
 	byList := map[book.Place][]*book.Order{}
 	for _, o := range orders {
 		if o.ID != "" && !o.IsStop && !o.FeesUnknown {
-			at := book.Place{Slot: book.Slot{Symbol: o.Symbol}, List: o.List}
+			at := book.Place{Symbol: o.Symbol, List: o.List}
 			lists, byList[at] = slicesx.AppendNew(lists, at), append(byList[at], o)
 		}
 	}

@@ -228,7 +228,7 @@ func (g *reading) valueEntries(ctx context.Context) error {
 			return err
 		}
 		for _, side := range Sides(o.Side) {
-			exposure := book.Exposure{Slot: book.Slot{Symbol: o.Symbol, Kind: o.Kind, Side: side}, Value: value}
+			exposure := book.Exposure{Symbol: o.Symbol, Kind: o.Kind, Side: side, Value: value}
 			g.s.Entries = append(g.s.Entries, book.ListedEntry{Exposure: exposure, ID: o.ID, Qty: o.Qty, Filled: o.Filled, Created: o.Created})
 		}
 	}
@@ -267,7 +267,7 @@ func (g *reading) readPositions(ctx context.Context) (err error) {
 		if err != nil {
 			return fmt.Errorf("the position in %s: %w", p.Symbol, err)
 		}
-		g.s.AddExposure(book.Exposure{Slot: book.Slot{Symbol: p.Symbol, Kind: p.Kind, Side: p.Side}, Value: value})
+		g.s.AddExposure(book.Exposure{Symbol: p.Symbol, Kind: p.Kind, Side: p.Side, Value: value})
 	}
 	g.history.Go(func() { g.readHistory(ctx) })
 	return nil

@@ -15,7 +15,7 @@ import (
 func (b *Book) Assign(at Place, qty, price money.Amount, isCredit bool) (before money.Amount) {
 	c := b.coinsAt(at)
 	if isCredit {
-		before, c.surplus = c.Credit, surplus{credit: credit{Credit: qty, CreditPrice: cmp.Or(price, c.CreditPrice)}}
+		before, c.surplus = c.Credit, surplus{Credit: qty, CreditPrice: cmp.Or(price, c.CreditPrice)}
 		return before
 	}
 	before = c.Qty

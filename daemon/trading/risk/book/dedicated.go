@@ -114,7 +114,7 @@ func (b *Book) isLeftToBalance(sale *Order) bool {
 func (b *Book) UnfollowedSales(read *Balances) (sales []*Order) {
 	for _, c := range where(b.Coins, func(c *coins) bool { return !c.Unfollowed.IsZero() }) {
 		if now := read.Assets[read.AssetOf(c.Symbol)]; now != nil && now.Qty.Less(sum(b.coinsIn(now), qtyOf)) {
-			sales = append(sales, &Order{Place: Place{Slot: c.slot(), Market: c.Market}, Sent: c.Unfollowed})
+			sales = append(sales, &Order{Slot: c.slot(), Market: c.Market, Sent: c.Unfollowed})
 		}
 	}
 	return sales
@@ -148,7 +148,7 @@ func (h *comparing) bookUnfollowedSales() {
 		if qty.IsZero() || h.Knows(sale.Symbol, sale.ID) {
 			continue
 		}
-		o := &Order{names: names{ID: sale.ID}, Place: Place{Slot: Slot{Symbol: sale.Symbol}}}
+		o := &Order{ID: sale.ID, Symbol: sale.Symbol}
 		h.noteEnded(o, h.s.Began)
 		for _, c := range withFirst(h.coins, func(c *coins) bool { return !c.Unfollowed.IsZero() }) {
 			sold := c.remove(qty)

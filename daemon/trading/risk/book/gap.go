@@ -31,11 +31,11 @@ type restoredCoins struct {
 }
 
 func (a *deadAllowance) worstCase() *Order {
-	return &Order{Key: a.Key, Place: a.Place, Value: a.Value, terms: terms{IsLimited: true}, Sent: a.From, progress: progress{Asked: a.Asked}}
+	return &Order{Key: a.Key, Place: a.Place, Value: a.Value, IsLimited: true, Sent: a.From, Asked: a.Asked}
 }
 
 func (r *restoredCoins) worstCase() *Order {
-	return &Order{Key: r.Key, Place: r.Place, Qty: r.Qty, Sent: r.From, progress: progress{Asked: r.Asked}}
+	return &Order{Key: r.Key, Place: r.Place, Qty: r.Qty, Sent: r.From, Asked: r.Asked}
 }
 
 // withDead returns the orders, and the worst that dead nodes can have sent.

@@ -74,7 +74,7 @@ type fills struct {
 
 // NewOrder returns an order that a bot is about to send. One whose side is unknown is in the book once for each side.
 func NewOrder(key string, owner identity.Principal, side string, f *trade.OrderFacts, now time.Time) Order {
-	o := Order{Key: key, Place: Place{Slot: Slot{owner, f.Symbol, f.Kind, side}, List: f.List}, Qty: f.Qty, Money: f.QuoteQty, Value: f.Notional, Sent: now}
+	o := Order{Key: key, Slot: Slot{owner, f.Symbol, f.Kind, side}, List: f.List, Qty: f.Qty, Money: f.QuoteQty, Value: f.Notional, Sent: now}
 	o.ClientID, o.Amends, o.IsStop = f.ClientID, f.Amends, f.Kind == trade.Spot && (f.Trigger != "" || len(f.Alternatives) > 0)
 	o.lateFill = presumeFill(f)
 	if f.Market != nil {

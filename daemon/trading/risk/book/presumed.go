@@ -30,7 +30,7 @@ func (b *Book) listedIn(f *trade.OrderFacts) []ListedEntry {
 }
 
 func (e *ListedEntry) order() *Order {
-	return &Order{Place: Place{Slot: e.Slot}, names: names{ID: e.ID}, Qty: e.Qty, lateFill: lateFill{CanRest: true}}
+	return &Order{Slot: e.Slot, ID: e.ID, Qty: e.Qty, CanRest: true}
 }
 
 // StateFills replaces presumed fills by those of the orders that have ended. An open order of the last reading counts no more if it has

@@ -87,7 +87,7 @@ func (l *Ledger) replica(of credential.Handle) *replica {
 	if l.replicas[of] == nil {
 		l.replicas[of] = &replica{
 			Ledger: l, of: of, key: bookKey(of), writing: make(chan struct{}, 1), copy: &book.Book{Credential: of},
-			allowances: map[book.Place]*allowance{}, refunds: map[string]refund{}, activity: activity{inVain: map[time.Duration]time.Time{}},
+			allowances: map[book.Place]*allowance{}, refunds: map[string]refund{}, inVain: map[time.Duration]time.Time{},
 		}
 	}
 	return l.replicas[of]

@@ -51,7 +51,7 @@ func (l *Ledger) Assign(
 	if err := r.followKey(ctx); err != nil && qty.Sign() > 0 {
 		return done, noSymbol(err)
 	}
-	at, price := book.Place{Slot: book.Slot{Owner: owner, Symbol: name}}, zero
+	at, price := book.Place{Owner: owner, Symbol: name}, zero
 	e, closed := r.open(ctx)
 	if _, isKnown := r.current().CoinsOf(owner, name); !isKnown || qty.Sign() > 0 { // coins can be taken away although the exchange does not answer
 		if closed != nil {

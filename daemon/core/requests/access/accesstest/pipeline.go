@@ -152,7 +152,7 @@ type FakeEvidence struct{ access.Caller }
 // CallerNamed returns a Claim that authenticates as the given principal.
 func CallerNamed(kind identity.Kind, namespace, name string) *FakeEvidence {
 	principal := identity.Principal{Kind: kind, Namespace: identity.MustName(namespace), Name: identity.MustName(name)}
-	return &FakeEvidence{access.Caller{Identity: registry.Identity{Principal: principal, State: registry.Enabled}}}
+	return &FakeEvidence{access.Caller{Principal: principal, State: registry.Enabled}}
 }
 
 // Method implements access.Evidence.
