@@ -182,7 +182,14 @@ deps-lint:
 dense-check:
 	$(NICE) go run ./internal/tools/dense 0149da5c3dc52d6b3686c72eeb1393b986073a03
 
-lint: dense-check tools deps-lint ## lint the Go code and the .proto files
+.PHONY: fix-check
+# Fail if `go fix` would change a file. Its fixer stringsbuilder is off, because it makes the code for short messages harder to read.
+GO_FIX := $(NICE) go fix -diff -stringsbuilder=false
+fix-check:
+	$(GO_FIX) -tags e2e,root,mcp,breaking ./...
+	cd internal/tools/release && $(GO_FIX) -tags release ./...
+
+lint: dense-check fix-check tools deps-lint ## lint the Go code and the .proto files
 	$(NICE) $(BIN)/golangci-lint run --allow-serial-runners ./...
 	cd internal/tools/release && $(NICE) $(BIN)/golangci-lint run --allow-serial-runners --build-tags release ./...
 	$(NICE) internal/tools/lint-new-lines $(BIN)/golangci-lint
