@@ -29,7 +29,8 @@ func TestOpenOrderHasAllFacts(t *testing.T) {
 	got, err := c.OpenOrders(t.Context(), account.Filter{})
 	want := []trade.ListedOrder{{ID: "12345678901234567890", Created: now(), Filled: money.FromUnits(0.5e8), Cost: money.FromUnits(5.25e8),
 		FeesUnknown: true,
-		Symbol:      "BTC-USDT", Side: "sell", Qty: money.Int(2), Price: money.FromUnits(10.5e8), Notional: money.Int(21), Effect: trade.Increases, Kind: trade.Spot, ClientID: "c", List: "spot",
+		Symbol:      "BTC-USDT", Side: "sell", Qty: money.Int(2), Price: money.FromUnits(10.5e8), Notional: money.Int(21),
+		Effect: trade.Increases, Kind: trade.Spot, ClientID: "c", List: "spot",
 		QtyInCoins: true, Trigger: "11", TriggerWhen: trade.WhenFalls, Market: c.Market("spot"),
 	}}
 	if err != nil || !reflect.DeepEqual(got, want) {
