@@ -3,7 +3,6 @@
 package devicekey
 
 import (
-	"cmp"
 	"crypto"
 	"errors"
 )
@@ -11,5 +10,8 @@ import (
 // OpenURI fails, because a program without cgo cannot load a PKCS#11 module.
 func OpenURI(uri string) (crypto.Signer, error) {
 	_, err := parseURI(uri)
-	return nil, cmp.Or(err, errors.New("this build of warder cannot load a PKCS#11 module: install the complete program"))
+	if err != nil {
+		return nil, err
+	}
+	return nil, errors.New("this build of warder cannot load a PKCS#11 module: install the complete program")
 }
