@@ -3,11 +3,7 @@ package daemon_test
 import (
 	"encoding/json"
 	"fmt"
-	"net/http"
 	"testing"
-	"time"
-
-	"google.golang.org/protobuf/types/known/durationpb"
 
 	warderv1 "warder/api/warder/v1"
 	"warder/internal/testkit/testnode"
@@ -58,21 +54,5 @@ func TestRequestsFromBeforeTheFirstRelease(t *testing.T) {
 		device = certified(device, renew, renewal)
 		putPolicy(t, `forbid (principal == Device::"default/meter", action == Action::"device.renew", resource);`)
 		n.CheckReason(t, "a device that must not renew", device, renew, renewal, "PERMISSION_DENIED")
-
-		// An end in the past must not end the revocation.
-		issued, err := n.Client.Tokens.IssueToken(t.Context(), &warderv1.IssueTokenRequest{
-			Ttl:    durationpb.New(time.Minute),
-			Grants: []*warderv1.Grant{{Actions: []string{"key.read"}, Resource: &warderv1.Resource{Type: "namespace", Namespace: "default"}}},
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		revocation := fmt.Sprintf(`{"id":%q,"expiresAt":"2020-01-01T00:00:00Z"}`, issued.GetId())
-		if got := n.Post(t, n.Operator, "/warder.v1.TokenService/RevokeToken", revocation); got.Status != http.StatusOK {
-			t.Fatalf("revoke with expires_at: %d %s", got.Status, got.Body)
-		}
-		if got, err := n.Client.Tokens.InspectToken(t.Context(), &warderv1.InspectTokenRequest{Token: issued.GetToken()}); err != nil || got.GetActive() {
-			t.Errorf("the revoked token: got %v, %v; want it inactive", got, err)
-		}
 	})
 }

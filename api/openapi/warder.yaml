@@ -4616,7 +4616,7 @@ components:
           description: 'With SECOND_FACTOR_REQUIRED, if a policy demands a factor for each change: the ID for ProveFactorRequest.changes.'
         cause:
           title: cause
-          description: Tells some errors of one reason apart. Nodes before release 0.9.0 send none.
+          description: Tells some errors of one reason apart.
           $ref: '#/components/schemas/warder.v1.ErrorCause'
         leader:
           type: string
@@ -8139,7 +8139,7 @@ components:
         withoutSecrets:
           type: boolean
           title: without_secrets
-          description: Leaves out the credentials with the profile "static". Nodes before 0.9.0 refuse this field.
+          description: Leaves out the credentials with the profile "static".
       title: ListCredentialsRequest
       additionalProperties: false
     warder.v1.ListCredentialsResponse:
@@ -12207,11 +12207,6 @@ components:
           maxLength: 64
           minLength: 8
           pattern: ^[A-Za-z0-9_-]+$
-        expiresAt:
-          title: expires_at
-          description: Ignored. A revocation is kept until no node accepts its token, because an earlier end would make the token valid again.
-          deprecated: true
-          $ref: '#/components/schemas/google.protobuf.Timestamp'
       title: RevokeTokenRequest
       additionalProperties: false
     warder.v1.RevokeTokenResponse:
@@ -12785,7 +12780,7 @@ components:
             - string
           title: end_index
           format: int64
-          description: The index after the log's last entry, at which the search ends. Nodes before 0.9.0 leave it out.
+          description: The index after the log's last entry, at which the search ends.
       title: SearchAuditResponse
       additionalProperties: false
     warder.v1.SearchBackupAuditRequest:
@@ -13261,7 +13256,10 @@ components:
           type: array
           items:
             type: string
+            deprecated: true
           title: warnings
+          description: Always empty.
+          deprecated: true
         missedCertificateExpiresAt:
           title: missed_certificate_expires_at
           description: Set if a restore may have forgotten the device's enrolment. No CRL then has its certificate, which expires by this time.
@@ -15150,7 +15148,6 @@ components:
       title: VersionState
       enum:
         - VERSION_STATE_UNSPECIFIED
-        - VERSION_STATE_PENDING
         - VERSION_STATE_ACTIVE
         - VERSION_STATE_RETIRED
         - VERSION_STATE_DESTROYED

@@ -472,7 +472,7 @@ type SearchAuditResponse struct {
 	// On the first page: the latest anchor of each log that any node has ever written. BackupService.SearchBackupAudit finds the records of
 	// those that no node has any more.
 	Logs []*AuditAnchor `protobuf:"bytes,8,rep,name=logs,proto3" json:"logs,omitempty"`
-	// The index after the log's last entry, at which the search ends. Nodes before 0.9.0 leave it out.
+	// The index after the log's last entry, at which the search ends.
 	EndIndex      uint64 `protobuf:"varint,9,opt,name=end_index,json=endIndex,proto3" json:"end_index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -89,10 +89,6 @@ type VersionState int32
 
 const (
 	VersionState_VERSION_STATE_UNSPECIFIED VersionState = 0
-	// No version has this state.
-	//
-	// Deprecated: Marked as deprecated in warder/v1/common.proto.
-	VersionState_VERSION_STATE_PENDING VersionState = 1
 	// The version that is in use. A secret or key has at most one.
 	VersionState_VERSION_STATE_ACTIVE VersionState = 2
 	// No longer used for new work. It is destroyed when its grace period ends.
@@ -105,14 +101,12 @@ const (
 var (
 	VersionState_name = map[int32]string{
 		0: "VERSION_STATE_UNSPECIFIED",
-		1: "VERSION_STATE_PENDING",
 		2: "VERSION_STATE_ACTIVE",
 		3: "VERSION_STATE_RETIRED",
 		4: "VERSION_STATE_DESTROYED",
 	}
 	VersionState_value = map[string]int32{
 		"VERSION_STATE_UNSPECIFIED": 0,
-		"VERSION_STATE_PENDING":     1,
 		"VERSION_STATE_ACTIVE":      2,
 		"VERSION_STATE_RETIRED":     3,
 		"VERSION_STATE_DESTROYED":   4,
@@ -420,13 +414,12 @@ const file_warder_v1_common_proto_rawDesc = "" +
 	"\x17PRINCIPAL_KIND_OPERATOR\x10\x01\x12\x1b\n" +
 	"\x17PRINCIPAL_KIND_WORKLOAD\x10\x02\x12\x19\n" +
 	"\x15PRINCIPAL_KIND_DEVICE\x10\x03\x12\x17\n" +
-	"\x13PRINCIPAL_KIND_NODE\x10\x04*\x9e\x01\n" +
+	"\x13PRINCIPAL_KIND_NODE\x10\x04*\x9c\x01\n" +
 	"\fVersionState\x12\x1d\n" +
-	"\x19VERSION_STATE_UNSPECIFIED\x10\x00\x12\x1d\n" +
-	"\x15VERSION_STATE_PENDING\x10\x01\x1a\x02\b\x01\x12\x18\n" +
+	"\x19VERSION_STATE_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14VERSION_STATE_ACTIVE\x10\x02\x12\x19\n" +
 	"\x15VERSION_STATE_RETIRED\x10\x03\x12\x1b\n" +
-	"\x17VERSION_STATE_DESTROYED\x10\x04*^\n" +
+	"\x17VERSION_STATE_DESTROYED\x10\x04\"\x04\b\x01\x10\x01*\x15VERSION_STATE_PENDING*^\n" +
 	"\n" +
 	"EffectKind\x12\x1b\n" +
 	"\x17EFFECT_KIND_UNSPECIFIED\x10\x00\x12\x17\n" +

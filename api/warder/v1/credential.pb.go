@@ -713,7 +713,7 @@ type ListCredentialsRequest struct {
 	PageToken string                 `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	// Asks for ListCredentialsResponse.other_namespaces.
 	WithOtherNamespaces bool `protobuf:"varint,4,opt,name=with_other_namespaces,json=withOtherNamespaces,proto3" json:"with_other_namespaces,omitempty"`
-	// Leaves out the credentials with the profile "static". Nodes before 0.9.0 refuse this field.
+	// Leaves out the credentials with the profile "static".
 	WithoutSecrets bool `protobuf:"varint,5,opt,name=without_secrets,json=withoutSecrets,proto3" json:"without_secrets,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache

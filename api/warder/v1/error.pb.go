@@ -397,7 +397,7 @@ type ErrorInfo struct {
 	Effects []*Effect `protobuf:"bytes,9,rep,name=effects,proto3" json:"effects,omitempty"`
 	// With SECOND_FACTOR_REQUIRED, if a policy demands a factor for each change: the ID for ProveFactorRequest.changes.
 	Change string `protobuf:"bytes,10,opt,name=change,proto3" json:"change,omitempty"`
-	// Tells some errors of one reason apart. Nodes before release 0.9.0 send none.
+	// Tells some errors of one reason apart.
 	Cause ErrorCause `protobuf:"varint,11,opt,name=cause,proto3,enum=warder.v1.ErrorCause" json:"cause,omitempty"`
 	// With NO_LEADER, if only the leader can serve the request and the node knows it: its endpoint, as https://HOST:PORT#NODE.
 	Leader        string `protobuf:"bytes,12,opt,name=leader,proto3" json:"leader,omitempty"`

@@ -903,7 +903,10 @@ type SetDeviceStateResponse struct {
 	// Set if the change may have missed a delegated token that release 0.8.0 or an earlier one issued, and that a restore has forgotten.
 	// Such a token expires by this time.
 	MissedTokensExpireAt *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=missed_tokens_expire_at,json=missedTokensExpireAt,proto3" json:"missed_tokens_expire_at,omitempty"`
-	Warnings             []string               `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// Always empty.
+	//
+	// Deprecated: Marked as deprecated in warder/v1/fleet.proto.
+	Warnings []string `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	// Set if a restore may have forgotten the device's enrolment. No CRL then has its certificate, which expires by this time.
 	MissedCertificateExpiresAt *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=missed_certificate_expires_at,json=missedCertificateExpiresAt,proto3" json:"missed_certificate_expires_at,omitempty"`
 	unknownFields              protoimpl.UnknownFields
@@ -954,6 +957,7 @@ func (x *SetDeviceStateResponse) GetMissedTokensExpireAt() *timestamppb.Timestam
 	return nil
 }
 
+// Deprecated: Marked as deprecated in warder/v1/fleet.proto.
 func (x *SetDeviceStateResponse) GetWarnings() []string {
 	if x != nil {
 		return x.Warnings
@@ -1121,11 +1125,11 @@ const file_warder_v1_fleet_proto_rawDesc = "" +
 	"\x05state\x18\x03 \x01(\x0e2\x16.warder.v1.DeviceStateB\n" +
 	"\xbaH\a\x82\x01\x04\x10\x01 \x00R\x05state\x12\x18\n" +
 	"\x02id\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x80\bR\x02id\x12#\n" +
-	"\rkeep_readings\x18\x05 \x01(\bR\fkeepReadings\"\x91\x02\n" +
+	"\rkeep_readings\x18\x05 \x01(\bR\fkeepReadings\"\x95\x02\n" +
 	"\x16SetDeviceStateResponse\x12)\n" +
 	"\x06device\x18\x01 \x01(\v2\x11.warder.v1.DeviceR\x06device\x12Q\n" +
-	"\x17missed_tokens_expire_at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x14missedTokensExpireAt\x12\x1a\n" +
-	"\bwarnings\x18\x03 \x03(\tR\bwarnings\x12]\n" +
+	"\x17missed_tokens_expire_at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x14missedTokensExpireAt\x12\x1e\n" +
+	"\bwarnings\x18\x03 \x03(\tB\x02\x18\x01R\bwarnings\x12]\n" +
 	"\x1dmissed_certificate_expires_at\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x1amissedCertificateExpiresAt\"\x8d\x01\n" +
 	"\x13DeleteDeviceRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +

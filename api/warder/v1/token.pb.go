@@ -367,12 +367,8 @@ func (x *InspectTokenResponse) GetInactiveReason() Reason {
 }
 
 type RevokeTokenRequest struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	// Ignored. A revocation is kept until no node accepts its token, because an earlier end would make the token valid again.
-	//
-	// Deprecated: Marked as deprecated in warder/v1/token.proto.
-	ExpiresAt     *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"`
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -412,14 +408,6 @@ func (x *RevokeTokenRequest) GetId() string {
 		return x.Id
 	}
 	return ""
-}
-
-// Deprecated: Marked as deprecated in warder/v1/token.proto.
-func (x *RevokeTokenRequest) GetExpiresAt() *timestamppb.Timestamp {
-	if x != nil {
-		return x.ExpiresAt
-	}
-	return nil
 }
 
 type RevokeTokenResponse struct {
@@ -509,11 +497,10 @@ const file_warder_v1_token_proto_rawDesc = "" +
 	"\x12certificate_sha256\x18\b \x01(\fR\x11certificateSha256\x12\x16\n" +
 	"\x06active\x18\t \x01(\bR\x06active\x12:\n" +
 	"\x0finactive_reason\x18\n" +
-	" \x01(\x0e2\x11.warder.v1.ReasonR\x0einactiveReason\"\x80\x01\n" +
+	" \x01(\x0e2\x11.warder.v1.ReasonR\x0einactiveReason\"S\n" +
 	"\x12RevokeTokenRequest\x12+\n" +
-	"\x02id\x18\x01 \x01(\tB\x1b\xbaH\x18r\x16\x10\b\x18@2\x10^[A-Za-z0-9_-]+$R\x02id\x12=\n" +
-	"\n" +
-	"expires_at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampB\x02\x18\x01R\texpiresAt\"L\n" +
+	"\x02id\x18\x01 \x01(\tB\x1b\xbaH\x18r\x16\x10\b\x18@2\x10^[A-Za-z0-9_-]+$R\x02idJ\x04\b\x02\x10\x03R\n" +
+	"expires_at\"L\n" +
 	"\x13RevokeTokenResponse\x12\x14\n" +
 	"\x05owner\x18\x01 \x01(\tR\x05owner\x12\x1f\n" +
 	"\vonly_within\x18\x02 \x01(\tR\n" +
@@ -561,18 +548,17 @@ var file_warder_v1_token_proto_depIdxs = []int32{
 	9,  // 6: warder.v1.InspectTokenResponse.issued_at:type_name -> google.protobuf.Timestamp
 	9,  // 7: warder.v1.InspectTokenResponse.expires_at:type_name -> google.protobuf.Timestamp
 	11, // 8: warder.v1.InspectTokenResponse.inactive_reason:type_name -> warder.v1.Reason
-	9,  // 9: warder.v1.RevokeTokenRequest.expires_at:type_name -> google.protobuf.Timestamp
-	1,  // 10: warder.v1.TokenService.IssueToken:input_type -> warder.v1.IssueTokenRequest
-	3,  // 11: warder.v1.TokenService.InspectToken:input_type -> warder.v1.InspectTokenRequest
-	5,  // 12: warder.v1.TokenService.RevokeToken:input_type -> warder.v1.RevokeTokenRequest
-	2,  // 13: warder.v1.TokenService.IssueToken:output_type -> warder.v1.IssueTokenResponse
-	4,  // 14: warder.v1.TokenService.InspectToken:output_type -> warder.v1.InspectTokenResponse
-	6,  // 15: warder.v1.TokenService.RevokeToken:output_type -> warder.v1.RevokeTokenResponse
-	13, // [13:16] is the sub-list for method output_type
-	10, // [10:13] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	1,  // 9: warder.v1.TokenService.IssueToken:input_type -> warder.v1.IssueTokenRequest
+	3,  // 10: warder.v1.TokenService.InspectToken:input_type -> warder.v1.InspectTokenRequest
+	5,  // 11: warder.v1.TokenService.RevokeToken:input_type -> warder.v1.RevokeTokenRequest
+	2,  // 12: warder.v1.TokenService.IssueToken:output_type -> warder.v1.IssueTokenResponse
+	4,  // 13: warder.v1.TokenService.InspectToken:output_type -> warder.v1.InspectTokenResponse
+	6,  // 14: warder.v1.TokenService.RevokeToken:output_type -> warder.v1.RevokeTokenResponse
+	12, // [12:15] is the sub-list for method output_type
+	9,  // [9:12] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_token_proto_init() }

@@ -41,7 +41,7 @@ func NewTokenService(tokens *token.Service, identities *registry.Registry) *rpc.
 		"InspectToken": {Action: policy.TokenInspect, Callers: access.Registered, Limit: ratelimit.Read, Resolve: s.inspectTokenTarget},
 		"RevokeToken": {
 			Action: policy.TokenRevoke, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByCaller(policy.Token),
-			Judge: access.Neutral, JudgedFields: 2,
+			Judge: access.Neutral, JudgedFields: 1,
 		},
 	}).WithFastPaths(rpc.NewFastPath("IssueToken", s.IssueToken)).WithRoute("GET /.well-known/jwks.json", s.serveJWKS)
 }
