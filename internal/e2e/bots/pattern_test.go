@@ -39,6 +39,13 @@ func TestPatternHoldsThePositionLimit(t *testing.T) {
 	})
 }
 
+func TestNewLimitWithOnlyAPatternBoundsMarketEntries(t *testing.T) {
+	withNode(t, func(t *testing.T, f *fixture) {
+		s, u := f.newSessionAt(t, "binance")
+		u.run("limit set "+s.credential+" --symbols */USDT --format json", `"boundMarketEntries": true`)
+	})
+}
+
 func TestPatternsInCommands(t *testing.T) {
 	withNode(t, func(t *testing.T, f *fixture) {
 		s, u := f.newSessionAt(t, "binance")
