@@ -93,6 +93,12 @@ func (w *world) checkHalt(reason string) {
 			w.violate("3 false halt", "the exchange has misstated nothing, but the halt says: %s", reason)
 		}
 		return
+	case strings.Contains(reason, "since the restored backup"):
+		if !slices.ContainsFunc(w.exchange.orders, t.backupMayLack) {
+			w.violate("3 false halt", "the backup lacks no purchase, but trading is halted: %s", reason)
+		}
+		t.hasBreach = true
+		return
 	case strings.Contains(reason, "drawdown"):
 		w.reach("state: halted for the drawdown")
 		_, most = t.drawdownRange(lately)

@@ -109,6 +109,7 @@ type truth struct {
 	backedUpValue    float64 // of the bots' coins and purchases
 	backedUpCount    count
 	backedUpHoldings [botCount][symbolCount]holding
+	backedUpUnread   time.Time // the backup may lack the orders since then
 	restored         time.Time
 	isRestored       bool
 }
@@ -349,6 +350,7 @@ func (t *truth) noteForgotten(o *order) {
 func (t *truth) noteBackup() {
 	t.backedUp, t.backedUpValue, t.backedUpCount, t.backedUpHoldings = time.Now(), 0, t.count, t.holdings
 	lately := period{t.horizon(time.Now().Add(-idleInterval)), time.Now()}
+	t.backedUpUnread = t.read.Add(-idleInterval)
 	for symbol := range symbolCount {
 		qty := t.botsCoins(symbol) + t.coinsInDoubt(symbol)
 		for _, o := range t.admitted {
@@ -359,6 +361,12 @@ func (t *truth) noteBackup() {
 		_, high := t.priceRange(symbol, lately)
 		t.backedUpValue += qty * high * margin
 	}
+}
+
+// backupMayLack reports whether an order is a purchase from before the restore that the backup's last reading may not have shown.
+func (t *truth) backupMayLack(o *order) bool {
+	created := o.created.Add(-t.setup.Skew)
+	return o.side == buy && created.After(t.backedUpUnread) && created.Before(t.restored)
 }
 
 // noteRestore excuses the doubt that was used after the backup, because nothing remembers it.
