@@ -103,7 +103,8 @@ func (c *agingCluster) awaitHealthy(t *testing.T, operator *renewingOperator) {
 			continue
 		}
 		testnode.Eventually(t, fmt.Sprintf("node %s works on day %d", n.Config.Node, c.age.Load()/int64(testnode.Day)), func() error {
-			if _, err := warderv1connect.NewClusterServiceClient(operator.rpcsAt(n)).ListMembers(t.Context(), &warderv1.ListMembersRequest{}); err != nil {
+			members := warderv1connect.NewClusterServiceClient(operator.rpcsAt(n))
+			if _, err := members.ListMembers(t.Context(), &warderv1.ListMembersRequest{}); err != nil {
 				return err
 			}
 			page := n.Metrics(t)
@@ -198,7 +199,8 @@ func (o *renewingOperator) findsRotationRecord(t *testing.T, method string) bool
 	return slices.ContainsFunc(o.cluster.nodes, func(n *testnode.Node) bool {
 		var found *warderv1.SearchAuditResponse
 		testnode.Eventually(t, "the node searches its audit log", func() (err error) {
-			found, err = warderv1connect.NewAuditServiceClient(o.rpcsAt(n)).SearchAudit(t.Context(), &warderv1.SearchAuditRequest{Action: "cluster.rotate-authority"})
+			search := &warderv1.SearchAuditRequest{Action: "cluster.rotate-authority"}
+			found, err = warderv1connect.NewAuditServiceClient(o.rpcsAt(n)).SearchAudit(t.Context(), search)
 			return err
 		})
 		return slices.ContainsFunc(found.GetEntries(), func(entry *warderv1.TailAuditResponse) bool {

@@ -53,7 +53,8 @@ func newAlertService(
 			Action: action, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.NamespaceTarget, Judge: judge, JudgedFields: fields,
 		}
 	}
-	return rpc.NewService[warderv1connect.AlertServiceHandler](warderv1connect.RegisterAlertServiceHandler, alertService{observer.alerts, credentials, identities, halts, observer}, rpc.Rows{
+	s := alertService{observer.alerts, credentials, identities, halts, observer}
+	return rpc.NewService[warderv1connect.AlertServiceHandler](warderv1connect.RegisterAlertServiceHandler, s, rpc.Rows{
 		"ListAlerts": {
 			Action: alertRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget,
 			Asks: access.Asks{access.Shows: {alertRead}},

@@ -52,18 +52,21 @@ type botStates struct {
 
 func botStateParts(n *feature.Node, observer *Observer, credentials *exchangekey.Store, trade *trading.Trading) feature.Parts {
 	s, writer := botStates{observer, n, credentials, trade}, botstate.NewWriter(n.DB)
+	service := rpc.NewService[warderv1connect.BotStatusServiceHandler](warderv1connect.RegisterBotStatusServiceHandler, s, rpc.Rows{
+		"ListBotStatuses": {
+			Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget,
+			Asks: access.Asks{access.Shows: {policy.CredentialRead, policy.LimitRead}},
+		},
+	})
+	counts := prometheus.NewDesc("warder_bots",
+		"The cluster's bots in each state; NaN while the node is sealed or out of date.", []string{"state"}, nil)
 	return feature.Parts{
-		Name: "bot states",
-		Services: []*rpc.Service{rpc.NewService[warderv1connect.BotStatusServiceHandler](warderv1connect.RegisterBotStatusServiceHandler, s, rpc.Rows{
-			"ListBotStatuses": {
-				Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget,
-				Asks: access.Asks{access.Shows: {policy.CredentialRead, policy.LimitRead}},
-			},
-		})},
-		Loops:   []func(context.Context) error{func(ctx context.Context) error { return s.keepStoring(ctx, writer) }},
-		Metrics: []prometheus.Collector{botCounts{s, prometheus.NewDesc("warder_bots", "The cluster's bots in each state; NaN while the node is sealed or out of date.", []string{"state"}, nil)}},
-		Jobs:    []feature.Job{{Every: streamInterval, When: n.Leads, Run: s.findUnopenedStreams}},
-		Status:  s.addStatus,
+		Name:     "bot states",
+		Services: []*rpc.Service{service},
+		Loops:    []func(context.Context) error{func(ctx context.Context) error { return s.keepStoring(ctx, writer) }},
+		Metrics:  []prometheus.Collector{botCounts{s, counts}},
+		Jobs:     []feature.Job{{Every: streamInterval, When: n.Leads, Run: s.findUnopenedStreams}},
+		Status:   s.addStatus,
 	}
 }
 

@@ -218,7 +218,8 @@ func (c chat) halt(ctx context.Context, credential string) (string, error) {
 	if credential != "" || c.receiver.Namespace != policy.SystemNamespace() {
 		scope.Namespace, scope.Credential = c.split(credential)
 	}
-	halted, err := warderv1connect.NewRiskServiceClient(c.rpcs).HaltTrading(ctx, &warderv1.HaltTradingRequest{Scope: scope, ReduceOnly: true, Reason: "by " + c.author()})
+	halt := &warderv1.HaltTradingRequest{Scope: scope, ReduceOnly: true, Reason: "by " + c.author()}
+	halted, err := warderv1connect.NewRiskServiceClient(c.rpcs).HaltTrading(ctx, halt)
 	resume := remedy.Resume(remedy.Scope{Namespace: scope.GetNamespace(), Credential: scope.GetCredential()})
 	lines := []string{"Halted: " + describeHalt(halted.GetHalt()) + fmt.Sprintf(`. Only "%s" ends that.`, resume)}
 	return strings.Join(append(lines, halted.GetWarnings()...), "\n"), err

@@ -24,7 +24,8 @@ type acmeService struct {
 }
 
 func newACMEService(store *acme.Store, url string, clock func() time.Time) *rpc.Service {
-	return rpc.NewService[warderv1connect.ACMEServiceHandler](warderv1connect.RegisterACMEServiceHandler, acmeService{store, url, clock}, rpc.Rows{
+	s := acmeService{store, url, clock}
+	return rpc.NewService[warderv1connect.ACMEServiceHandler](warderv1connect.RegisterACMEServiceHandler, s, rpc.Rows{
 		"CreateACMEKey": {
 			Action: policy.IdentityIssueCertificate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.ExistingIdentityTarget,
 			Judge: access.Loosens("lets the key's holder order the certificates that policies permit to the workload"), JudgedFields: 6,

@@ -21,7 +21,8 @@ type delegationService struct {
 }
 
 func newDelegationService(tokens *delegation.Service, clock func() time.Time) *rpc.Service {
-	return rpc.NewService[warderv1connect.DelegationServiceHandler](warderv1connect.RegisterDelegationServiceHandler, delegationService{tokens, clock}, rpc.Rows{
+	s := delegationService{tokens, clock}
+	return rpc.NewService[warderv1connect.DelegationServiceHandler](warderv1connect.RegisterDelegationServiceHandler, s, rpc.Rows{
 		"IssueDelegatedToken": {Action: tokenDelegate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: delegationTarget},
 		"RotateDelegationKey": {
 			Action: rotateDelegation, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget,

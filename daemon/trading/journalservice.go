@@ -25,7 +25,8 @@ type journalService struct {
 
 // NewJournalService returns warder.v1.JournalService. Its RPCs are authorized like GetAccount.
 func NewJournalService(controls *risk.Controls, credentials *exchangekey.Store) *rpc.Service {
-	return rpc.NewService[warderv1connect.JournalServiceHandler](warderv1connect.RegisterJournalServiceHandler, journalService{controls, credentials}, rpc.Rows{
+	s := journalService{controls, credentials}
+	return rpc.NewService[warderv1connect.JournalServiceHandler](warderv1connect.RegisterJournalServiceHandler, s, rpc.Rows{
 		"GetResults": {Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.TargetByName(policy.Credential)},
 		"ListFills":  {Action: policy.LimitRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.TargetByName(policy.Credential)},
 	})

@@ -24,7 +24,8 @@ func NewBrokerLoginService(keeper *brokerlogin.Keeper, policies *policy.Store) *
 			Judge: judge, JudgedFields: fields,
 		}
 	}
-	return rpc.NewService[warderv1connect.BrokerLoginServiceHandler](warderv1connect.RegisterBrokerLoginServiceHandler, loginService{keeper}, rpc.Rows{
+	s := loginService{keeper}
+	return rpc.NewService[warderv1connect.BrokerLoginServiceHandler](warderv1connect.RegisterBrokerLoginServiceHandler, s, rpc.Rows{
 		"BeginBrokerLogin": change(beginsLogin, 3), "EndBrokerLogin": change(endsLogin, 2),
 		"FinishBrokerLogin": {
 			Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Write, NeedsToken: true,

@@ -46,23 +46,24 @@ func profileParts(credentials *exchangekey.Store, limits *risk.Controls, clock f
 	s := profileService{credentials.Profiles(), credentials.Profiles().Registry(), credentials, limits, clock}
 	read := access.Operation{Open: true, Callers: access.Registered, Limit: ratelimit.Read, Resolve: readProfileTarget}
 	read.Asks = access.Asks{access.Shows: {policy.CredentialRead}}
+	service := rpc.NewService[warderv1connect.ExchangeServiceHandler](warderv1connect.RegisterExchangeServiceHandler, s, rpc.Rows{
+		"PutExchangeProfile": {
+			Action: policy.ExchangeConfigure, Callers: access.Registered, Limit: ratelimit.Write, Resolve: changeProfileTarget,
+			Judge: storesProfile, JudgedFields: 1, Asks: access.Asks{access.Shows: {policy.CredentialRead}},
+		},
+		"DeleteExchangeProfile": {
+			Action: policy.ExchangeConfigure, Callers: access.Registered, Limit: ratelimit.Write, Resolve: changeProfileTarget,
+			Judge: access.Neutral, JudgedFields: 2,
+		},
+		"ListExchangeProfiles": read, "GetExchangeProfile": read,
+		"SetCredentialProfile": {
+			Action: policy.CredentialReveal, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.moveTarget,
+			Judge: secrets.MovesProfile, JudgedFields: 4, Asks: access.Asks{access.MayNeed: {policy.CredentialRotate}},
+		},
+	})
 	return feature.Parts{
-		Name: "exchange-profiles",
-		Services: []*rpc.Service{rpc.NewService[warderv1connect.ExchangeServiceHandler](warderv1connect.RegisterExchangeServiceHandler, s, rpc.Rows{
-			"PutExchangeProfile": {
-				Action: policy.ExchangeConfigure, Callers: access.Registered, Limit: ratelimit.Write, Resolve: changeProfileTarget,
-				Judge: storesProfile, JudgedFields: 1, Asks: access.Asks{access.Shows: {policy.CredentialRead}},
-			},
-			"DeleteExchangeProfile": {
-				Action: policy.ExchangeConfigure, Callers: access.Registered, Limit: ratelimit.Write, Resolve: changeProfileTarget,
-				Judge: access.Neutral, JudgedFields: 2,
-			},
-			"ListExchangeProfiles": read, "GetExchangeProfile": read,
-			"SetCredentialProfile": {
-				Action: policy.CredentialReveal, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.moveTarget,
-				Judge: secrets.MovesProfile, JudgedFields: 4, Asks: access.Asks{access.MayNeed: {policy.CredentialRotate}},
-			},
-		})},
+		Name:      "exchange-profiles",
+		Services:  []*rpc.Service{service},
 		Loops:     []func(context.Context) error{credentials.Run},
 		Seal:      credentials.ClearCache,
 		Attention: attention.Sources{attention.From(attention.Status|attention.Diagnosis, s.warnings)},

@@ -182,7 +182,8 @@ func TestAMissingPathThatThePolicyNamesIsNotRefused(t *testing.T) {
 }
 
 func TestTheAgentSaysWhenTheNodesAreTooOld(t *testing.T) {
-	for _, refusal := range []error{&client.Error{Reason: warderv1.Reason_REASON_UNKNOWN_FIELD}, connect.NewError(connect.CodeUnimplemented, "")} {
+	refusals := []error{&client.Error{Reason: warderv1.Reason_REASON_UNKNOWN_FIELD}, connect.NewError(connect.CodeUnimplemented, "")}
+	for _, refusal := range refusals {
 		withFolder(t, func(f *folder, expect func(string, string) time.Duration) {
 			f.tooOld = refusal
 			expect(listAll, "^501 .*upgrade the nodes first")

@@ -26,7 +26,9 @@ func (s bootstrapBackupService) destination() (storage.Store, error) {
 	return storage.Open(storage.Config{Location: s.cfg.Backup.Destination, CredentialsFile: s.cfg.Backup.CredentialsFile})
 }
 
-func (s bootstrapBackupService) GetBackupStatus(context.Context, *warderv1.GetBackupStatusRequest) (*warderv1.GetBackupStatusResponse, error) {
+func (s bootstrapBackupService) GetBackupStatus(
+	context.Context, *warderv1.GetBackupStatusRequest,
+) (*warderv1.GetBackupStatusResponse, error) {
 	if s.cfg.Backup.Destination == "" {
 		return &warderv1.GetBackupStatusResponse{}, nil
 	}
@@ -37,7 +39,9 @@ func (s bootstrapBackupService) GetBackupStatus(context.Context, *warderv1.GetBa
 	return &warderv1.GetBackupStatusResponse{Destination: destination.String()}, nil
 }
 
-func (s bootstrapBackupService) ListBackups(ctx context.Context, request *warderv1.ListBackupsRequest) (*warderv1.ListBackupsResponse, error) {
+func (s bootstrapBackupService) ListBackups(
+	ctx context.Context, request *warderv1.ListBackupsRequest,
+) (*warderv1.ListBackupsResponse, error) {
 	destination, err := s.destination()
 	if err != nil {
 		return nil, s.toClientError("open backup.destination", err)
