@@ -219,3 +219,19 @@ func TestTokenFilesAreRenewedAndWithdrawn(t *testing.T) {
 		expectNoFile("its token")
 	})
 }
+
+func TestTokenFileEndsWithItsIdentity(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newFederationFixture(t)
+		p := f.start("agent secrets --federate $DIR/token=shop/cloud:api://a --federate-ttl 1m")
+		defer p.exitCode()
+		defer p.stop()
+		p.await(&p.stderr, "wrote")
+		expires := time.Unix(f.verify(f.ReadFile("token")).Exp, 0)
+		f.Warder("identity disable workload:shop/web --yes")
+		time.Sleep(time.Until(expires) - 5*time.Second)
+		if _, err := os.Stat(filepath.Join(f.Dir, "token")); err == nil {
+			t.Errorf("the agent keeps the token of a disabled identity:\n%s", &p.stderr)
+		}
+	})
+}

@@ -1,6 +1,7 @@
 package secrets_test
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -102,6 +103,29 @@ func TestLateAgentWaitsForTheWindow(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		f.Warder(showRotation, "creating a new value, when the schedule's window opens at 2026-06-08T07:00:00Z", "!next step")
 		f.expectWorking(firstPassword)
+		f.jumpTo("2026-06-08 07:00:00")
+		f.Await(showRotation, "rotation +done")
+	})
+}
+
+func TestRevocationThatIsLateWaitsForTheNextWindow(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newSourceFixture(testnode.NewOperatorFixture(t))
+		f.setWindow("1d", officeHours, 0)
+		f.jumpTo("2026-06-05 13:50:00")
+		rotator := f.dial("rotator")
+		testnode.Eventually(t, "the revocation is the next step", func() error {
+			if status := f.Warder(showRotation); !strings.Contains(status, "revoking the inactive value") {
+				f.takeStep(t.Context(), rotator)
+				return errors.New(status)
+			}
+			return nil
+		})
+
+		f.jumpTo("2026-06-05 20:00:00")
+		f.serve()
+		time.Sleep(5 * time.Second)
+		f.expectWorking(firstPassword, f.Warder("secret get shop/app password"))
 		f.jumpTo("2026-06-08 07:00:00")
 		f.Await(showRotation, "rotation +done")
 	})

@@ -244,3 +244,15 @@ func TestTheHolderOfAnSSHCertificateIsInUseUntilItExpires(t *testing.T) {
 		f.Warder(review, "workload +shop/web", "signer +shop/servers")
 	})
 }
+
+func TestSSHCertificateEndsWithTheCallersCertificate(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewOperatorFixture(t)
+		addSSHSigner(f)
+		f.Warder("identity create workload:shop/job --ttl 20m --out $DIR/job")
+		certificate := sshCertificate(f, "--user job --ttl 1h --context $DIR/job/context.yaml")
+		if left := time.Until(time.Unix(int64(certificate.ValidBefore), 0)); left > 20*time.Minute || left < 19*time.Minute {
+			t.Errorf("the SSH certificate is valid for %s, want the 20 minutes of its caller's", left)
+		}
+	})
+}
