@@ -160,7 +160,7 @@ func expectedRefusal(t *testing.T, validator protovalidate.Validator, message pr
 		})
 	}
 	value := violation.FieldValue.Interface()
-	if bytes, isBytes := value.([]byte); value == "" || isBytes && len(bytes) == 0 {
+	if bytes, isBytes := value.([]byte); value == "" || (isBytes && len(bytes) == 0) {
 		text += "; it is missing or empty"
 	}
 	field := protovalidate.FieldPathString(path)

@@ -68,7 +68,7 @@ func newAuditTailCmd(sess *session.Session) *cobra.Command {
 			if c.Context().Err() != nil {
 				return nil // Ctrl-C is the normal way to end a tail
 			}
-			isComplete := !follow || limit > 0 && printed == limit
+			isComplete := !follow || (limit > 0 && printed == limit)
 			if isComplete && errors.Is(err, io.EOF) {
 				return nil
 			}
