@@ -44,9 +44,9 @@ GOTEST := go run ./internal/tools/gotest
 export GOTEST_PROGRAMS := $(CACHE)/test-programs
 # Without gcc's linker, a test program with the PKCS#11 binding links in a quarter less time. That is tested only on this platform.
 QUICK_LINK := $(if $(findstring Linux x86_64,$(shell uname -sm)),-ldflags=-linkmode=internal)
-# Tests take less processor time with one thread for each program, fewer garbage collections, and TLS without ML-KEM.
+# Tests take less processor time with one thread for each program, fewer garbage collections, and X25519 alone in TLS.
 # `make test-long` and the end-to-end suites keep Go's defaults.
-LESS_CPU := GOMAXPROCS=1 GOGC=1000 GOMEMLIMIT=2GiB GODEBUG=madvdontneed=0,tlsmlkem=0
+LESS_CPU := GOMAXPROCS=1 GOGC=1000 GOMEMLIMIT=2GiB GODEBUG=madvdontneed=0,tlsmlkem=0,tlsdemote256ecc=0
 # .ci/run lowers the priority of the checks that need much processor time, and have no deadlines.
 NICE :=
 
