@@ -69,17 +69,17 @@ func actionID(link []string) string {
 // keepProgram replaces the content of kept's folder by a copy of a program. An interrupted copy never gets the name kept.
 func keepProgram(program, kept string) error {
 	folder := filepath.Dir(kept)
-	if err := os.RemoveAll(folder); err != nil {
+	if err := os.RemoveAll(folder); err != nil { //nolint:gosec // a folder of the cache
 		return err
 	}
-	if err := os.MkdirAll(folder, 0o700); err != nil {
+	if err := os.MkdirAll(folder, 0o700); err != nil { //nolint:gosec // the same
 		return err
 	}
 	unfinished := kept + "." + strconv.Itoa(os.Getpid())
 	if err := copyProgram(program, unfinished); err != nil {
 		return err
 	}
-	return os.Rename(unfinished, kept)
+	return os.Rename(unfinished, kept) //nolint:gosec // files of the cache
 }
 
 func copyProgram(from, to string) error {
