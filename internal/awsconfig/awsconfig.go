@@ -21,6 +21,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials/ec2rolecreds"
 	"github.com/aws/aws-sdk-go-v2/credentials/endpointcreds"
 	"github.com/aws/aws-sdk-go-v2/credentials/stscreds"
+	"github.com/aws/aws-sdk-go-v2/service/sts"
 	"github.com/aws/smithy-go/logging"
 
 	"warder/internal/usertext"
@@ -82,16 +83,32 @@ func Load(ctx context.Context, o Options) (Config, error) {
 
 // check finds the mistakes that the SDK would pass over, or explain badly.
 func (o Options) check() error {
-	if o.CredentialsFile == "" {
-		if os.Getenv("AWS_ACCESS_KEY_ID") != "" && cmp.Or(os.Getenv("AWS_SECRET_ACCESS_KEY"), os.Getenv("AWS_SECRET_KEY")) == "" {
-			return errors.New("the environment has AWS_ACCESS_KEY_ID, but no secret in AWS_SECRET_ACCESS_KEY")
+	switch {
+	case o.CredentialsFile != "":
+		if _, err := os.Stat(o.CredentialsFile); err != nil {
+			return errors.New(err.Error()) // not wrapped, because a missing file would look like a missing backup
+		}
+		return usertext.WhyNotPlain(o.CredentialsFile)
+	case hasAccessKeyVariable():
+		if cmp.Or(os.Getenv("AWS_SECRET_ACCESS_KEY"), os.Getenv("AWS_SECRET_KEY")) == "" {
+			return errors.New("the environment has an access key, but no secret in AWS_SECRET_ACCESS_KEY")
 		}
 		return nil
+	case os.Getenv("AWS_WEB_IDENTITY_TOKEN_FILE") != "", o.ignoresProfiles():
+		return nil
 	}
-	if _, err := os.Stat(o.CredentialsFile); err != nil {
-		return errors.New(err.Error()) // not wrapped, because a missing file would look like a missing backup
-	}
-	return usertext.WhyNotPlain(o.CredentialsFile)
+	return errors.Join(
+		usertext.WhyNotPlain(cmp.Or(os.Getenv("AWS_SHARED_CREDENTIALS_FILE"), config.DefaultSharedCredentialsFilename())),
+		usertext.WhyNotPlain(cmp.Or(os.Getenv("AWS_CONFIG_FILE"), config.DefaultSharedConfigFilename())),
+	)
+}
+
+func hasAccessKeyVariable() bool {
+	return cmp.Or(os.Getenv("AWS_ACCESS_KEY_ID"), os.Getenv("AWS_ACCESS_KEY")) != ""
+}
+
+func (o Options) ignoresProfiles() bool {
+	return o.IgnoresDefaultProfile && os.Getenv("AWS_PROFILE") == ""
 }
 
 func (o Options) forSDK() []func(*config.LoadOptions) error {
@@ -105,15 +122,37 @@ func (o Options) forSDK() []func(*config.LoadOptions) error {
 		config.WithLogger(logging.Nop{}),
 		config.WithHTTPClient(client),
 		config.WithEndpointCredentialOptions(func(container *endpointcreds.Options) { container.HTTPClient = client }),
+		config.WithWebIdentityRoleCredentialOptions(func(role *stscreds.WebIdentityRoleOptions) {
+			if client, isSet := role.Client.(*sts.Client); isSet {
+				role.Client = atCommonEndpoint(client)
+			}
+		}),
+		config.WithAssumeRoleCredentialOptions(func(role *stscreds.AssumeRoleOptions) {
+			if client, isSet := role.Client.(*sts.Client); isSet {
+				role.Client = atCommonEndpoint(client)
+			}
+		}),
 	}
 	switch {
 	case o.CredentialsFile != "": // a named profile must exist, and comes before the environment
 		return append(options, config.WithSharedCredentialsFiles([]string{o.CredentialsFile}), config.WithSharedConfigFiles([]string{}),
 			config.WithSharedConfigProfile(cmp.Or(o.Profile, "default")))
-	case o.IgnoresDefaultProfile && os.Getenv("AWS_PROFILE") == "":
+	case o.ignoresProfiles():
 		return append(options, config.WithSharedCredentialsFiles([]string{}), config.WithSharedConfigFiles([]string{}))
 	}
 	return options
+}
+
+// atCommonEndpoint applies AWS_ENDPOINT_URL to a client that has no endpoint of its own. The SDK creates the clients for credentials
+// before it reads that variable, so they would send a token for a private STS to Amazon.
+func atCommonEndpoint(client *sts.Client) *sts.Client {
+	endpoint, options := os.Getenv("AWS_ENDPOINT_URL"), client.Options()
+	isIgnored := strings.EqualFold(os.Getenv("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"), "true")
+	if endpoint == "" || isIgnored || options.BaseEndpoint != nil {
+		return client
+	}
+	options.BaseEndpoint = &endpoint
+	return sts.New(options)
 }
 
 // metadataIPv6 has the addresses of the metadata service and of EKS Pod Identity. In IPv4, they are link-local.
@@ -144,7 +183,7 @@ func sourceOf(provider aws.CredentialsProvider) string {
 		return containerRole
 	case aws.IsCredentialsProvider(provider, (*stscreds.WebIdentityRoleProvider)(nil)):
 		return "the web identity"
-	case cmp.Or(os.Getenv("AWS_ACCESS_KEY_ID"), os.Getenv("AWS_ACCESS_KEY")) != "":
+	case hasAccessKeyVariable():
 		return "the environment"
 	}
 	return "the profile in ~/.aws"

@@ -167,6 +167,9 @@ func TestCredentialsForS3(t *testing.T) {
 		{web + "missing", "; .*no credentials.*missing"},
 		{web + "missing ACCESS_KEY_ID=ENV SECRET_ACCESS_KEY=s", "localhost=ENV"},
 		{"SHARED_CREDENTIALS_FILE=profile PROFILE=mistyped EC2_METADATA_DISABLED=true", "; .*no credentials.*mistyped"},
+		{"ACCESS_KEY=ENV", "; .*no credentials.*environment.*AWS_SECRET_ACCESS_KEY"},
+		{"ENDPOINT_URL=http://127.0.0.1:4 ROLE_ARN=web WEB_IDENTITY_TOKEN_FILE=profile", "127.0.0.1:4 localhost=WEB"},
+		{"ENDPOINT_URL=http://127.0.0.1:4 " + web + "profile", "127.0.0.1:3 localhost=WEB"},
 		{"ACCESS_KEY_ID=ENV", "; .*no credentials.*environment.*AWS_SECRET_ACCESS_KEY"},
 	} {
 		t.Run(c.variables, func(t *testing.T) {
@@ -192,6 +195,22 @@ func TestAProfileCanAssumeARole(t *testing.T) {
 	c := newCloud(t, "SHARED_CREDENTIALS_FILE=roles PROFILE=backup")
 	write(t, "roles", profile+"[backup]\nrole_arn = arn:aws:iam::123456789012:role/backup\nsource_profile = default\n")
 	c.want(t, storage.Config{Location: "s3://backups" + localBucket}, "sts.eu-west-1.amazonaws.com=FILE (localhost=ASSUMED ?){2}; <nil>")
+	t.Setenv("AWS_ENDPOINT_URL", "http://127.0.0.1:4")
+	c.want(t, storage.Config{Location: "s3://backups" + localBucket}, "127.0.0.1:4=FILE localhost=ASSUMED")
+	t.Setenv("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "true")
+	c.want(t, storage.Config{Location: "s3://backups" + localBucket}, "sts.eu-west-1.amazonaws.com=FILE localhost=ASSUMED")
+}
+
+func TestUnreadableProfileDoesNotLeadToTheMachinesRole(t *testing.T) {
+	for _, variables := range []string{"SHARED_CREDENTIALS_FILE=marked", "CONFIG_FILE=marked", "SHARED_CREDENTIALS_FILE=marked PROFILE=default"} {
+		c := newCloud(t, variables)
+		write(t, "marked", "\uFEFF"+profile)
+		c.want(t, storage.Config{Location: "s3://backups" + localBucket}, "; .*no credentials.*marked.*byte order mark")
+		t.Setenv("AWS_PROFILE", "")
+		t.Setenv("AWS_ACCESS_KEY_ID", "ENV")
+		t.Setenv("AWS_SECRET_ACCESS_KEY", "s")
+		c.want(t, storage.Config{Location: "s3://backups" + localBucket}, "localhost=ENV")
+	}
 }
 
 func TestAChangedCredentialsFileAppliesToTheNextRequest(t *testing.T) {
