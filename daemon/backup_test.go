@@ -101,6 +101,23 @@ func TestRecoveryToAPointInTime(t *testing.T) {
 	})
 }
 
+func TestVerifyReadsTheFilesThatARestoreDoesNotNeed(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewBackupFixture(t)
+		f.BackUp("", "full")
+		f.PutSecret("between")
+		id := f.BackUp("--full", "full")
+		for _, file := range []string{"data/" + id + "/changes-000000", "audit/" + id + "/one-000000"} {
+			flipBit(f, "backups/"+file)
+			for _, flags := range []string{"--from $DIR/backups", "--from $DIR/backups $SHARES"} {
+				f.Fails("backup verify "+flags, "damaged backup", file)
+			}
+			flipBit(f, "backups/"+file)
+		}
+		f.Warder("backup verify --from $DIR/backups")
+	})
+}
+
 func TestDamagedBackupIsRefusedAndReplaced(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)

@@ -232,6 +232,14 @@ func TestAFactorCoversOneShownChange(t *testing.T) {
 		testnode.FailOn(t, set("10"))
 		needsFactor("the same request, which now loosens more", set("2000"))
 
+		reveal := func() error {
+			_, err := n.Client.Credentials.RevealCredential(ctx, &warderv1.RevealCredentialRequest{Namespace: "default", Name: "binance"})
+			return err
+		}
+		confirm(reveal(), "")
+		testnode.FailOn(t, reveal())
+		needsFactor("a second read with the same factor", reveal())
+
 		for _, command := range []string{
 			"limit delete default/binance --yes", "limit assign default/binance --identity workload:default/bot BTCUSDT=6", "notify remove default/desk",
 			"resume --credential default/binance", "policy delete system/confirm-changes --yes", "credential show default/binance --reveal",

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"warder/api/client"
+	warderv1 "warder/api/warder/v1"
 	"warder/internal/testkit/testnode"
 )
 
@@ -332,5 +333,26 @@ func TestJSONEscapesWhatCouldMisleadItsReader(t *testing.T) {
 		defer stop()
 		store.Run(ctx, nil) // it reports the name
 		f.Warder("rotation status shop/app --format json", regexp.QuoteMeta(`"ü\u202e\u009b\u007f\u200f\udb40\udc41"`))
+	})
+}
+
+func TestAgentThatRunsOnceFailsWithItsProbe(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newProgramFixture(t)
+		const once = "agent secrets --once --reload true --ready-timeout 2s "
+		f.start(once+"--file $DIR/first=app:DB_USER --ready true").expectEnd(0, "")
+		f.start(once+"--file $DIR/second=app:DB_USER --ready false").expectEnd(1, "--ready has not succeeded")
+	})
+}
+
+func TestValueThatAPersonsAgentServesBlocksARotation(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newProgramFixture(t)
+		f.ConnectAsOperator()
+		read := &warderv1.RevealCredentialRequest{Namespace: "shop", Name: "app"}
+		_, err := f.Node.Client.Credentials.RevealCredential(client.ForResponse(t.Context()), read)
+		f.Check(err)
+		f.rotate("bob")
+		f.Fails(waitForApp, "system/admin")
 	})
 }

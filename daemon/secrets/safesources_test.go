@@ -166,9 +166,6 @@ func TestNoRoutineRotationLosesARight(t *testing.T) {
 }
 
 func TestAcceptedOrUrgentRotationNamesItsLosses(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it needs several seconds of processor time; make test-long runs it")
-	}
 	withLegacyLogin(t, func(f legacyFixture) {
 		f.grantOnlyToLegacy()
 		for _, flag := range []string{"--accept-losses", "--revoke-after 1m"} {

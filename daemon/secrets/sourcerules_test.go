@@ -207,3 +207,16 @@ func TestExposureOfAnAgentIncludesTheValueThatItWasToCreate(t *testing.T) {
 		f.WantExit(2, "identity exposure workload:shop/web", "exposed +secret +shop/app:password")
 	})
 }
+
+func TestRoleOfASourceKeepsItsRights(t *testing.T) {
+	testnode.TestFromNow(t, func(t *testing.T) {
+		f, _, server := newDatabaseFixture(t)
+		server.SQL(t, "postgres", "CREATE ROLE other", "GRANT other TO warder WITH ADMIN OPTION")
+		f.Warder("secret put shop/login --generate note")
+		f.Warder("rotation source shop/login --database app --field username,password")
+		const move = "database role put shop/app --database main --rights-of other"
+		f.Fails(move, "the role is a source")
+		f.Warder("rotation source shop/login --off")
+		f.Warder(move)
+	})
+}

@@ -177,6 +177,20 @@ func TestManyWritesPushOutNothing(t *testing.T) {
 	f.wantStored(0)
 }
 
+func TestUndoableDeletionNeedsAPlaceForTheWholeWindow(t *testing.T) {
+	f := openSecret(t)
+	undoable := credential.Deletion{MustBeUndoable: true}
+	for range credential.MaxKept + 20 {
+		f.put("junk")
+		f.remove(undoable)
+	}
+	f.put("last")
+	if _, err := f.Delete(t.Context(), f.name, undoable, f.now); err == nil || !strings.Contains(err.Error(), "too many versions") {
+		t.Errorf("got %v, want a refusal", err)
+	}
+	f.get()
+}
+
 func TestADeletionKeepsMoreThanFitsOneBatch(t *testing.T) {
 	f := openSecret(t)
 	large := func(i int) string { return strings.Repeat(fmt.Sprint(i), credential.MaxValues) }

@@ -200,6 +200,23 @@ func TestEndedSessionStaysEnded(t *testing.T) {
 	})
 }
 
+func TestEndByIssuerSparesOtherSessions(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		n := newLeader(t)
+		ending, byOtherIssuer, ofOtherPerson := n.request("alice"), n.request("alice"), n.request("bob")
+		byOtherIssuer.SignIn.Issuer, ofOtherPerson.SignIn.Issuer = "second", ending.SignIn.Issuer
+		wanted := map[*mtls.Connection]error{
+			n.connect(n.start(ending)):        session.ErrEnded,
+			n.connect(n.start(byOtherIssuer)): nil,
+			n.connect(n.start(ofOtherPerson)): nil,
+		}
+		n.check(n.EndByIssuer(t.Context(), ending.Principal, ending.SignIn.Issuer))
+		for connection, want := range wanted {
+			n.expect(connection, want)
+		}
+	})
+}
+
 func TestSessionDoesNotRestoreRevokedCertificate(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		n := newLeader(t)

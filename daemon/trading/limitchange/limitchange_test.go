@@ -77,6 +77,9 @@ func TestEffects(t *testing.T) {
 		{btc, btc + ",'markets':['spot','margin']", "loosens names the market margin, which admits entries that the bot may be unable to close; " + tightens + "markets"},
 		{bounded, bounded + ",'market_order_margin':'100'", "loosens can raise the price at which market entries are sent, which the market order margin sets"},
 		{"'symbols':['BTCUSDT','ETHBTC'],'max_value':'9'", "'symbols':['ETHBTC'],'max_value':'9'", "loosens counts its amounts in BTC instead of USDT; " + tightens + "symbols"},
+		{"'dead_man':60000000000", "'dead_man':120000000000", "loosens lengthens the time of dead-man from 1m0s to 2m0s"},
+		{"'dead_man':120000000000", "'dead_man':60000000000",
+			"interrupts the exchange cancels all open orders, also stop orders, after 1m0s without a bot"},
 		{"'currency':'JPY'", "'currency':'USD'", "loosens counts its amounts in USD instead of JPY"},
 	} {
 		if got := describe(limitchange.Change{Before: limit(t, c[0]), After: limit(t, c[1]), Profile: binance}); got != c[2] {
