@@ -176,7 +176,6 @@ func TestApplyRefusesWrongFolders(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestApplyPrunesAndProtectsBots(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -279,7 +278,6 @@ func TestApplyNamesEachBotThatItCouldStop(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestApplyProtectsTheIssuerOfABot(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, _, flags := testnode.NewIssuerCommands(t)
@@ -293,7 +291,6 @@ func TestApplyProtectsTheIssuerOfABot(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestApplyCountsObjectsWithoutAFile(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -376,7 +373,6 @@ func TestApplyCannotLockItsUserOut(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestApplyStopsForAnApproval(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -421,7 +417,6 @@ func (o *interruptedOutput) Write(text []byte) (int, error) {
 	return o.text.Write(text)
 }
 
-//suite:slow
 func TestApplyKeepsAChangeBySomebodyElse(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

@@ -141,6 +141,7 @@ func TestApplyAddsPermitsFirstIfPoliciesExceedOneRequest(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestApplyChecksTheWholePlanFirst(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, stub, _ := testnode.NewIssuerCommands(t)
@@ -197,7 +198,6 @@ func addOperator(f *testnode.Fixture) testnode.Caller {
 	return f.Node.Caller(f.T, &pair)
 }
 
-//suite:slow
 func TestApplyWarnsBeforeItDisablesAMisnamedWorkload(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -213,7 +213,6 @@ func TestApplyWarnsBeforeItDisablesAMisnamedWorkload(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestApplyDedicatesAnAccountOnlyWithAcceptRisks(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewFixtureWithIssuers(t)
@@ -246,7 +245,6 @@ func TestOneApprovalCoversAPlan(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestOneFactorCoversAPlan(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newGuardedFixture(t)
@@ -278,7 +276,6 @@ func TestOneFactorCoversAPlan(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestOneApplyGivesOneMessage(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewNotifiedFixture(t)

@@ -80,7 +80,6 @@ func TestEveryRPCCanNeedApproval(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestApprovedRequestRunsOnceInTheCluster(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.NewMember(t, "one").StartCluster(t)
@@ -118,7 +117,6 @@ func TestApprovedRequestRunsOnceInTheCluster(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestSecondFactorCannotLockOutThePolicysAuthor(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n, ctx := testnode.Start(t), t.Context()
@@ -163,7 +161,6 @@ func TestApprovalCommands(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestApprovalsCannotBeBypassed(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewApprovalFixture(t, "credential.reveal")
@@ -203,7 +200,6 @@ func TestReasonsInAnyLanguage(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestBreakGlass(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewApprovalFixture(t, "credential.reveal")

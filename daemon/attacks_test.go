@@ -75,8 +75,6 @@ func TestRefusalsDoNotRevealWhetherObjectsExist(t *testing.T) {
 }
 
 // TestBrokerRequestsThatCannotBeRecordedAreRefused signs requests with symbols that do not fit into an audit record.
-//
-//suite:slow
 func TestBrokerRequestsThatCannotBeRecordedAreRefused(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.Start(t)
@@ -96,8 +94,6 @@ func TestBrokerRequestsThatCannotBeRecordedAreRefused(t *testing.T) {
 
 // TestRenewalDoesNotUndoRevocation renews a device's certificate in a loop while the device is revoked. Afterwards the identity must
 // have no registered keys.
-//
-//suite:slow
 func TestRenewalDoesNotUndoRevocation(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.Start(t)
@@ -204,8 +200,6 @@ func TestStreamEndsWhenPermissionIsLost(t *testing.T) {
 
 // TestUnusualHTTPRequestsDoNotBypassAuthorization sends requests with unusual paths, methods, headers and encodings. Each must be
 // refused and recorded once.
-//
-//suite:slow
 func TestUnusualHTTPRequestsDoNotBypassAuthorization(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n, bot := startNodeWithBot(t)

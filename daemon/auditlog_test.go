@@ -45,8 +45,6 @@ func searchAuditLog(t *testing.T, n *testnode.Node, query *warderv1.SearchAuditR
 
 // TestSearchFindsRefusalInAuditLog searches the audit log for a refusal: by the incident id that the caller got, and by caller, action,
 // resource and decision.
-//
-//suite:slow
 func TestSearchFindsRefusalInAuditLog(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n, bot := startNodeWithBot(t)
@@ -89,8 +87,6 @@ func awaitAnchor(t *testing.T, n *testnode.Node, action string) {
 }
 
 // TestStoppingNodeAnchorsItsWholeLog deletes the log of a stopped node. The cluster must know how many entries are lost.
-//
-//suite:slow
 func TestStoppingNodeAnchorsItsWholeLog(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.New(t, "one")
@@ -192,8 +188,6 @@ func TestLostAuditLogIsReported(t *testing.T) {
 
 // TestUnknownCallersDoNotFillTheAuditLog refuses many requests of unknown callers from one address. Neither the audit log nor the node's own
 // log may grow with their number. The refused request of a known caller must be recorded at once.
-//
-//suite:slow
 func TestUnknownCallersDoNotFillTheAuditLog(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.Start(t)
@@ -223,8 +217,6 @@ func TestUnknownCallersDoNotFillTheAuditLog(t *testing.T) {
 
 // TestAuditRecordIsEnoughToExplainRefusal finds a refused request in the audit log by its incident id. The record must have everything
 // that TestPolicy needs to explain the decision.
-//
-//suite:slow
 func TestAuditRecordIsEnoughToExplainRefusal(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.Start(t)

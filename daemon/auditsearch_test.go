@@ -8,7 +8,6 @@ import (
 	"warder/internal/testkit/testnode"
 )
 
-//suite:slow
 func TestAnEmptyAuditSearchSaysWhatItLookedFor(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

@@ -141,8 +141,6 @@ func TestDamagedBackupIsRefusedAndReplaced(t *testing.T) {
 }
 
 // An attacker who can write to the destination signs a manifest with a key of their own, or removes the HSM's signature from it.
-//
-//suite:slow
 func TestForgedBackupIsRefused(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)
@@ -169,7 +167,6 @@ func TestForgedBackupIsRefused(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestScheduledBackupReportsFailureAndResumes(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)
@@ -237,7 +234,6 @@ func TestInterruptedExportResumes(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestRestoreAcceptsOnlyTheFilesOfAManifest(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)

@@ -68,7 +68,6 @@ func TestLaterBackupWithWrongStateDoesNotPreventARestore(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestBackupFromAWrongClockIsNotTheNewest(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)
@@ -84,7 +83,6 @@ func TestBackupFromAWrongClockIsNotTheNewest(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestForgedCopyDoesNotSpoilTheNextRestore(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)
@@ -98,7 +96,6 @@ func TestForgedCopyDoesNotSpoilTheNextRestore(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestVerifyNoticesThatTheNewestBackupIsGone(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)
@@ -110,7 +107,6 @@ func TestVerifyNoticesThatTheNewestBackupIsGone(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestNewSharesNeedANewBackup(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)
@@ -138,8 +134,6 @@ func TestNewSharesNeedANewBackup(t *testing.T) {
 }
 
 // The restored schedule would delete backups that the operator has decided to keep.
-//
-//suite:slow
 func TestRestoreListsALongerRetention(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)

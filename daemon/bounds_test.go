@@ -24,8 +24,6 @@ import (
 
 // TestShortDeadlineDoesNotBreakTheAuditLog sends requests with deadlines of a few milliseconds. Each must succeed or fail with
 // DEADLINE_EXCEEDED, and must be recorded once.
-//
-//suite:slow
 func TestShortDeadlineDoesNotBreakTheAuditLog(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n, bot := startNodeWithBot(t)
@@ -51,8 +49,6 @@ func TestShortDeadlineDoesNotBreakTheAuditLog(t *testing.T) {
 
 // TestGuessingEnrolmentTokensIsRateLimited sends wrong enrolment tokens from one address until the rate limiter refuses one.
 // The node's clock stands still meanwhile, because a slow machine would stay below the rate.
-//
-//suite:slow
 func TestGuessingEnrolmentTokensIsRateLimited(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		var stopped atomic.Pointer[time.Time]

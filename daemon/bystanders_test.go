@@ -73,6 +73,7 @@ func TestEveryChangingRPCHasBystanders(t *testing.T) {
 	}
 }
 
+//suite:slow
 func TestChangesSpareBystanders(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) {
 		c := startBystanderCluster(t)

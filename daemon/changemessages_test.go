@@ -17,8 +17,6 @@ import (
 )
 
 // TestAChangeKeepsItsMessageInACrash stops the node after the first and after the second write of a request.
-//
-//suite:slow
 func TestAChangeKeepsItsMessageInACrash(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, log := newGuardedFixture(t), &faultyLog{}

@@ -276,7 +276,6 @@ func TestReceiversLearnOfWhatLoosens(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestWhatMakesWarderSellMoreNeedsTheRightToClose(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newGuardedFixture(t)

@@ -145,7 +145,6 @@ func TestAChatEndsNoThrottleAndEndsWithItsOperator(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestAChatEndsWhenItsOperatorSignsInOnlyAtAProvider(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, stub := newChatFixture(t, "system"), stubissuer.New(t)
@@ -175,7 +174,6 @@ func TestAConflictWithAnotherProgramEndsThePolling(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestReplacingAReceiverResetsNoSettingUnasked(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewNotifiedFixture(t)

@@ -61,8 +61,6 @@ func TestInitWaitsForTheElectionOfDistantNodes(t *testing.T) {
 
 // TestFailedInitCanBeRepeated creates a cluster while node.json cannot be written. The node must stop. After the next start, the operator
 // can repeat the request, and no key of the first attempt is left in the HSM.
-//
-//suite:slow
 func TestFailedInitCanBeRepeated(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.New(t, "one")

@@ -7,7 +7,6 @@ import (
 	"warder/internal/testkit/testnode"
 )
 
-//suite:slow
 func TestProtectionCoversFinalDestruction(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

@@ -9,8 +9,6 @@ import (
 
 // TestOperatorsCannotGrantRightsTheyLack lets operators with limited rights try every way to get more rights. All of them must fail,
 // and the work that their rights are meant for must still succeed.
-//
-//suite:slow
 func TestOperatorsCannotGrantRightsTheyLack(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.Start(t)

@@ -98,8 +98,6 @@ func TestAFeaturePlugsIn(t *testing.T) {
 }
 
 // TestAFeatureServesRoutesAndReportsItsHealth covers the parts that the notes do not have.
-//
-//suite:slow
 func TestAFeatureServesRoutesAndReportsItsHealth(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		var broken, sealed atomic.Bool

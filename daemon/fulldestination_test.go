@@ -40,8 +40,6 @@ func TestFullDestinationLosesOnlyExpiredBackups(t *testing.T) {
 }
 
 // An expired backup may be the only one that still works.
-//
-//suite:slow
 func TestFullDestinationWithoutTheVerifiedBackupLosesNothing(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)

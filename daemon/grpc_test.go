@@ -48,8 +48,6 @@ func overHTTP2(t testing.TB, c testnode.Caller) testnode.Caller {
 }
 
 // TestGRPCRequestsAreRecorded sends valid and malformed gRPC requests. Each must leave one audit record.
-//
-//suite:slow
 func TestGRPCRequestsAreRecorded(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n, bot := benchNode(t)
@@ -178,8 +176,6 @@ func TestGRPCHasRetryAfterInItsTrailer(t *testing.T) {
 }
 
 // TestUnknownMethodGetsAPlain404 matters during an upgrade: only then does a client try another node.
-//
-//suite:slow
 func TestUnknownMethodGetsAPlain404(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.Start(t)

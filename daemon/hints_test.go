@@ -17,7 +17,6 @@ func contextOfNew(f *testnode.Fixture, who string) string {
 	return " --context " + dir + "/context.yaml"
 }
 
-//suite:slow
 func TestTheAdvisedPermitEndsARefusal(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -107,7 +106,6 @@ func TestListsNameOtherNamespaces(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestSecretListSaysWhereToLook(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

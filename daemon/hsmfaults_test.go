@@ -70,7 +70,6 @@ func (f *faultyToken) launch(t *testing.T, n *testnode.Node) string {
 	return " --socket " + filepath.Join(n.Config.DataDir, "warder.sock")
 }
 
-//suite:slow
 func TestCommandsWaitForASlowHSM(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		variables := map[string]string{"HOME": t.TempDir()}
@@ -122,7 +121,6 @@ func TestLostHSMShowsAtOnce(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestACMEKeyAvoidsANodeWithoutItsHSM(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		one, two := testnode.NewMember(t, "one"), testnode.NewMember(t, "two")

@@ -35,7 +35,6 @@ func TestAnonymousConnectionsGiveWay(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestRootRevokesOnTheSocket(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

@@ -129,7 +129,6 @@ func TestTokensOfADroppedKeyExpireAndClientsGetNewOnes(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestRestoreReplacesTheTokenKeys(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)

@@ -410,7 +410,6 @@ func breakAudit(t testing.TB, dir string) {
 	}
 }
 
-//suite:slow
 func TestFailedFactorSignInIssuesNothing(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n, log := testnode.New(t, "one"), &faultyLog{}

@@ -135,7 +135,6 @@ func checkJobsContinue(t *testing.T, impair func(*testing.T, *impairable)) {
 	f.Warder("backup list", "full")
 }
 
-//suite:slow
 func TestStepDownChoosesOnlyAFitNode(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, nodes := startImpairable(t)
@@ -155,7 +154,6 @@ func TestStepDownChoosesOnlyAFitNode(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestLeaderStaysWhileNoNodeIsFit(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, nodes := startImpairable(t)

@@ -37,8 +37,6 @@ func removals() map[string]func(ctx context.Context, by testnode.Operator, whom 
 
 // TestLastAdministratorCannotBeRemoved tries to remove the only administrator's rights in every way that the API offers. All of them
 // must be refused.
-//
-//suite:slow
 func TestLastAdministratorCannotBeRemoved(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.Start(t)
@@ -125,7 +123,6 @@ func TestAdministratorsCannotBothRemoveEachOther(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestOperatorsOfSystemKeepControl(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.Start(t)

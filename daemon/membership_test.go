@@ -22,8 +22,6 @@ func unseal(t *testing.T, n *testnode.Node) {
 
 // TestSealedNodeFollowsTheCluster starts a member whose HSM has lost its keys. The node must stay sealed, but receive the cluster's
 // changes.
-//
-//suite:slow
 func TestSealedNodeFollowsTheCluster(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		one, two, run := testnode.StartTwo(t)
@@ -166,8 +164,6 @@ func certificateOnDisk(t *testing.T, n *testnode.Node) *tls.Certificate {
 
 // TestNodeCannotRemoveItself asks a node to remove itself. It must refuse: after it has left the Raft configuration, it could not
 // complete the removal.
-//
-//suite:slow
 func TestNodeCannotRemoveItself(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		one, two, run := testnode.StartTwo(t)
@@ -189,8 +185,6 @@ func TestNodeCannotRemoveItself(t *testing.T) {
 
 // TestStatusWithoutLeaderHasNoStaleness starts only one of two members. It has had no contact with a leader since its start,
 // so its status must not contain a staleness.
-//
-//suite:slow
 func TestStatusWithoutLeaderHasNoStaleness(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		one, two := testnode.NewMember(t, "one"), testnode.NewMember(t, "two")

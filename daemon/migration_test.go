@@ -224,7 +224,6 @@ func TestOperatorsRepairTheirAccessBeforeTheMigration(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestNewNodesSayNothingOfAMigration(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		one, two, _ := testnode.StartTwo(t)

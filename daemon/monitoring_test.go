@@ -61,8 +61,6 @@ func monitoringQueries(t *testing.T) (queries []string) {
 
 // TestMonitoringUsesOnlyExportedMetrics looks up every name in the alerts and the dashboard among a node's metrics and labels. An
 // alert with a wrong name would never fire.
-//
-//suite:slow
 func TestMonitoringUsesOnlyExportedMetrics(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.Start(t)

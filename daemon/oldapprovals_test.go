@@ -72,8 +72,6 @@ func admissions(t *testing.T, n *testnode.Node, csr []byte) map[string][]admissi
 
 // TestNoRPCUndoesARevocationWithAnOlderApproval walks all RPCs. One whose row controls an identity, or that loosens and returns a way
 // to authenticate, must have an admission. Its approval must end with that identity's revocation, and outlast a bystander's.
-//
-//suite:slow
 func TestNoRPCUndoesARevocationWithAnOlderApproval(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n, rows := startWithRows(t)
@@ -112,7 +110,6 @@ func TestNoRPCUndoesARevocationWithAnOlderApproval(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestRemovingANodeEndsTheApprovalOfItsJoinToken(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n, other := testnode.NewMember(t, "one").StartCluster(t), testnode.NewMember(t, "two")
@@ -166,7 +163,6 @@ func startWithRows(t *testing.T) (*testnode.Node, map[string]*access.Operation) 
 	return n, rows.Load().(map[string]*access.Operation)
 }
 
-//suite:slow
 func TestASecondSuspensionIsNoRevocation(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.Start(t)

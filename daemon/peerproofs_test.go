@@ -239,7 +239,6 @@ func (s stoppableSigner) Sign(ctx context.Context, digest []byte) ([]byte, error
 	return s.Signer.Sign(ctx, digest)
 }
 
-//suite:slow
 func TestALeaderIsElectedWhileAllHSMsAreStopped(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		var tokens tokenSwitches
@@ -258,7 +257,6 @@ func TestALeaderIsElectedWhileAllHSMsAreStopped(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestOnlyProvenVotersAreHandedTheLead(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		var token tokenSwitches
@@ -328,7 +326,6 @@ func TestAVoterWithoutItsHSMStillElectsOthers(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestASoleVoterNeedsNoProof(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		var token tokenSwitches

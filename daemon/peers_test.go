@@ -118,8 +118,6 @@ func TestSealedNodeRefusesRemovedNode(t *testing.T) {
 
 // TestRemovedNodeCannotPoseAsItsReplacement removes a node and admits another one with the same name. The certificate of the removed
 // node must still be refused, also by a sealed member.
-//
-//suite:slow
 func TestRemovedNodeCannotPoseAsItsReplacement(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.Start(t)

@@ -164,7 +164,6 @@ func TestProductOffReachesNoExchangeAndRunsNoJob(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestProductsStayOffAfterARestartAndARestore(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := &testnode.Fixture{T: t, Dir: t.TempDir()}
@@ -186,7 +185,6 @@ func TestProductsStayOffAfterARestartAndARestore(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestProductsStayOffWithANewLeader(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewClusterFixture(t, 3, func([]*testnode.Node) {})
@@ -246,7 +244,6 @@ func TestProductsInARepeatedSetup(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestProductOffIsNoNewsInAChat(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newChatFixture(t, "trading")

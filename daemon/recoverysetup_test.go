@@ -28,7 +28,6 @@ import (
 	"warder/keystore/kvjson"
 )
 
-//suite:slow
 func TestOnlyTheLocalSocketSetsUpRecovery(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.Start(t)
@@ -106,7 +105,6 @@ func TestOldSharesOpenNoLaterBackup(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestANewRecoveryKeyNamesTheMomentsThatCannotBeRestored(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)

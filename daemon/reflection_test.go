@@ -25,8 +25,6 @@ func askReflection(t *testing.T, n *testnode.Node, who testnode.Caller) *grpcref
 // TestReflectionRequiresAuthentication reads the schema as a workload without any rights, which must succeed, and as unknown
 // callers, which must fail. Each request on a stream must have a separate audit record. After the workload is disabled, it must
 // get no further answer on an open stream.
-//
-//suite:slow
 func TestReflectionRequiresAuthentication(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.Start(t)

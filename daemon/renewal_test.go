@@ -42,8 +42,6 @@ func TestWorkloadCannotGetOperatorCertificate(t *testing.T) {
 // TestEveryCallerCanRenewItsCertificate renews the certificate of a caller of each kind, although a policy forbids everything.
 // The new certificate must have the same identity and validity period as the previous one. A disabled or revoked identity must
 // get none.
-//
-//suite:slow
 func TestEveryCallerCanRenewItsCertificate(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.Start(t)

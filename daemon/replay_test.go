@@ -67,7 +67,6 @@ func TestEachWayToChangeAPolicyShowsTheReplay(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestReplayAndReviewNeedTheirRight(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

@@ -126,7 +126,6 @@ func TestRetentionByAgeWithoutBackups(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestSearchAfterARecovery(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)

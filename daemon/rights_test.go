@@ -49,7 +49,6 @@ func TestAWorkloadCannotMoveASecretWithoutApproval(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestAnApprovalCoversWhatItsRequestReplaces(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := newGuardedFixture(t).Node
@@ -101,7 +100,6 @@ func TestAnApprovalCoversWhatItsRequestReplaces(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestAFactorServesOnlyTheClientThatAsked(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n, ctx := testnode.Start(t), t.Context()
@@ -162,7 +160,6 @@ func TestADryRunShowsOnlyWhatItsCallerMayRead(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestTextOfARequestStaysOnItsLine(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newGuardedFixture(t)
@@ -188,8 +185,6 @@ func TestTextOfARequestStaysOnItsLine(t *testing.T) {
 }
 
 // TestAWorkloadIssuesCertificatesAsItsPageSays uses the page's own policy for the one change that loosens and does not wait.
-//
-//suite:slow
 func TestAWorkloadIssuesCertificatesAsItsPageSays(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		page, err := os.ReadFile("../docs/guides/apply.md")
@@ -211,7 +206,6 @@ func TestAWorkloadIssuesCertificatesAsItsPageSays(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestAcceptingAWeakerRootKeyLoosens(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.Start(t)
@@ -224,7 +218,6 @@ func TestAcceptingAWeakerRootKeyLoosens(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestEffectsNameOnlyWhatHappens(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newGuardedFixture(t)

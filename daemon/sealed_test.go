@@ -41,8 +41,6 @@ func wantText(err error, text string) error {
 // TestSealedNodeTellsOnlyOperatorsWhy starts a node whose HSM has lost its keys, so that it stays sealed and cannot read the registered
 // identities. It must tell an operator of this cluster that it is sealed, and not that the operator is unknown. Callers without
 // a certificate of this cluster must not learn the cause.
-//
-//suite:slow
 func TestSealedNodeTellsOnlyOperatorsWhy(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.New(t, "one")
@@ -138,8 +136,6 @@ func TestCompletedChangeIsNotReportedAsSealed(t *testing.T) {
 }
 
 // TestSealedNodeRefusesRequests seals a node and unseals it again. Only the sealed node may refuse requests.
-//
-//suite:slow
 func TestSealedNodeRefusesRequests(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n, _ := startNodeWithBot(t)

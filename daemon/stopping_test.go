@@ -25,8 +25,6 @@ import (
 )
 
 // The watch stores its baselines in this way.
-//
-//suite:slow
 func TestALoopCanStoreRecordsWhileItsNodeStops(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n, result := testnode.New(t, "one"), make(chan error, 1)
@@ -123,8 +121,6 @@ func TestStoppingNodeReturnsNoPermanentErrors(t *testing.T) {
 
 // TestStatusRequestsSucceedDuringShutdown requests the node's status over the local socket until the node has stopped. The socket is
 // open longer than the node's storage, so an answer must not use a closed part.
-//
-//suite:slow
 func TestStatusRequestsSucceedDuringShutdown(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.New(t, "one")

@@ -9,7 +9,6 @@ import (
 	"warder/internal/testkit/testnode"
 )
 
-//suite:slow
 func TestEachTroubleOfASingleNodeHasOneMessage(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewNotifiedFixture(t)
@@ -51,7 +50,6 @@ func TestAHeartbeatIsPingedAndItsFailureIsTold(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestAClusterWithBotsWarnsUntilItHasAReceiver(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NotifiedFixture{Fixture: testnode.NewBackupFixture(t), Receivers: stubreceiver.New(t)}

@@ -322,8 +322,6 @@ func TestEveryNodeKnowsAWitnesssRefusal(t *testing.T) {
 }
 
 // The snapshot has all that the first checkpoint covers, so only the second one shows the rollback.
-//
-//suite:slow
 func TestVerifyKeepsItsLatestCheckpoint(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

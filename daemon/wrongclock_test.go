@@ -143,8 +143,6 @@ func checkWrongClocks(c *wrongClocks, isBelieved bool) {
 }
 
 // Before release 0.8.0, a node believed each jump of its clock at once.
-//
-//suite:slow
 func TestDiagnoseFindsAJumpOfTheClockThatWasBelieved(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -163,8 +161,6 @@ func jsonText(output, field string) string {
 }
 
 // The clock jumps past the end of a grace period, and stays there. The node is restarted after half a day.
-//
-//suite:slow
 func TestAJumpOfTheClockCountsAfterADayOfRunningTime(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		c := newWrongClocks(t, 1, 1)
@@ -192,7 +188,6 @@ func TestAJumpOfTheClockCountsAfterADayOfRunningTime(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestAnEnrolmentUnderAWrongClockRevokesTheEarlierCertificate(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) {
 		c := newWrongClocks(t, 1, 1)

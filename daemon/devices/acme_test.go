@@ -322,7 +322,6 @@ func TestRestoreKeepsWhatACMEHasEnded(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestACMEServersMoveToANewCALast(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := setUpACME(testnode.NewOperatorFixture(t))
@@ -403,7 +402,6 @@ func TestACMERefusesBadRequests(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestACMELimitsAClientInALoop(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := setUpACME(testnode.NewOperatorFixture(t))

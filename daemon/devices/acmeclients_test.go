@@ -67,8 +67,6 @@ func TestACMEAnswersHaveWhatTheRFCDemands(t *testing.T) {
 }
 
 // These are the steps of the guide.
-//
-//suite:slow
 func TestACMEBehindALoadBalancer(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		const balancer = "127.9.9.9:443"

@@ -108,7 +108,6 @@ func TestBootKeySignsWithEachVersionUntilItIsDestroyed(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestScheduleKeepsTheVersionsOfABootKey(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, _ := testnode.NewRotationFixture(t)

@@ -46,7 +46,6 @@ func TestManufacturerAdmitsOnlyListedDevicesByDefault(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestImportSendsOnlyTheChosenColumns(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFleetFixture(t, "")
@@ -65,7 +64,6 @@ func TestImportSendsOnlyTheChosenColumns(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestImportNamesTheCellThatItRefuses(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFleetFixture(t, "")

@@ -77,7 +77,6 @@ func checkRotationChecksTheNewChain(f fleetFixture) {
 	noticesOf(f.Fixture, "device ca rotate --yes plant/short --to devices", "!warning")
 }
 
-//suite:slow
 func TestDeletingACASaysUntilWhenToWait(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, key := newFleetFixture(t, ""), newDeviceKey(t)
@@ -126,7 +125,6 @@ func TestCommonNameOutsideTheDNSConstraint(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestCertificatesEndWithTheRoot(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, key, end := newFleetFixture(t, ""), newDeviceKey(t), time.Now().AddDate(0, 0, 20).UTC().Truncate(time.Second)
@@ -211,7 +209,6 @@ func TestSerialNumberIsPrintable(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestGroupsFollowTheProfile(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFleetFixture(t, "--group beta")
@@ -241,7 +238,6 @@ func TestGroupsFollowTheProfile(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestGroupsOfADeviceFromAnEarlierRelease(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		var db *kv.DB

@@ -9,7 +9,6 @@ import (
 	"warder/internal/testkit/testnode"
 )
 
-//suite:slow
 func TestAuditLogSaysWhatWasSigned(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

@@ -34,6 +34,7 @@ func (f fleetFixture) refusesRenewal(want string, devices ...*simulatedDevice) {
 	}
 }
 
+//suite:slow
 func TestRestoreKeepsWhatLaterBackupsHaveRevoked(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := setUpFleet(testnode.NewBackupFixture(t), "")
@@ -262,7 +263,6 @@ func TestRestoreReadmitsAnIntrudersVictims(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestRestoreKeepsTheNumbersOfABootKey(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)

@@ -9,7 +9,6 @@ import (
 	"warder/internal/testkit/testnode"
 )
 
-//suite:slow
 func TestAFactoryCannotChooseAnotherProfile(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := setUpFleet(testnode.NewOperatorFixture(t), "")
@@ -34,7 +33,6 @@ func TestAFactoryCannotChooseAnotherProfile(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestNothingEndsASuspensionWithoutTheApprovalToResume(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := setUpFleet(testnode.NewOperatorFixture(t), "")
@@ -66,7 +64,6 @@ func TestNothingEndsASuspensionWithoutTheApprovalToResume(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestIdentityRightsAloneEndNoSuspension(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := setUpFleet(testnode.NewOperatorFixture(t), "")
@@ -87,7 +84,6 @@ func TestIdentityRightsAloneEndNoSuspension(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestTheInventoryIsAFactorysQuota(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := setUpFleet(testnode.NewOperatorFixture(t), "")
@@ -109,7 +105,6 @@ func TestTheInventoryIsAFactorysQuota(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestAStationCreatesTokensUnattended(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := setUpFleet(testnode.NewOperatorFixture(t), "")

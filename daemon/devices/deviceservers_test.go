@@ -90,7 +90,6 @@ func (f brokerFixture) renewBroker(issuer string, devices ...*simulatedDevice) {
 	}
 }
 
-//suite:slow
 func TestServersMoveLast(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newBrokerFixture(t)
@@ -113,7 +112,6 @@ func TestServersMoveLast(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestServersWaitOnlyWhereThatHelps(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newBrokerFixture(t)
@@ -154,7 +152,6 @@ func TestServersUnderOneRootMoveAtOnce(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestAddressesOfAProfile(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFleetFixture(t, "--server --ip 2001:DB8::1,::ffff:192.0.2.40")
@@ -172,7 +169,6 @@ func TestAddressesOfAProfile(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestCommandsKeepTheDeviceCA(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFleetFixture(t, "")

@@ -70,7 +70,6 @@ func (f fleetFixture) wantCA(with *tls.Certificate, token, namespace string) {
 	}
 }
 
-//suite:slow
 func TestESTWithoutALabel(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		base := testnode.NewOperatorFixture(t)
@@ -134,8 +133,6 @@ func TestAzureIoTEdge(t *testing.T) {
 }
 
 // A maker's root is often above both the factory's CA and the device CA.
-//
-//suite:slow
 func TestOwnCertificateIsNoManufacturers(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, key := newFleetFixture(t, "--subject CN=meter-{name}"), newDeviceKey(t)

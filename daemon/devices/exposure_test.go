@@ -6,7 +6,6 @@ import (
 	"warder/internal/testkit/testnode"
 )
 
-//suite:slow
 func TestExposureListsTheDevicesThatSomebodyHasEnrolled(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		const exposure = "identity exposure operator:system/admin"

@@ -173,7 +173,6 @@ func TestApprovalsOfBothLevels(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestOwnerSigns(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFleetFixture(t, "")

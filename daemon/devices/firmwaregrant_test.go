@@ -12,7 +12,6 @@ import (
 	"warder/internal/testkit/testnode"
 )
 
-//suite:slow
 func TestSigningGrantEndsWhenItsHolderIsRevokedOrDisabled(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

@@ -256,7 +256,6 @@ func TestCommandsOfAnExpiredDevice(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestDeviceWithoutProfileIsNotStranded(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFleetFixture(t, "")
@@ -288,7 +287,6 @@ func TestDeviceWithoutProfileIsNotStranded(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestRevocationList(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFleetFixture(t, "--lifetime 4d")
@@ -371,7 +369,6 @@ func TestManufacturerCertificates(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestRevokedHardwareDoesNotReturn(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		base := testnode.NewOperatorFixture(t)
@@ -402,7 +399,6 @@ func TestRevokedHardwareDoesNotReturn(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestProfileForTPMsRenewsOnlyAttestedKeys(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, key := newFleetFixture(t, ""), newDeviceKey(t)
@@ -447,7 +443,6 @@ func numbered(format string, count int) (all []string) {
 	return all
 }
 
-//suite:slow
 func TestDevicesStayInTheirNamespace(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFleetFixture(t, "")
@@ -511,7 +506,6 @@ func TestOneOfManyAttemptsWins(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestPutResetsNoSettingOfAProfileByOmission(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFleetFixture(t, "--lifetime 30d --dns {name}.plant.example")

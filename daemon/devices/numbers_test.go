@@ -36,7 +36,6 @@ func TestWarningsAboutTheRootBeginWhenTheManualSays(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestEnrolmentTokensLastAsLongAsTheManualSays(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFleetFixture(t, "")

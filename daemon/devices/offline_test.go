@@ -70,7 +70,6 @@ func TestFeedSignOutlivesItsTokens(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestInterruptedFeedSignAccountsForWhatItHolds(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFleetFixture(t, "")
@@ -96,7 +95,6 @@ func TestInterruptedFeedSignAccountsForWhatItHolds(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestExpiredDeviceEnrolsIntoItsOldDirectory(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFleetFixture(t, "--lifetime 1m")

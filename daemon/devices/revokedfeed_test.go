@@ -9,7 +9,6 @@ import (
 	"warder/internal/testkit/testnode"
 )
 
-//suite:slow
 func TestReadingsOfARevokedTokenNeverVerifyAgain(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFleetFixture(t, "--lifetime 2h")

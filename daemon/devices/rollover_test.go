@@ -53,7 +53,6 @@ func statusWarnings(f *testnode.Fixture) string {
 	return strings.Join(status.GetWarnings(), "\n")
 }
 
-//suite:slow
 func TestDevicesOutliveTheClustersFirstCA(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newAgingFleet(t, "--lifetime 4000d")
@@ -142,7 +141,6 @@ func TestCommandsFollowTheClustersCA(t *testing.T) {
 const newDeviceCA = `{"namespace":"plant","name":%q,"subject":"CN=%[1]s","algorithm":"KEY_ALGORITHM_ECDSA_P256_SHA256","custody":"KEY_CUSTODY_HSM",
 	"lifetime":"631152000s","crlLifetime":"2592000s","external":%t}`
 
-//suite:slow
 func TestLongLivedDevicesDoNotHoldTheRotationOpen(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newAgingFleet(t, "--lifetime 7000d")
@@ -159,7 +157,6 @@ func TestLongLivedDevicesDoNotHoldTheRotationOpen(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestReadingsOutliveAnotherEnrolment(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newAgingFleet(t, "--lifetime 1d --renew-after-expiry 30d")
@@ -259,7 +256,6 @@ func TestDeletingACAWaitsForCertificatesThatARestoreHasLost(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestCommandRenewsAnEnrolmentThatARestoreHasLost(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := setUpFleet(testnode.NewBackupFixture(t), "")
@@ -374,7 +370,6 @@ func TestCommandsSayHowManyDevicesDepend(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestBrokersFollowTheRotationOfADeviceCA(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFleetFixture(t, "")
@@ -414,7 +409,6 @@ func TestBrokersFollowTheRotationOfADeviceCA(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestWarningsAYearBeforeAChainEnds(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NotifiedFixture{Fixture: testnode.NewOperatorFixture(t), Receivers: stubreceiver.New(t)}

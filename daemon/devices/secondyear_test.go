@@ -72,7 +72,6 @@ func TestRetiredIsNotStolen(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestLeakedTokensEndInEveryState(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newAgingFleet(t, "")
@@ -135,7 +134,6 @@ func TestRestoreNamesWhatItLoses(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestARepairedBoardGetsASafeNextStep(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newAgingFleet(t, "")
@@ -153,7 +151,6 @@ func TestARepairedBoardGetsASafeNextStep(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestAResoldDeviceCanDropItsGroups(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		base := testnode.NewOperatorFixture(t)
@@ -176,7 +173,6 @@ func TestAResoldDeviceCanDropItsGroups(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestRemovingAManufacturerNamesItsDevices(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		base := testnode.NewOperatorFixture(t)
@@ -202,7 +198,6 @@ func TestRemovingAManufacturerNamesItsDevices(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestAnExpiredDeviceIsToldToRenew(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFleetFixture(t, "--lifetime 1m --renew-after-expiry 1h")
@@ -214,7 +209,6 @@ func TestAnExpiredDeviceIsToldToRenew(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestFiltersFindBothFormsOfAnAccent(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFleetFixture(t, "")
@@ -278,7 +272,6 @@ func TestRestoreNamesAnUndoneMoveToAKnownCA(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestLeakedTokensEndBeforeAnApproval(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFleetFixture(t, "")

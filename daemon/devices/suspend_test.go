@@ -17,7 +17,6 @@ func (f fleetFixture) trust() *feed.Trust {
 	return trust
 }
 
-//suite:slow
 func TestSuspensionIsAHold(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newAgingFleet(t, "")

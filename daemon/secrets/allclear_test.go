@@ -87,7 +87,6 @@ func (r formerReader) reportDown(id string) {
 	r.Check(err)
 }
 
-//suite:slow
 func TestMembersOfAFormerReaderStopNoGroup(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		servers, former := f.startServers(1, underExec), f.readAs("former")

@@ -49,7 +49,6 @@ func TestForgettingAConsumerSparesItsOtherSecrets(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestADelayedReportReplacesNoLaterOne(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.Start(t)
@@ -61,7 +60,6 @@ func TestADelayedReportReplacesNoLaterOne(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestARepeatedVersionNumberGivesNoAllClear(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)
@@ -98,7 +96,6 @@ func TestAConsumerThatNeverReportsStillBlocksDaysLater(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestNamespacesThatShareASecretSeeOnlyTheirOwnConsumers(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

@@ -46,7 +46,6 @@ func TestAllClearWaitsForTheLastReplica(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestPlainExecCountsUntilItEnds(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)
@@ -221,7 +220,6 @@ func TestStoppedNodeIsADoubtEachTime(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestReviewSeesAProgramThatHasRunForAMonth(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)
@@ -237,7 +235,6 @@ func TestReviewSeesAProgramThatHasRunForAMonth(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestExecNamesTheFieldsThatARotationDrops(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)
@@ -253,7 +250,6 @@ func TestExecNamesTheFieldsThatARotationDrops(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestProcessInTheBackgroundStillCounts(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)
@@ -270,7 +266,6 @@ func TestProcessInTheBackgroundStillCounts(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestOperatorsAgentBlocks(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)
@@ -284,7 +279,6 @@ func TestOperatorsAgentBlocks(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestDeletedFileIsNoSwitch(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)
@@ -303,7 +297,6 @@ func TestDeletedFileIsNoSwitch(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestForgottenProgramThatRunsBlocksAgain(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)
@@ -318,7 +311,6 @@ func TestForgottenProgramThatRunsBlocksAgain(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestJSONEscapesWhatCouldMisleadItsReader(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)

@@ -35,6 +35,7 @@ func TestLeakThroughACopyEndsOnlyWithTheLogin(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestLoginOfADeletedSecretEndsWithItsLastCopy(t *testing.T) {
 	withLegacyLogin(t, func(f legacyFixture) {
 		user, password := f.copyOwnLogin()

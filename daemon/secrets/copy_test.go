@@ -7,6 +7,7 @@ import (
 	"warder/internal/testkit/testnode"
 )
 
+//suite:slow
 func TestCopyASecret(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -55,7 +56,6 @@ func TestCopyASecret(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestCopyAndDiffNeedTheRightToReveal(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

@@ -71,7 +71,6 @@ func TestDependentsOfAConsumer(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestSuccessorLeavesOnlyTheSecretThatItLacks(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)

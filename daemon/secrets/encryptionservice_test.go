@@ -11,8 +11,6 @@ import (
 )
 
 // Whoever imports a key knows its versions. So an import that extends it chooses the key of all new data.
-//
-//suite:slow
 func TestOnlyWhoMayRotateAKeyAddsImportedVersions(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := programFixture{testnode.NewOperatorFixture(t)}

@@ -40,7 +40,6 @@ func TestCompareNamespacesAndPromoteAField(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestAServiceOverridesSharedDefaults(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)

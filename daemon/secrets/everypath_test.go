@@ -10,7 +10,6 @@ import (
 	"warder/internal/testkit/testnode"
 )
 
-//suite:slow
 func TestNoEarlierValueOrImportReplacesASourcesField(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -40,7 +39,6 @@ func TestNoEarlierValueOrImportReplacesASourcesField(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestCommandsSelectSecretsByTheirState(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		const all = "undated distant expiring expired removed erased"

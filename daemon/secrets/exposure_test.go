@@ -21,7 +21,6 @@ func addBob(f *testnode.Fixture) string {
 	return bob
 }
 
-//suite:slow
 func TestExposureFollowsEachField(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -57,7 +56,6 @@ func TestExposureFollowsEachField(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestAStolenValueThatIsStoredAgainIsNeverCalledReplaced(t *testing.T) {
 	const other, again, destroy = "secret update NAME --generate a", "secret update NAME --field a=env:KEY", "secret destroy NAME 1 --yes"
 	cases := map[string]struct {
@@ -91,7 +89,6 @@ func TestAStolenValueThatIsStoredAgainIsNeverCalledReplaced(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestAStolenValueInAnotherFieldIsNeverCalledGone(t *testing.T) {
 	cases := map[string]struct {
 		commands []string
@@ -144,7 +141,6 @@ func TestExposureCountsWhatWasStoredAndOnlyTheVersionThatWasRead(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestAnSSHCertificateIsExposedUntilItExpires(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -158,7 +154,6 @@ func TestAnSSHCertificateIsExposedUntilItExpires(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestExposureShowsOnlyWhatItsCallerMayKnow(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -183,7 +178,6 @@ func TestExposureShowsOnlyWhatItsCallerMayKnow(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestExposureAddsUpNodesAndNamesASilentOne(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewClusterFixture(t, 3, func([]*testnode.Node) {})

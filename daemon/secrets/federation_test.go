@@ -121,7 +121,6 @@ func checkFederatedTokensMeetEachVerifiersDemands(t *testing.T, f programFixture
 	f.Says("token federate system/cloud --context $DIR/long/context.yaml --audience "+google, "more than 127 bytes")
 }
 
-//suite:slow
 func TestFederatedTokensNeedAPermitAndOpenNothingInWarder(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFederationFixture(t)

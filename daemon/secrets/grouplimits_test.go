@@ -64,7 +64,6 @@ func TestReplicasWithoutAGroupOnlyTakeTurns(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestReplicaWithoutAGroupReturnsToNoDestroyedVersion(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFixtureWithoutRoom(t)

@@ -98,7 +98,6 @@ func TestGroupSpansIdentitiesAndSurvivesAWorkerOfTheSameName(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestProgramThatIsOnlyDownBlocksNoRotation(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t)).serve()
@@ -122,7 +121,6 @@ func TestJobThatEndsAfterItsRestartBlocksUntilAnotherHasPassed(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestMemberThatEndsFreesItsPlace(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		const command = underExec + "--ready true "
@@ -135,7 +133,6 @@ func TestMemberThatEndsFreesItsPlace(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestRejectedFileReturns(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		nginx := f.startServers(1, underAgent, func(s *server) { s.checksFiles = true })[0]
@@ -189,7 +186,6 @@ func TestFailureCountsOnlyWhileItsIdentityMayRead(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestStartThatNeedsANewFieldGetsTheActiveVersion(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		f.startServers(1, underExec+"--program web")
@@ -201,7 +197,6 @@ func TestStartThatNeedsANewFieldGetsTheActiveVersion(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestCrashInTheFirstMinuteBringsTheLastGoodVersionBack(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		slow := startingIn(30 * time.Second)
@@ -237,7 +232,6 @@ func TestOldValueStaysAwayAMinuteAfterTheLastMemberHasPassedAndLeft(t *testing.T
 	}
 }
 
-//suite:slow
 func TestRestartsAfterTheSwitchDoNotKeepTheOldValueAsTheWayBack(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		const command = underExec + withReady + "--spread 5s "
@@ -258,7 +252,6 @@ func TestRestartsAfterTheSwitchDoNotKeepTheOldValueAsTheWayBack(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestFailureCountsUntilAMemberHasRunForAMinute(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		slow := startingIn(45 * time.Second)
@@ -296,7 +289,6 @@ func TestFailureOfAMemberThatStaysAwayLastsUntilItIsForgotten(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestVersionThatIsReplacedAfterALateFailureIsNoWayBack(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		slow := startingIn(30 * time.Second)
@@ -319,7 +311,6 @@ func TestVersionThatIsReplacedAfterALateFailureIsNoWayBack(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestVersionThatAllHavePassedIsTheWayBackAtOnce(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		f.startServers(1, underExec)
@@ -331,7 +322,6 @@ func TestVersionThatAllHavePassedIsTheWayBackAtOnce(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestValueThatIsDestroyedInATestStaysAwayDuringAnOutage(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		servers := f.startServers(1, underExec+withReady)
@@ -375,7 +365,6 @@ func TestAgentKeepsItsFilesWhileARestartedAgentTests(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestVersionThatAMemberHasSkippedIsNoWayBack(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		servers := f.startServers(2, underExec+withReady)

@@ -9,7 +9,6 @@ import (
 	"warder/internal/testkit/testnode"
 )
 
-//suite:slow
 func TestSecretThatIsReadOftenIsNeverServedAfterItsEnd(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)

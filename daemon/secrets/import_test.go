@@ -168,8 +168,6 @@ func dialAdministrator(t *testing.T, f *testnode.Fixture) *client.Client {
 }
 
 // TestPagesWhileTheListChanges deletes and adds credentials between two pages, while another caller lists them too.
-//
-//suite:slow
 func TestPagesWhileTheListChanges(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -203,7 +201,6 @@ func TestPagesWhileTheListChanges(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestAListCanLeaveTheSecretsOut(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

@@ -205,7 +205,6 @@ func TestReadInOneRequestIsDecidedAndCountedLikeATokenAndARead(t *testing.T) {
 	}
 }
 
-//suite:slow
 func TestInlineTokenServesOnlyAReadThatAsksForIt(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.Start(t)

@@ -90,7 +90,6 @@ func TestNoLockWhileTheRevocationWouldBeRefused(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestLockTestNamesAPoolThatKeepsTheSessionOfItsProbe(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) {
 		f := newLockFixture(t)
@@ -110,6 +109,7 @@ func TestLockTestNamesAPoolThatKeepsTheSessionOfItsProbe(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestRoleOutlastsALeftLock(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) {
 		f := newLockFixture(t)

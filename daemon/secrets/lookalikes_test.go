@@ -7,7 +7,6 @@ import (
 	"warder/internal/testkit/testnode"
 )
 
-//suite:slow
 func TestEqualNamesStayApart(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -43,7 +42,6 @@ func checkFilteredListsStayInTheirNamespace(f *testnode.Fixture) {
 	f.Warder("secret list -n shop --deleted", "shop/db", "!mail")
 }
 
-//suite:slow
 func TestSecretsWithTheSameExpiryDateEachGetAReminder(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewNotifiedFixture(t)

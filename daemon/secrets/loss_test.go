@@ -8,7 +8,6 @@ import (
 	"warder/internal/testkit/testnode"
 )
 
-//suite:slow
 func TestRotateDropsAFieldOnlyIfItIsToldTo(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -22,7 +21,6 @@ func TestRotateDropsAFieldOnlyIfItIsToldTo(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestVersionNumbersContinueAfterADeletion(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -41,7 +39,6 @@ func TestVersionNumbersContinueAfterADeletion(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestEncryptionKeyKeepsItsActiveVersion(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -52,7 +49,6 @@ func TestEncryptionKeyKeepsItsActiveVersion(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestOverwrittenKeyComesBackBesideARotatedLogin(t *testing.T) {
 	for _, undo := range []string{"secret restore shop/app --version 2", "credential rollback shop/app 2"} {
 		testnode.Subtest(t, undo, func(t *testing.T) {

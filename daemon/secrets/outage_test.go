@@ -76,7 +76,6 @@ func TestOutageDoesNotCountAsSilence(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestWhatRunsForLongWaitsForTheNode(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newCopyFixture(t)

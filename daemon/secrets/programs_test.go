@@ -196,8 +196,6 @@ func TestExecRestartsAfterARotationAndStopsAfterARevocation(t *testing.T) {
 }
 
 // With this bound, the second replica's turn is twelve minutes away.
-//
-//suite:slow
 func TestReplicasTakeTurnsButNoRevocationWaits(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)
@@ -370,7 +368,6 @@ func TestFieldThatCollidesStopsNoProgram(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestFinishedAgentIsNoRunningProgram(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)

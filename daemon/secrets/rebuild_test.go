@@ -17,7 +17,6 @@ func (f legacyFixture) newCluster() legacyFixture {
 	return f
 }
 
-//suite:slow
 func TestExportOfRolesAndSourcesRebuildsACluster(t *testing.T) {
 	withLegacyLogin(t, func(f legacyFixture) {
 		f.putLogin()

@@ -6,7 +6,6 @@ import (
 	"warder/internal/testkit/testnode"
 )
 
-//suite:slow
 func TestChangesPrintTheirResultAndHowToUndoIt(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

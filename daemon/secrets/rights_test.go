@@ -49,7 +49,6 @@ func TestRotationConfirmsNoGuessInAnotherField(t *testing.T) {
 	}
 }
 
-//suite:slow
 func TestRotationSearchesAWritersFieldsForARandomPassword(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t)).serve()
@@ -107,7 +106,6 @@ func TestExposureComparesValuesOnlyForTheirReaders(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestDeletingASecretNeedsTheRightsToItsSource(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t)).serve()
@@ -135,7 +133,6 @@ func TestDeletingASecretNeedsTheRightsToItsSource(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestDeletionConfirmsNoValueFromABackup(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewBackupFixture(t))
@@ -186,7 +183,6 @@ func TestDestroyedPasswordFromBeforeTheSourceIsGone(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestRestoredDatabaseSourceRevokesItsLogin(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) {
 		f, _, server := newDatabaseFixture(t)
@@ -210,7 +206,6 @@ func TestRestoredDatabaseSourceRevokesItsLogin(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestSharingCoversOnlyPlainSecrets(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -236,7 +231,6 @@ func TestSharingCoversOnlyPlainSecrets(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestAllowGivesTokensOnlyForItsSecret(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		const issue, grant = "token issue" + asWeb + " --ttl ", " --grant credential.reveal=credential:shop/"
@@ -284,7 +278,6 @@ func TestReviewCountsWhatIsStillValid(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestReviewCountsALeaseUntilItExpires(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := &sourceFixture{programFixture: programFixture{testnode.NewOperatorFixture(t)}}
@@ -308,7 +301,6 @@ func TestReviewCountsALeaseUntilItExpires(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestWriterNeitherReadsNorRedirectsASecret(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t)).serve()
@@ -322,7 +314,6 @@ func TestWriterNeitherReadsNorRedirectsASecret(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestRotatorAndConsumerDoNotControlTheRotation(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t)).serve()
@@ -340,7 +331,6 @@ func TestRotatorAndConsumerDoNotControlTheRotation(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestNoIdentityReportsForAnother(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.Start(t)

@@ -62,7 +62,6 @@ func mayEver(set *policy.Set, who identity.Principal, spec policy.ActionSpec, na
 	})
 }
 
-//suite:slow
 func TestEachRoleAgainstEveryAction(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -144,7 +143,6 @@ func TestATeamGetsItsNamespace(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestARoleForSecretsNeverCoversAKey(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

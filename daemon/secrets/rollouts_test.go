@@ -246,7 +246,6 @@ func TestProofShiftsTheLaterTurns(t *testing.T) {
 	}
 }
 
-//suite:slow
 func TestLostFirstReplicaDelaysTheOthersOnlyForAWhile(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newRolloutFixture(testnode.NewOperatorFixture(t))
@@ -329,6 +328,7 @@ func TestTrialsNeedThePresentRightToRead(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestFailureRevokesNothingAndKeepsTheDeadline(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		notified := newNotifiedFixture(t)
@@ -350,7 +350,6 @@ func TestFailureRevokesNothingAndKeepsTheDeadline(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestWaitCountsAFieldWithTheOldPassword(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t)).serve()
@@ -365,7 +364,6 @@ func TestWaitCountsAFieldWithTheOldPassword(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestRemovedFieldDoesNotKeepADestroyedPassword(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newRolloutFixture(testnode.NewOperatorFixture(t))
@@ -431,7 +429,6 @@ func TestExpiryIsAnnouncedUnlessThereIsNone(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestKilledAgentsReplacementTakesOver(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newRolloutFixture(testnode.NewOperatorFixture(t))
@@ -465,7 +462,6 @@ func TestFullHistoryIsNamedAtOnce(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestExposureLastsWhileProgramsNeedTheValue(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newRolloutFixture(testnode.NewOperatorFixture(t))
@@ -480,7 +476,6 @@ func TestExposureLastsWhileProgramsNeedTheValue(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestFlagsOfProofsAreChecked(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newRolloutFixture(testnode.NewOperatorFixture(t))

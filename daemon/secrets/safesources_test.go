@@ -49,6 +49,7 @@ func (f legacyFixture) writeSource(text string) {
 
 const applySource = "apply $DIR/config --yes --accept-risks"
 
+//suite:slow
 func TestSourceThatWouldBreakOrMissALoginIsRefused(t *testing.T) {
 	withLegacyLogin(t, func(f legacyFixture) {
 		other := strings.Replace(f.url, "legacy", "reader", 1)
@@ -268,7 +269,6 @@ func TestLoginsOfADeletedSecretAreRevoked(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestNewURLGetsTheTLSModeOfItsRole(t *testing.T) {
 	withLegacyLogin(t, func(f legacyFixture) {
 		f.writeSource("{database_role: app, fields: [DATABASE_URL], url_parameters: application_name=web}")

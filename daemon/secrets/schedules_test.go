@@ -46,8 +46,6 @@ func (f programFixture) setWindow(every, window string, wantCode int, patterns .
 }
 
 // Berlin's summer time ends on Sunday, 25 October 2026.
-//
-//suite:slow
 func TestWindowHoldsAcrossSummerTime(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(utc("2026-10-21 18:00:00")))
@@ -171,7 +169,6 @@ func TestWindowsInCommandsAndFiles(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestRotationsOfANamespaceStartAMinuteApart(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := programFixture{testnode.NewOperatorFixture(t)}
@@ -331,7 +328,6 @@ func TestDeadlineForSilenceOverridesNothingElse(t *testing.T) {
 	}
 }
 
-//suite:slow
 func TestSilenceCountsFromItsStart(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t)).serve()
@@ -349,7 +345,6 @@ func TestSilenceCountsFromItsStart(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestAJumpOfTheClockEndsNoWaitForASilentConsumer(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t)).serve()

@@ -38,6 +38,7 @@ func TestGeneratedSecrets(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestRestoreASecret(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)
@@ -90,7 +91,6 @@ func TestRestoreASecret(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestOnlyFinalChangesCountAsDestruction(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -118,7 +118,6 @@ func TestOnlyFinalChangesCountAsDestruction(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestOneOfTwentyConditionalWritersSucceeds(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewClusterFixture(t, 3, func([]*testnode.Node) {})

@@ -76,7 +76,6 @@ func TestAProgramFollowsASharedSecret(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestTheOwnersOfASharedSecretApproveItsReads(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -112,8 +111,6 @@ func TestOnlyANarrowPermitOfSystemCanShare(t *testing.T) {
 }
 
 // TestOnlySharingJoinsNamespaces draws policies that release 0.5.0 can store, and adds a share to half of the sets.
-//
-//suite:slow
 func TestOnlySharingJoinsNamespaces(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n, random := testnode.Start(t), seedtest.Rand(t)
@@ -212,7 +209,6 @@ func TestListsShowWhatAPersonMayUse(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestPagesOfSecretsAndOwnActions(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.Start(t)
@@ -238,7 +234,6 @@ func TestPagesOfSecretsAndOwnActions(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestAForbidNamesTheOtherSideOfASharedSecret(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -262,7 +257,6 @@ func TestAForbidNamesTheOtherSideOfASharedSecret(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestListsHideTheMetadataOfAForbiddenSecret(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

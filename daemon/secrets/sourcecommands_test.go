@@ -7,7 +7,6 @@ import (
 	"warder/internal/testkit/testnode"
 )
 
-//suite:slow
 func TestOnlyExportMissesTheRightToReadSources(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -21,8 +20,6 @@ func TestOnlyExportMissesTheRightToReadSources(t *testing.T) {
 }
 
 // A script revokes the earlier login when "rotation wait" succeeds.
-//
-//suite:slow
 func TestWaitNeedsTheNewValueOfARotation(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t))
@@ -75,7 +72,6 @@ func TestWaitFailsAfterAnAbandonedRotation(t *testing.T) {
 	}
 }
 
-//suite:slow
 func TestFinishedCancellationWaitsForNothing(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t)).serve()

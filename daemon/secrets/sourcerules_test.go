@@ -53,7 +53,6 @@ func TestUnusedValueWorksUntilTheOverlapEnds(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestSourceKeepsTheSettingsThatAreLeftOut(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t))
@@ -65,7 +64,6 @@ func TestSourceKeepsTheSettingsThatAreLeftOut(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestWriterCannotTestGuessesOfASourcesField(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t))
@@ -78,7 +76,6 @@ func TestWriterCannotTestGuessesOfASourcesField(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestSourcesAreShownOnlyWithTheirSecrets(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t))
@@ -133,7 +130,6 @@ func TestOperatorConfirmsARestoredValue(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestRestoreListsChangedSources(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)

@@ -180,7 +180,6 @@ func TestCancelledRotationWaitsForTheWayBack(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestDeadValuesHaveAWayOut(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t)).serve()
@@ -198,7 +197,6 @@ func TestDeadValuesHaveAWayOut(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestValueFromBeforeTheSourceIsNoOrphanWhileItIsUsed(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t)).serve()
@@ -242,7 +240,6 @@ func TestFailedAndWaitingRotationsAreReported(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestOnlyRotationsChangeTheSourcesFields(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t)).serve()
@@ -273,7 +270,6 @@ func TestOnlyRotationsChangeTheSourcesFields(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestStepsNeedBothActionsAndHaveOneOwner(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t))

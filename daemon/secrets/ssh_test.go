@@ -175,7 +175,6 @@ func TestEachRestoreNeedsAConfirmationOfEachSigner(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestPublicSSHKeysInOtherFormats(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -231,7 +230,6 @@ func TestApplyStoresSignersAndNeverDeletesThem(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestTheHolderOfAnSSHCertificateIsInUseUntilItExpires(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

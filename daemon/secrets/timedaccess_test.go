@@ -36,7 +36,6 @@ func TestAColleagueReadsASecretForTwoHours(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestARestoreBringsNoEndedGrantBack(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)
@@ -107,7 +106,6 @@ func TestEachNodeEndsAGrant(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestAPermitThatEndsIsNoAdministratorsRight(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -127,7 +125,6 @@ func TestAPermitThatEndsIsNoAdministratorsRight(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestAnApprovalCoversOneEnd(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

@@ -48,7 +48,6 @@ func TestAnswersAboutAccessIncludeTheRightToAToken(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestUpdateThatDelaysTheExpiryOfAKeptValueLoosens(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

@@ -45,7 +45,6 @@ func TestGroupStopsAfterTwoQuietExits(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestSecondQuietExitIsAFailure(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		servers := f.startServers(3, underExec+withReady)
@@ -83,7 +82,6 @@ func TestTrialIgnoresUnusedFields(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestTrialOutlastsTheDestructionOfAnotherSecret(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		f.set("put shop/other --profile static", "password", "a")
@@ -109,7 +107,6 @@ func TestTrialReturnsAfterALostReport(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestTrialIsAwaitedDuringAnOutage(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		servers := f.startServers(2, underExec+"--spread 5s")
@@ -122,7 +119,6 @@ func TestTrialIsAwaitedDuringAnOutage(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestTrialNeedsTheFieldsOfAllFiles(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		servers := f.startServers(1, underAgent)
@@ -132,7 +128,6 @@ func TestTrialNeedsTheFieldsOfAllFiles(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestTrialNeedsOnlyTheFirstVariables(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		servers := f.startServers(1, underExec)
@@ -144,7 +139,6 @@ func TestTrialNeedsOnlyTheFirstVariables(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestTrialOfASecondTypoWaits(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		servers := f.startServers(3, underExec+withReady+"--spread 20s")
@@ -217,7 +211,6 @@ func TestTrialPassesWithAShortJob(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestStartDuringATrialHasAWayBack(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		first := f.startServers(1, underExec+withReady)
@@ -258,7 +251,6 @@ func TestTrialKeepsOnlyProvenFiles(t *testing.T) {
 	}
 }
 
-//suite:slow
 func TestTrialTakesNoRestartedServerForAJob(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		f.startServers(1, underExec)

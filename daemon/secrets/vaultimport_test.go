@@ -122,7 +122,6 @@ func TestImportFromVault(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestImportKeepsWhatOnlyWarderHasChanged(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)
@@ -219,7 +218,6 @@ func (f programFixture) startVaultAgentWith(folder, flags string) (ask func(path
 	}, stop
 }
 
-//suite:slow
 func TestADeletedSecretStaysDeletedAfterAnImport(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)

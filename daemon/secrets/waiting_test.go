@@ -78,7 +78,6 @@ func (p *goProgram) expectSoon(t *testing.T, name, user string) {
 	}
 }
 
-//suite:slow
 func TestChangesReachAWaitingProgramInASecond(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)
@@ -111,7 +110,6 @@ func TestChangesReachAWaitingProgramInASecond(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestIdleProgramLeavesNoRecords(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)
@@ -137,7 +135,6 @@ func TestIdleProgramLeavesNoRecords(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestOneRefusedNameFailsNoOther(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)
@@ -163,7 +160,6 @@ func tagOf(t *testing.T, n *testnode.Node, name string) []byte {
 	return response.Tag
 }
 
-//suite:slow
 func TestNodeConfirmsOnlyTheCallersOwnTags(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.Start(t)

@@ -40,7 +40,6 @@ func (f programFixture) startFrozenPrograms(count int) *atomic.Int64 {
 	return &woken
 }
 
-//suite:slow
 func TestFrozenProgramsDelayARotationBrieflyAndNoRevocation(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)
@@ -93,7 +92,6 @@ func TestCrowdGetsAChangeFirstAndReportsItAfterwards(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestRevokedProgramIsRefusedOnceForAllItsSecrets(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)

@@ -16,7 +16,6 @@ func (f programFixture) hasFile(name string) bool {
 	return err == nil
 }
 
-//suite:slow
 func TestTokenFileOfARefusedIdentityGoesBeforeItExpires(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFederationFixture(t)
@@ -40,7 +39,6 @@ func TestTokenFileOfARefusedIdentityGoesBeforeItExpires(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestRefusedFilesGoWhileAnotherWaitsForItsTurn(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)

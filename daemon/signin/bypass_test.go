@@ -10,7 +10,6 @@ import (
 	"warder/internal/testkit/testnode"
 )
 
-//suite:slow
 func TestWorkloadDoesNotAvoidTheRequirementsOfOperators(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewApprovalFixture(t, "key.destroy")
@@ -43,7 +42,6 @@ func TestWorkloadDoesNotAvoidTheRequirementsOfOperators(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestStolenCertificateGetsNoSecondFactorFromAnIssuer(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, _, flags := testnode.NewIssuerCommands(t)
@@ -82,7 +80,6 @@ func TestRemovedFactorNoLongerCountsAsRecent(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestPolicyPutWarnsOfAvoidableRequirements(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewApprovalFixture(t, "key.destroy")

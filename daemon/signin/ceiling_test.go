@@ -125,7 +125,6 @@ func auditRecordsOf(f *testnode.Fixture, person testnode.Person) (records []audi
 	return records
 }
 
-//suite:slow
 func TestProviderMakesNoApproverAndLiftsNoForbid(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, stub, add := newTeams(t)

@@ -150,6 +150,7 @@ func TestAgentsKeepTheirFilesWhileAnIssuerIsDown(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAgentsOfBotsSignInAgain(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n, _ := testnode.StartTrading(t)
@@ -182,7 +183,6 @@ func TestAgentsOfBotsSignInAgain(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestProductOffAdmitsNoDevice(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newWorkloadFixture(t, testnode.Start(t))
@@ -198,7 +198,6 @@ func TestProductOffAdmitsNoDevice(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestApplyFinishesAnInterruptedChange(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		var db *kv.DB

@@ -17,7 +17,6 @@ import (
 	"warder/internal/testkit/testnode"
 )
 
-//suite:slow
 func TestFactorWorksOnceInTheCluster(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		one, two, _ := testnode.StartTwo(t)
@@ -63,8 +62,6 @@ func TestFactorWorksOnceInTheCluster(t *testing.T) {
 }
 
 // Each wrong password must get the same error, and must cause neither a change nor an audit record, which would take longer.
-//
-//suite:slow
 func TestSignInRevealsNoOperator(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.New(t, "one")

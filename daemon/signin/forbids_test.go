@@ -9,7 +9,6 @@ import (
 
 const forbidOn = `forbid (principal, action, resource == Credential::%q);` + "\n"
 
-//suite:slow
 func TestForbidThatProtectsNothingIsRefused(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, _ := newShop(t)
@@ -71,7 +70,6 @@ func TestForbidsStallNoRebuild(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestExportOfAForbidForAnUnknownIdentityRebuildsACluster(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, _, _ := newTeams(t)

@@ -30,7 +30,6 @@ func exchangeWithNewKey(t *testing.T, n *testnode.Node, issuer, proof string) (s
 	return n.Caller(t, testnode.CertificateOf(t, response.Certificate.ChainPem, key)), ""
 }
 
-//suite:slow
 func TestTokenSignsInOnceInTheWholeCluster(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		one, two, _ := testnode.StartTwo(t)
@@ -97,7 +96,6 @@ func TestIssuerCommands(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestIssuerGivesNoRightsThatItsCreatorLacks(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, _, flags := testnode.NewIssuerCommands(t)
@@ -134,7 +132,6 @@ func TestLoginAndLogoutLeaveLongLivedKeysAlone(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestExpiredLoginDoesNotFallBackToTheOwnCertificate(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, _, _ := testnode.NewIssuerCommands(t)

@@ -79,7 +79,6 @@ func TestProviderOnlyClosesEveryOtherWay(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestRemovingALinkOpensNoOtherWay(t *testing.T) {
 	for _, removal := range []string{"issuer unlink sso operator:system/ann --yes", "issuer remove system/sso --yes"} {
 		testnode.Subtest(t, removal, func(t *testing.T) {

@@ -154,8 +154,6 @@ func TestAssertionNeedsTheKeyOfAValidCertificate(t *testing.T) {
 }
 
 // TestDPoPTokenReachesOnlyItsScope calls every RPC without a certificate, although the policies permit everything.
-//
-//suite:slow
 func TestDPoPTokenReachesOnlyItsScope(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		c, n := startOAuthClient(t)

@@ -36,7 +36,6 @@ func wantRefusal(t *testing.T, got testnode.Person, cause string) {
 	}
 }
 
-//suite:slow
 func TestMappedGroupsBelongToTheSession(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, stub, add := newTeams(t)
@@ -67,7 +66,6 @@ func TestMappedGroupsBelongToTheSession(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestLinkedOperatorHasMappedGroupsOnlyFromTheProvider(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, stub, add := newTeams(t)
@@ -81,7 +79,6 @@ func TestLinkedOperatorHasMappedGroupsOnlyFromTheProvider(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestClaimsGiveNoStaleGroup(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, stub, add := newTeams(t)
@@ -130,7 +127,6 @@ func TestClaimsGiveNoStaleGroup(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestCreatedPersonIsTiedToTheSubject(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, stub, add := newTeams(t)
@@ -247,7 +243,6 @@ func TestReviewsUseTheGroupsThatWereLastSeen(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestApplyLeavesCreatedPeopleAlone(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, stub, _ := newTeams(t)
@@ -267,7 +262,6 @@ func TestApplyLeavesCreatedPeopleAlone(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestThousandsOfPeopleSignIn(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, stub, _ := newTeams(t)
@@ -324,7 +318,6 @@ func TestDisabledOperatorReturnsAsNoCreatedPerson(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestForbidsOfTheOwnNamespaceFollowAPersonIntoTeams(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, stub, _ := newTeams(t)
@@ -345,7 +338,6 @@ func TestForbidsOfTheOwnNamespaceFollowAPersonIntoTeams(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestNameFromAProviderEqualsNoOtherName(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, stub, _ := newTeams(t)

@@ -112,6 +112,7 @@ func TestRestoreKeepsFactorsAndSessionsEnded(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestRestoreKeepsLaterPeopleOut(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, stub, _ := newTeams(t)
@@ -137,7 +138,6 @@ func TestRestoreKeepsLaterPeopleOut(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestRestoreNamesWhoLosesAccess(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)

@@ -19,7 +19,6 @@ import (
 	"warder/keystore/kvjson"
 )
 
-//suite:slow
 func TestNewProviderIsTheOnlyWayIn(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, _, add := testnode.NewProviderFixture(t)

@@ -50,7 +50,6 @@ func removeFile(f *testnode.Fixture, name string) (restore func()) {
 	return func() { f.WriteFile(name, []byte(text)) }
 }
 
-//suite:slow
 func TestCheckSeesADeletedFile(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, _ := newShop(t)
@@ -64,7 +63,6 @@ func TestCheckSeesADeletedFile(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestUncheckedDryRunFails(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, _ := newShop(t)
@@ -79,7 +77,6 @@ func TestUncheckedDryRunFails(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestPolicyThatMissesItsIdentityIsRefused(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, _, add := newTeams(t)
@@ -106,7 +103,6 @@ func TestPolicyThatMissesItsIdentityIsRefused(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestApplyDoesNotUndoDisallow(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, _ := newShop(t)
@@ -132,7 +128,6 @@ func TestApplyDoesNotUndoDisallow(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestStoppingARunningProgramMustBeAccepted(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, web := newShop(t)
@@ -223,7 +218,6 @@ func TestOnlyALostPermitIsASideEffect(t *testing.T) {
 	}
 }
 
-//suite:slow
 func TestStoredMistakeHoldsBackNoNewForbid(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, _, _ := newTeams(t)
@@ -252,7 +246,6 @@ func TestRefusedMappingNamesAPolicyOnlyToItsReaders(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestLostFileStopsNoProgramAndCanBeReverted(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, web := newShop(t)
@@ -306,7 +299,6 @@ func TestExposureCountsAKeyThatWasMadeForAnother(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestReadOfADecoyWithoutATokenRaisesTheAlert(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, web := newShop(t)
@@ -319,7 +311,6 @@ func TestReadOfADecoyWithoutATokenRaisesTheAlert(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestSingleNodeIsNoWarning(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -339,7 +330,6 @@ func TestRevertBringsBackAWorkloadsLink(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestPolicyOfTheGuideForManyServicesHidesExchangeKeys(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

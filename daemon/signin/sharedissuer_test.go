@@ -42,7 +42,6 @@ func (f sharedFixture) pod(name string) string {
 
 func contextOf(name string) string { return " --context $DIR/" + name + "/context.yaml" }
 
-//suite:slow
 func TestChangeOfASharedIssuerEndsOnlyExcludedSessions(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSharedFixture(testnode.NewBackupFixture(t))
@@ -65,7 +64,6 @@ func TestChangeOfASharedIssuerEndsOnlyExcludedSessions(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestRightsAndMistakesAtASharedIssuer(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSharedFixture(testnode.NewOperatorFixture(t))
@@ -111,7 +109,6 @@ func TestIssuerChangesBetweenOneIdentityAndLinksOnlyByRemoval(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestRestoreListsALinkThatWasRemovedAndAddedAgain(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSharedFixture(testnode.NewBackupFixture(t))
@@ -185,7 +182,6 @@ func TestRecordsOfAJobNameItsRun(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestIssuerForPeopleIsShownByItsShortName(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, _, _ := testnode.NewIssuerCommands(t)
@@ -196,7 +192,6 @@ func TestIssuerForPeopleIsShownByItsShortName(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestCommandsPrintHowTheyWidenAccess(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSharedFixture(testnode.NewOperatorFixture(t))

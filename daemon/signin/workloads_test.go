@@ -184,8 +184,6 @@ func TestJobGetsAPasswordWithOneCommand(t *testing.T) {
 }
 
 // TestSessionCannotBeProlonged signs in like an init container, and uses the context on another node.
-//
-//suite:slow
 func TestSessionCannotBeProlonged(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		one, two, _ := testnode.StartTwo(t)
@@ -270,7 +268,6 @@ func TestSidecarSignsInAgainWithTheCurrentToken(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestPolicyIsCheckedAgainstTheSignInOfARunningProgram(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newWorkloadFixture(t, testnode.Start(t))
@@ -304,8 +301,6 @@ func TestPolicyIsCheckedAgainstTheSignInOfARunningProgram(t *testing.T) {
 }
 
 // TestPolicyOfTheGuideForBranches signs in with both forms of GitHub's subjects, and from a branch whose name is not ASCII.
-//
-//suite:slow
 func TestPolicyOfTheGuideForBranches(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newWorkloadFixture(t, testnode.Start(t))

@@ -150,7 +150,6 @@ func TestResponsesToAlertsLeaveExitsAndAdministrators(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestIndirectUseOfADecoyRaisesAnAlert(t *testing.T) {
 	withNode(t, func(t *testing.T, f *fixture) {
 		u := f.newUserAt(t, "binance")

@@ -183,7 +183,6 @@ func TestSmallEntriesCountTogetherForAnHour(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestOtherBoundsApplyToAnApprovedEntry(t *testing.T) {
 	withModelBot(t, "binance-spot", nil, func(b *modelBot) {
 		b.approve(b.isRefused(600))
@@ -230,7 +229,6 @@ func TestRequestsForEntriesEndAndThenStayQuiet(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestOnlyAnOperatorWithLimitWriteApprovesAnEntry(t *testing.T) {
 	withModelBot(t, "binance-spot", nil, func(b *modelBot) {
 		ctx, hash := b.t.Context(), b.isRefused(200)
@@ -278,7 +276,6 @@ func (b *modelBot) addProvider(home string) func(name string) *client.Client {
 	}
 }
 
-//suite:slow
 func TestAPersonFromAProviderApprovesNoEntry(t *testing.T) {
 	withModelBot(t, "binance-spot", nil, func(b *modelBot) {
 		ctx, hash, signIn := b.t.Context(), b.isRefused(200), b.addProvider(namespace)
@@ -305,7 +302,6 @@ func TestAPersonFromAProviderApprovesNoEntry(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestApprovingAnEntryLoosens(t *testing.T) {
 	withModelBot(t, "binance-spot", func(l *warderv1.TradingLimit) { l.NoRepeats = true }, func(b *modelBot) {
 		ctx, hash := b.t.Context(), b.isRefused(200)
@@ -366,7 +362,6 @@ func TestFuturesExitsAskForNoApproval(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestAnObservingLimitAsksNobody(t *testing.T) {
 	withModelBot(t, "binance-spot", func(l *warderv1.TradingLimit) { l.Observe, l.NoRepeats = true, true }, func(b *modelBot) {
 		for _, value := range []float64{200, 20, 20} {
@@ -378,7 +373,6 @@ func TestAnObservingLimitAsksNobody(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestTheMessageAboutAnEntryHasNoWordsOfTheBot(t *testing.T) {
 	anyPair := func(l *warderv1.TradingLimit) {
 		l.Symbols, l.MaxPriceDeviation, l.MaxPosition, l.MaxDailyLoss = []string{"*/USDT"}, "", "", ""
@@ -420,7 +414,6 @@ func TestAnEntryCannotBeRepeatedWithinAMinute(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestARefusalSaysWhatTheBotMayDo(t *testing.T) {
 	withModelBot(t, "binance-spot", nil, func(b *modelBot) {
 		b.putPolicy(`forbid (principal is Workload, action == Action::"credential.use", resource)
@@ -433,7 +426,6 @@ func TestARefusalSaysWhatTheBotMayDo(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestAModelIsToldNoCommand(t *testing.T) {
 	withModelBot(t, "binance-spot", nil, func(b *modelBot) {
 		forward := b.transport
@@ -486,7 +478,6 @@ func TestABotAsksWhatIsLeft(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestASlowAnswerTellsAnSDKNotToRepeatTheRequest(t *testing.T) {
 	withModelBot(t, "binance-spot", nil, func(b *modelBot) {
 		var header http.Header
@@ -503,7 +494,6 @@ func TestASlowAnswerTellsAnSDKNotToRepeatTheRequest(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestAPersonFromAProviderIsHaltedInTheTeam(t *testing.T) {
 	withModelBot(t, "binance-spot", nil, func(b *modelBot) {
 		ctx := b.t.Context()

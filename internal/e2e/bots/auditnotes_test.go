@@ -2,7 +2,6 @@ package bots_test
 
 import "testing"
 
-//suite:slow
 func TestAuditLogHasLimitsReasonsAndTriggers(t *testing.T) {
 	withNode(t, func(t *testing.T, f *fixture) {
 		s, u := f.newSessionAt(t, "binance")

@@ -57,7 +57,6 @@ func (w *twin) moveWhileReadsFail(place, cancel *call) bool {
 	return true
 }
 
-//suite:slow
 func TestEveryFormOfCancellationFreesItsSalesWhileReadsFail(t *testing.T) {
 	t.Parallel()
 	var forms map[string][]struct {

@@ -5,7 +5,6 @@ import (
 	"time"
 )
 
-//suite:slow
 func TestBotTradesThroughANodeWhoseClockIsBehind(t *testing.T) {
 	forClosingMarkets(t, func(*twinMarket) bool { return true }, func(t *testing.T, w *twin) {
 		w.connectThrough(startVirtualNode(t, 1, w.stub), false)

@@ -85,8 +85,6 @@ type closingAccount struct {
 
 // TestCloseEveryMarket closes a long and a short position in each market with position limits, in each kind of account and in both modes.
 // With -short, it has two exchanges.
-//
-//suite:slow
 func TestCloseEveryMarket(t *testing.T) {
 	t.Parallel()
 	accounts := []closingAccount{
@@ -417,7 +415,6 @@ func TestCloseWithASaleInDoubt(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestCloseKeepsTheStopIfNoSaleIsPossible(t *testing.T) {
 	forClosingMarkets(t, titled("binance-spot"), func(t *testing.T, w *twin) {
 		c := enterWithStop(t, w, 1, false)
@@ -432,7 +429,6 @@ func TestCloseKeepsTheStopIfNoSaleIsPossible(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestCloseADedicatedAccount(t *testing.T) {
 	forClosingMarkets(t, titled("bybit-spot", "kraken-spot", "okx-spot"), func(t *testing.T, w *twin) {
 		c := enterWithStop(t, w, 1, true)
@@ -528,7 +524,6 @@ func TestRootClosesWithoutQuorum(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestOnlyOperatorsMayClose(t *testing.T) {
 	forClosingMarkets(t, titled("binance-futures"), func(t *testing.T, w *twin) {
 		c := enterWithStop(t, w, 1, false)

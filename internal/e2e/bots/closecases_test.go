@@ -65,7 +65,6 @@ func forExitKinds(t *testing.T, selects func(m *twinMarket, kind string) bool, t
 	}
 }
 
-//suite:slow
 func TestClosePutsEachKindOfExitBack(t *testing.T) {
 	forExitKinds(t, anyKind, func(t *testing.T, w *twin, kind string) {
 		b := enterWithExits(t, w, false, kind)
@@ -136,7 +135,6 @@ func TestCloseLeavesTheExitsIfTheMarketTakesNoOrder(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestCloseLeavesTheExitsOfCoinsThatAreTooFewToSell(t *testing.T) {
 	forClosingMarkets(t, titled("binance-spot", "bybit-spot", "kraken-spot", "gate-spot", "bitget-spot", "kucoin-spot"), func(t *testing.T, w *twin) {
 		b := enterWithExits(t, w, false, "stop")
@@ -147,8 +145,6 @@ func TestCloseLeavesTheExitsOfCoinsThatAreTooFewToSell(t *testing.T) {
 }
 
 // Bybit does not list this status, so only the refusals show it.
-//
-//suite:slow
 func TestCloseUsesALimitOrderWhereOnlyThatWorks(t *testing.T) {
 	forClosingMarkets(t, titled("kraken-spot", "binance-spot", "bybit-spot"), func(t *testing.T, w *twin) {
 		b := enterWithExits(t, w, false, "stop")
@@ -175,7 +171,6 @@ func TestClosePutsTheStopBackAtOnceAfterEachClearRefusal(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestCloseSellsWhatIsNotInSavings(t *testing.T) {
 	forClosingMarkets(t, titled("binance-spot", "kraken-spot"), func(t *testing.T, w *twin) {
 		b := enterWithExits(t, w, true, "stop")
@@ -204,7 +199,6 @@ func TestCloseSellsWhatNoOtherOrderLocks(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestCloseSplitsALargePosition(t *testing.T) {
 	forClosingMarkets(t, anyMarket, func(t *testing.T, w *twin) {
 		b := enterWithExits(t, w, true, "stop")
@@ -244,7 +238,6 @@ func TestCloseReportsAMissingStopWhileTheExchangeIsSilent(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestCloseFindsASaleWhoseClientIDHasGotHyphens(t *testing.T) {
 	forClosingMarkets(t, titled("kraken-spot"), func(t *testing.T, w *twin) {
 		b := enterWithExits(t, w, false, "stop")

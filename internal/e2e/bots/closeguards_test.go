@@ -24,7 +24,6 @@ func TestRootClosesWithAWrongClock(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestCloseOfANamespaceObeysThePoliciesOfItsCredentials(t *testing.T) {
 	forClosingMarkets(t, titled("binance-futures"), func(t *testing.T, w *twin) {
 		c, all := enterWithStop(t, w, 1, false), &warderv1.HaltScope{Namespace: namespace}
@@ -41,8 +40,6 @@ func TestCloseOfANamespaceObeysThePoliciesOfItsCredentials(t *testing.T) {
 }
 
 // Only the balance says how many coins a dedicated account has.
-//
-//suite:slow
 func TestCloseKeepsTheStopOfCoinsThatItCannotCount(t *testing.T) {
 	forClosingMarkets(t, titled("binance-spot"), func(t *testing.T, w *twin) {
 		c, second := enterWithStop(t, w, 1, true), w.secondInstrument()
@@ -113,7 +110,6 @@ func TestCloseKeepsTheStopOfAnUnconfirmedPurchase(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestCloseOfACredentialKeepsToTheLimitsOfItsBots(t *testing.T) {
 	t.Parallel()
 	memnet.Test(t, func(t *testing.T) {

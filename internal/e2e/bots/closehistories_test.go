@@ -15,6 +15,8 @@ import (
 
 // TestCloseHistories closes a position in random histories, with late positions and a crash at any request. Only the exchange's books
 // and the owner's alerts decide. With -short, it has one history.
+//
+//suite:slow
 func TestCloseHistories(t *testing.T) {
 	t.Parallel()
 	markets, ends := closingMarkets(t), map[string]int{}

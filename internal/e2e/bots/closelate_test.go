@@ -11,7 +11,6 @@ import (
 	"warder/internal/testkit/stubexchange/engine"
 )
 
-//suite:slow
 func TestCloseWithLatePositions(t *testing.T) {
 	t.Parallel()
 	const lag = 8 * time.Second
@@ -155,7 +154,6 @@ func TestCloseWithALateBalance(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestCloseAfterARoundTrip(t *testing.T) {
 	t.Parallel()
 	cases := map[string]closingHistory{

@@ -122,7 +122,6 @@ func TestCloseCountsAPairOnceBesideSavings(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestCloseSellsTheCoinsThatAnotherSaleBrings(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		stub, operator := startClosingNode(t, "binance")
@@ -140,7 +139,6 @@ func TestCloseSellsTheCoinsThatAnotherSaleBrings(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestCloseAcceptsAStopThatTheBotHasMoved(t *testing.T) {
 	inClosingMarkets(t, titled("binance-spot", "bitget-spot"), func(t *testing.T, m *twinMarket) {
 		b := enterWithExits(t, newTwin(t, m), false, "stop")

@@ -131,6 +131,7 @@ func TestOwnerHearsOfASlowLossWithoutADrawdown(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestCommandsForTheDrawdown(t *testing.T) {
 	withNode(t, func(t *testing.T, f *fixture) {
 		u := f.newUserAt(t, "binance")

@@ -27,6 +27,7 @@ func withEitherID(t *testing.T, markets func(*twinMarket) bool, test func(t *tes
 	})
 }
 
+//suite:slow
 func TestEntryIsAmendedByEitherID(t *testing.T) {
 	withEitherID(t, titled("bybit-futures", "okx-futures", "binance-futures"), func(t *testing.T, w *twin, named func(*call) *call) {
 		var bid engine.Order
@@ -79,8 +80,6 @@ func TestStopOfARestingEntryIsTightenedByEitherID(t *testing.T) {
 }
 
 // Each amendment of an entry passes, or its refusal names another way.
-//
-//suite:slow
 func TestRefusedAmendmentOfAnEntryNamesAnotherWay(t *testing.T) {
 	t.Parallel()
 	inMarkets(t, func(m *twinMarket) bool { return m.isFutures() && m.Amend != nil }, func(t *testing.T, w *twin) {

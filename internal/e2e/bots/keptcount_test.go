@@ -174,7 +174,6 @@ func TestRestoreKeepsAnUnknownStopAndWaitsForAnUnknownBid(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestNoMoreCoinsAreAssignedThanTheAccountHas(t *testing.T) {
 	inLimitedMarkets(t, mainMarkets+"spot$", func(b *ordinaryBot) {
 		if err := b.assign(9.99); err == nil || !strings.Contains(err.Error(), "the account has only") {
@@ -212,7 +211,6 @@ func TestEntriesGoOnAfterARestoreWithoutLaterPurchases(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestAssignmentWaitsForTheFillsOfOpenOrders(t *testing.T) {
 	inLimitedMarkets(t, mainMarkets+"spot$", func(b *ordinaryBot) {
 		failReads := func() (end func()) {
@@ -297,7 +295,6 @@ func TestLostOrdersInABusyAccountDoNotBlockClosing(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestCloseFindsTheFillsOfOldBidsInABusyAccount(t *testing.T) {
 	forClosingMarkets(t, titled("kraken-spot"), func(t *testing.T, w *twin) {
 		w.account.SetBalance(w.instrument.Wallet, w.instrument.Base, ownersCoins)
@@ -319,7 +316,6 @@ func TestCloseFindsTheFillsOfOldBidsInABusyAccount(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestRefusedAmendmentOfABidNamesTheReason(t *testing.T) {
 	inEveryRun(t, "okx-spot", func(b *ordinaryBot) {
 		smaller := b.newOrder(engine.Buy, b.lots(200), 0.98*b.price())

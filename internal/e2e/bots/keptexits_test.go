@@ -78,7 +78,6 @@ func TestFullHaltLetsABotCancelAStopWithoutAPosition(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestFullHaltLetsABotCancelAStopThatAddsToItsPosition(t *testing.T) {
 	inLimitedMarkets(t, mainMarkets+"futures$", func(b *ordinaryBot) {
 		b.bid(300, 1.001)
@@ -155,7 +154,6 @@ func triggerOrderAtOKX(stop *call) *call {
 	return &call{stop.At, params}
 }
 
-//suite:slow
 func TestRefusedTriggerOrderNamesAStopThatPasses(t *testing.T) {
 	inEveryRun(t, "okx-futures", func(b *ordinaryBot) {
 		b.bid(400, 1.001)
@@ -199,7 +197,6 @@ func TestPositionKeepsItsExitWhenItsSymbolLeavesTheLimit(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestEndingMarketOrdersNeedsAConfirmationWhileAPositionIsOpen(t *testing.T) {
 	inLimitedMarkets(t, mainMarkets+"spot$", func(b *ordinaryBot) {
 		b.buyWithStop()

@@ -68,7 +68,6 @@ func TestBoundOfAMarketEntryKeepsToTheExchangesBand(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestAccountWithExactlyTheBudgetHasTheCashForTheBound(t *testing.T) {
 	inLimitedMarkets(t, "^(binance|bybit|okx|kraken|kucoin)-spot", func(b *ordinaryBot) {
 		b.account.SetBalance(b.instrument.Wallet, b.instrument.Quote, budget)
@@ -94,7 +93,6 @@ func TestStopEntryGetsABoundAroundItsTrigger(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestMarketEntriesOfABatchGetBounds(t *testing.T) {
 	inLimitedMarkets(t, "^(binance|bybit|okx|bitget|gate)-futures", func(b *ordinaryBot) {
 		entry := batched{call: unmarked(b.MarketExit), order: b.newOrder(engine.Buy, b.lots(300), b.price())}

@@ -206,7 +206,6 @@ func TestMovedInStopCanBeReplacedAndClosed(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestMovedInPurchaseIsTheBotsIfTheOperatorSaysSo(t *testing.T) {
 	for _, when := range sample(t, []string{"with the bot", "later", "never"}) {
 		t.Run(when, func(t *testing.T) {
@@ -304,7 +303,6 @@ func TestMovedInGrid(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestNoOrdersMoveInWhereWarderFollowsNone(t *testing.T) {
 	forClosingMarkets(t, titled("binance-spot"), func(t *testing.T, w *twin) {
 		m := newMovingBot(w, 0)

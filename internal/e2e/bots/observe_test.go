@@ -89,7 +89,6 @@ func TestSuggestAndSearchKnowTheUsualNamesOfFutures(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestObservingLimitChangesNoOrder(t *testing.T) {
 	t.Parallel()
 	inMarkets(t, func(m *twinMarket) bool { return inFutures(m) && at("binance", "bybit")(m) }, func(t *testing.T, w *twin) {

@@ -76,8 +76,6 @@ func TestEntryPassesAfterATakeProfit(t *testing.T) {
 }
 
 // The position is the same at each reading.
-//
-//suite:slow
 func TestPositionThatIsOpenedAgainCountsOnce(t *testing.T) {
 	inLimitedMarkets(t, "futures", func(b *ordinaryBot) {
 		b.bid(400, 1.001)
@@ -117,7 +115,6 @@ func TestAmendedBidCountsOnce(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestCancelledStopEntryFreesItsRoom(t *testing.T) {
 	inLimitedMarkets(t, "futures", func(b *ordinaryBot) {
 		for _, pause := range []time.Duration{0, 20 * time.Second, time.Second} {
@@ -158,7 +155,6 @@ func TestOneOrderReversesAPosition(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestClosedPositionGivesNoRoomForAReversal(t *testing.T) {
 	inLimitedMarkets(t, "futures", func(b *ordinaryBot) {
 		for _, lag := range []time.Duration{0, 10 * time.Second} {
@@ -177,7 +173,6 @@ func TestClosedPositionGivesNoRoomForAReversal(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestPairMovesWhileReadsFail(t *testing.T) {
 	pair := &call{"POST /api/v3/orderList/oco", map[string]any{
 		"symbol": "$symbol", "side": "SELL", "quantity": "$qty", "aboveType": "LIMIT_MAKER", "abovePrice": "$price",

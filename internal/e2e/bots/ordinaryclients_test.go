@@ -39,6 +39,7 @@ func (w *twin) expectBatch(why string, passes []bool, orders ...batched) []engin
 	return placed
 }
 
+//suite:slow
 func TestExitNeverSharesTheFateOfAnEntry(t *testing.T) {
 	t.Parallel()
 	inMarkets(t, hasBatches, func(t *testing.T, w *twin) {
@@ -92,7 +93,6 @@ func TestExitOfABatchPassesJustAfterTheLeaderIsLost(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestUnmarkedExitOfABatchGetsTheFlag(t *testing.T) {
 	t.Parallel()
 	inMarkets(t, titled("bybit-futures", "hyperliquid-futures"), func(t *testing.T, w *twin) {
@@ -104,7 +104,6 @@ func TestUnmarkedExitOfABatchGetsTheFlag(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestExitOfABatchDoesNotWaitForItsEntries(t *testing.T) {
 	t.Parallel()
 	inMarkets(t, titled("binance-futures", "okx-spot"), func(t *testing.T, w *twin) {
@@ -170,7 +169,6 @@ func TestAmendmentOfAFuturesEntryPassesIfItAddsNoRisk(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestAHigherPriceMakesAShortEntryGrow(t *testing.T) {
 	t.Parallel()
 	inMarkets(t, titled("binance-futures"), func(t *testing.T, w *twin) {

@@ -12,7 +12,6 @@ import (
 	"warder/internal/testkit/stubexchange/engine"
 )
 
-//suite:slow
 func TestPatternHoldsThePositionLimit(t *testing.T) {
 	t.Parallel()
 	tradesShares := func(e *exchange) bool { return e.profile.ShareCurrency != "" } // TestPatternsInCommands has the refusal
@@ -46,6 +45,7 @@ func TestNewLimitWithOnlyAPatternBoundsMarketEntries(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestPatternsInCommands(t *testing.T) {
 	withNode(t, func(t *testing.T, f *fixture) {
 		s, u := f.newSessionAt(t, "binance")

@@ -35,7 +35,6 @@ func (w *twin) buyAtMarket(dollars float64) (engine.Order, botReply) {
 	return w.place(entering, w.MarketExit, w.newOrder(engine.Buy, qty, 0))
 }
 
-//suite:slow
 func TestMarketPurchaseUnderAPatternGetsALimitPrice(t *testing.T) {
 	t.Parallel()
 	withSpotBot(t, at("binance", "kraken", "kucoin", "okx"), true, func(t *testing.T, w *twin) {
@@ -56,7 +55,6 @@ func TestMarketPurchaseUnderAPatternGetsALimitPrice(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestPurchaseThatCannotGetALimitPriceIsRefused(t *testing.T) {
 	t.Parallel()
 	withSpotBot(t, at("binance"), true, func(t *testing.T, w *twin) {
@@ -78,7 +76,6 @@ func TestPurchaseThatCannotGetALimitPriceIsRefused(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestNewLimitBoundsMarketPurchases(t *testing.T) {
 	withNode(t, func(t *testing.T, f *fixture) {
 		s, u := f.newSessionAt(t, "binance")
@@ -103,8 +100,6 @@ func TestNewLimitBoundsMarketPurchases(t *testing.T) {
 }
 
 // At Binance, the prices of BTCUSDT are multiples of 0.01.
-//
-//suite:slow
 func TestPriceBoundIsTheLastTickWithinTheMargin(t *testing.T) {
 	t.Parallel()
 	withSpotBot(t, at("binance"), true, func(t *testing.T, w *twin) {

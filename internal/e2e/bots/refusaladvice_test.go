@@ -31,8 +31,6 @@ func (b *ordinaryBot) wantRefusal(c *call, dollars float64, pattern string) (mat
 }
 
 // Binance's "General Info" for derivatives calls this response a failure.
-//
-//suite:slow
 func TestFuturesEntryCanBeRepeatedAfterAnInternalError(t *testing.T) {
 	inLimitedMarkets(t, "binance-futures", func(b *ordinaryBot) {
 		b.failNextOrder(http.StatusServiceUnavailable)
@@ -83,8 +81,6 @@ func TestRefusalNamesTheMarginOfAMarketOrder(t *testing.T) {
 }
 
 // Bitget's answers state no fill, so no reading can prove that an order just after a market exit has nothing to close.
-//
-//suite:slow
 func TestRepeatedEntryAfterAnUnstatedExitCausesFewReadings(t *testing.T) {
 	t.Parallel()
 	withOrdinaryBot(t, twinMarketNamed(t, "bitget-futures"), func(b *ordinaryBot) {

@@ -42,7 +42,6 @@ func TestStopEntriesThatAreCancelledTogetherFreeTheirRoom(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestOrderNearTheLastPriceIsNoReversal(t *testing.T) {
 	inLimitedMarkets(t, "binance-futures", func(b *ordinaryBot) {
 		params := maps.Clone(b.Entry.Params.(map[string]any))
@@ -87,8 +86,6 @@ func TestEntryIsNotRefusedWhileAnotherOneReadsTheAccount(t *testing.T) {
 }
 
 // All seven bids would fit if they closed the short position, but an exit can do that first.
-//
-//suite:slow
 func TestRestingBidsGetNoRoomFromAShortPosition(t *testing.T) {
 	inLimitedMarkets(t, "binance-futures", func(b *ordinaryBot) {
 		b.submit(entering, b.Entry, engine.Sell, b.lots(150), 0.99)

@@ -80,8 +80,6 @@ func TestPositionIsReversedWhilePositionsAreLate(t *testing.T) {
 }
 
 // The late positions are as large as the order, so it looks like an exit.
-//
-//suite:slow
 func TestPositionIsReversedJustAfterAPartialExit(t *testing.T) {
 	whileLong(t, func(b *ordinaryBot) {
 		b.inSecondSymbol(func() { b.turnTo(engine.Sell, 700) })
@@ -135,7 +133,6 @@ func TestReversalPassesWhenPositionsReturn(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestAnExitEndsThePostponementOfAReversal(t *testing.T) {
 	whileLong(t, func(b *ordinaryBot) {
 		for range 2 {

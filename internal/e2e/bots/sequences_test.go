@@ -89,7 +89,6 @@ func unmarked(c *call) *call {
 	return &call{c.At, strip(c.Params)}
 }
 
-//suite:slow
 func TestExitWithoutReduceOnlyGetsTheFlag(t *testing.T) {
 	t.Parallel()
 	inMarkets(t, inFutures, func(t *testing.T, w *twin) {
@@ -170,7 +169,6 @@ func TestAmendmentOfAnExitIsAnExit(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestMarketExitAtHyperliquidMaySlipBeyondTheCollar(t *testing.T) {
 	t.Parallel()
 	inMarkets(t, at("hyperliquid"), func(_ *testing.T, w *twin) {
@@ -182,8 +180,6 @@ func TestMarketExitAtHyperliquidMaySlipBeyondTheCollar(t *testing.T) {
 }
 
 // In release 0.2.0, the collar bounded every exit at Hyperliquid.
-//
-//suite:slow
 func TestStoredCollarAtHyperliquidBoundsMarketExits(t *testing.T) {
 	t.Parallel()
 	inMarkets(t, at("hyperliquid"), func(t *testing.T, w *twin) {
@@ -227,7 +223,6 @@ func TestStopsWhileReadsFailAndTheOwnerHasNoCoins(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestBotReadsBeforeItsExitAlthoughTheRateLimitIsNearlyUsed(t *testing.T) {
 	t.Parallel()
 	inMarkets(t, at("binance"), func(t *testing.T, w *twin) {

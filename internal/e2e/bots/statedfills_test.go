@@ -50,7 +50,6 @@ func (w *twin) heldDollars() float64 {
 	return w.account.Holding(w.instrument) * w.account.Price(w.instrument)
 }
 
-//suite:slow
 func TestLossesInALoopStopEntriesBeforeTheNextReading(t *testing.T) {
 	t.Parallel()
 	withSpotBot(t, followsOrders, false, func(t *testing.T, w *twin) {

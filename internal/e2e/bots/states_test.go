@@ -133,7 +133,6 @@ func TestEveryCommandShowsTheSameState(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestAnOrderThatIsRejectedWithTheStatus200IsNotShownAsAccepted(t *testing.T) {
 	withNode(t, func(t *testing.T, f *fixture) {
 		s, u := f.newSessionAt(t, "bybit")

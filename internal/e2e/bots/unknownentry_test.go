@@ -115,7 +115,6 @@ func TestOtherAnswersSettleNoEntryOfUnknownOutcome(t *testing.T) {
 	}
 }
 
-//suite:slow
 func TestLaterOrderWithTheSameClientIDSettlesNoEntry(t *testing.T) {
 	inLimitedMarkets(t, mainMarkets+"futures", func(b *ordinaryBot) {
 		named := b.withClientID(b.Entry, "reused")
@@ -157,7 +156,6 @@ func TestLookupSettlesAFuturesEntryWithoutAClientID(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestAnOrderThatOverlapsALostEntrySettlesNothing(t *testing.T) {
 	inLimitedMarkets(t, mainMarkets+"futures", func(b *ordinaryBot) {
 		b.account.SetPositionLag(time.Minute)
