@@ -25,6 +25,7 @@ func flipBit(f *testnode.Fixture, name string) {
 	f.Check(os.WriteFile(path, file, 0o600))
 }
 
+//suite:slow
 func TestRestoreListsUndoneRevocations(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)

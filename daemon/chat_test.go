@@ -73,6 +73,7 @@ func raise(f testnode.NotifiedFixture, namespace, response string) (alert string
 	return alert
 }
 
+//suite:slow
 func TestAChatCanOnlyLowerRisk(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newChatFixture(t, "trading")

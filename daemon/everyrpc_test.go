@@ -36,6 +36,7 @@ const longPoll, stepPoll = "ConsumerService/WaitForSecrets", "SourceService/Wait
 // without rights may only renew its own certificate and list the brokers.
 //
 //suite:norace
+//suite:slow
 func TestEveryRequestIsRecordedOnce(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.Start(t)

@@ -17,6 +17,7 @@ func fillDestination(f *testnode.Fixture) (ids []string) {
 	return ids
 }
 
+//suite:slow
 func TestFullDestinationLosesOnlyExpiredBackups(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)

@@ -17,6 +17,7 @@ func contextOfNew(f *testnode.Fixture, who string) string {
 	return " --context " + dir + "/context.yaml"
 }
 
+//suite:slow
 func TestTheAdvisedPermitEndsARefusal(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

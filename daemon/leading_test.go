@@ -154,6 +154,7 @@ func TestStepDownChoosesOnlyAFitNode(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestLeaderStaysWhileNoNodeIsFit(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, nodes := startImpairable(t)

@@ -45,6 +45,7 @@ func reload(t *testing.T, n *testnode.Node, cfg any, text string) {
 	})
 }
 
+//suite:slow
 func TestOnlyNodeMovesAndGrows(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewClusterFixture(t, 1, func([]*testnode.Node) {})

@@ -72,6 +72,8 @@ func admissions(t *testing.T, n *testnode.Node, csr []byte) map[string][]admissi
 
 // TestNoRPCUndoesARevocationWithAnOlderApproval walks all RPCs. One whose row controls an identity, or that loosens and returns a way
 // to authenticate, must have an admission. Its approval must end with that identity's revocation, and outlast a bystander's.
+//
+//suite:slow
 func TestNoRPCUndoesARevocationWithAnOlderApproval(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n, rows := startWithRows(t)

@@ -239,6 +239,7 @@ func (s stoppableSigner) Sign(ctx context.Context, digest []byte) ([]byte, error
 	return s.Signer.Sign(ctx, digest)
 }
 
+//suite:slow
 func TestALeaderIsElectedWhileAllHSMsAreStopped(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		var tokens tokenSwitches
@@ -257,6 +258,7 @@ func TestALeaderIsElectedWhileAllHSMsAreStopped(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestOnlyProvenVotersAreHandedTheLead(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		var token tokenSwitches

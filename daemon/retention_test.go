@@ -171,6 +171,7 @@ func TestLostDestinationIsNoticed(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestScheduledBackupsGoOnInALostDestinationWithAWarning(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)

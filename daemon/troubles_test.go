@@ -9,6 +9,7 @@ import (
 	"warder/internal/testkit/testnode"
 )
 
+//suite:slow
 func TestEachTroubleOfASingleNodeHasOneMessage(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewNotifiedFixture(t)

@@ -183,6 +183,7 @@ func TestVerifyNoticesANodeThatWasPutBack(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestVerifyShowsARestore(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewBackupFixture(t)

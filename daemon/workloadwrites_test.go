@@ -70,6 +70,7 @@ func TestWorkloadAppliesItsFolderWithOneApproval(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestWorkloadStoresAndRotatesSecrets(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NotifiedFixture{Fixture: testnode.NewOperatorFixture(t), Receivers: stubreceiver.New(t)}

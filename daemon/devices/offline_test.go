@@ -112,6 +112,7 @@ func TestExpiredDeviceEnrolsIntoItsOldDirectory(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestVerifierThatJoinsLateLosesNoReading(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFleetFixture(t, "")

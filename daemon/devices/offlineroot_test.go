@@ -65,6 +65,8 @@ func TestChainsAsOpenSSLMakesThem(t *testing.T) {
 }
 
 // OpenSSL's -crl_check_all is what nginx does.
+//
+//suite:slow
 func TestAgentAddsTheRootsList(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) {
 		f := newFleetFixture(t, "")

@@ -256,6 +256,7 @@ func TestDeletingACAWaitsForCertificatesThatARestoreHasLost(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestCommandRenewsAnEnrolmentThatARestoreHasLost(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := setUpFleet(testnode.NewBackupFixture(t), "")
@@ -409,6 +410,7 @@ func TestBrokersFollowTheRotationOfADeviceCA(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestWarningsAYearBeforeAChainEnds(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NotifiedFixture{Fixture: testnode.NewOperatorFixture(t), Receivers: stubreceiver.New(t)}

@@ -72,6 +72,7 @@ func TestRetiredIsNotStolen(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestLeakedTokensEndInEveryState(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newAgingFleet(t, "")

@@ -133,6 +133,7 @@ func TestUnreportedReadsBlockUntilTheyAreForgotten(t *testing.T) {
 	}
 }
 
+//suite:slow
 func TestSilentConsumersExpireOnlyIfTheyStop(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)

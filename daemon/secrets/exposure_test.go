@@ -21,6 +21,7 @@ func addBob(f *testnode.Fixture) string {
 	return bob
 }
 
+//suite:slow
 func TestExposureFollowsEachField(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
@@ -56,6 +57,7 @@ func TestExposureFollowsEachField(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAStolenValueThatIsStoredAgainIsNeverCalledReplaced(t *testing.T) {
 	const other, again, destroy = "secret update NAME --generate a", "secret update NAME --field a=env:KEY", "secret destroy NAME 1 --yes"
 	cases := map[string]struct {
@@ -178,6 +180,7 @@ func TestExposureShowsOnlyWhatItsCallerMayKnow(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestExposureAddsUpNodesAndNamesASilentOne(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewClusterFixture(t, 3, func([]*testnode.Node) {})

@@ -98,6 +98,7 @@ func TestGroupSpansIdentitiesAndSurvivesAWorkerOfTheSameName(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestProgramThatIsOnlyDownBlocksNoRotation(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t)).serve()
@@ -232,6 +233,7 @@ func TestOldValueStaysAwayAMinuteAfterTheLastMemberHasPassedAndLeft(t *testing.T
 	}
 }
 
+//suite:slow
 func TestRestartsAfterTheSwitchDoNotKeepTheOldValueAsTheWayBack(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		const command = underExec + withReady + "--spread 5s "

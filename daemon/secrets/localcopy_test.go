@@ -172,6 +172,7 @@ func TestRotationWaitsForACopy(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestRefusalDeletesTheCopy(t *testing.T) {
 	for name, refuse := range map[string]string{
 		"policy": "policy delete shop/web --yes", "identity": "identity revoke workload:shop/web --yes",

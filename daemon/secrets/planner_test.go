@@ -117,6 +117,7 @@ func TestAPlannerPrunesAsTheDeployer(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAPlannerNeedsNoDatabase(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) {
 		r := newRepository(t)

@@ -206,6 +206,7 @@ func TestRestoredDatabaseSourceRevokesItsLogin(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestSharingCoversOnlyPlainSecrets(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

@@ -69,6 +69,7 @@ func TestWindowHoldsAcrossSummerTime(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestOnlyAScheduleKeepsToItsWindow(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) { // it is Wednesday, 17:00 in Berlin
 		f := newSourceFixture(testnode.NewOperatorFixture(t)).serve()

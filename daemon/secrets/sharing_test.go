@@ -111,6 +111,8 @@ func TestOnlyANarrowPermitOfSystemCanShare(t *testing.T) {
 }
 
 // TestOnlySharingJoinsNamespaces draws policies that release 0.5.0 can store, and adds a share to half of the sets.
+//
+//suite:slow
 func TestOnlySharingJoinsNamespaces(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n, random := testnode.Start(t), seedtest.Rand(t)
@@ -176,6 +178,7 @@ func TestOnlySharingJoinsNamespaces(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestListsShowWhatAPersonMayUse(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

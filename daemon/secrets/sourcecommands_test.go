@@ -72,6 +72,7 @@ func TestWaitFailsAfterAnAbandonedRotation(t *testing.T) {
 	}
 }
 
+//suite:slow
 func TestFinishedCancellationWaitsForNothing(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t)).serve()

@@ -240,6 +240,7 @@ func TestFailedAndWaitingRotationsAreReported(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestOnlyRotationsChangeTheSourcesFields(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newSourceFixture(testnode.NewOperatorFixture(t)).serve()

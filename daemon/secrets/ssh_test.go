@@ -175,6 +175,7 @@ func TestEachRestoreNeedsAConfirmationOfEachSigner(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestPublicSSHKeysInOtherFormats(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

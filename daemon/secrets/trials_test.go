@@ -128,6 +128,7 @@ func TestTrialNeedsTheFieldsOfAllFiles(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestTrialNeedsOnlyTheFirstVariables(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		servers := f.startServers(1, underExec)

@@ -38,6 +38,8 @@ func (f *workloadFixture) serveSTS() {
 }
 
 // The test cannot run in parallel with others, because AWS's SDK reads the variables of the process.
+//
+//suite:slow
 func TestRoleAtAWSSignsInAndRenews(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		f := newWorkloadFixture(t, testnode.Start(t))

@@ -30,6 +30,7 @@ func exchangeWithNewKey(t *testing.T, n *testnode.Node, issuer, proof string) (s
 	return n.Caller(t, testnode.CertificateOf(t, response.Certificate.ChainPem, key)), ""
 }
 
+//suite:slow
 func TestTokenSignsInOnceInTheWholeCluster(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		one, two, _ := testnode.StartTwo(t)

@@ -85,6 +85,8 @@ type closingAccount struct {
 
 // TestCloseEveryMarket closes a long and a short position in each market with position limits, in each kind of account and in both modes.
 // With -short, it has two exchanges.
+//
+//suite:slow
 func TestCloseEveryMarket(t *testing.T) {
 	t.Parallel()
 	accounts := []closingAccount{

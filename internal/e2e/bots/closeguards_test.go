@@ -24,6 +24,7 @@ func TestRootClosesWithAWrongClock(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestCloseOfANamespaceObeysThePoliciesOfItsCredentials(t *testing.T) {
 	forClosingMarkets(t, titled("binance-futures"), func(t *testing.T, w *twin) {
 		c, all := enterWithStop(t, w, 1, false), &warderv1.HaltScope{Namespace: namespace}

@@ -11,6 +11,7 @@ import (
 	"warder/internal/testkit/stubexchange/engine"
 )
 
+//suite:slow
 func TestCloseWithLatePositions(t *testing.T) {
 	t.Parallel()
 	const lag = 8 * time.Second
@@ -154,6 +155,7 @@ func TestCloseWithALateBalance(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestCloseAfterARoundTrip(t *testing.T) {
 	t.Parallel()
 	cases := map[string]closingHistory{

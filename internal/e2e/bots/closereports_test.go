@@ -108,6 +108,7 @@ func TestCloseReportsNoStopAsLostWhoseCoinsAreSold(t *testing.T) {
 	}
 }
 
+//suite:slow
 func TestCloseCountsAPairOnceBesideSavings(t *testing.T) {
 	inClosingMarkets(t, titled("binance-spot"), func(t *testing.T, m *twinMarket) {
 		b := enterWithExits(t, newTwin(t, m), true, "pair")
@@ -139,6 +140,7 @@ func TestCloseSellsTheCoinsThatAnotherSaleBrings(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestCloseAcceptsAStopThatTheBotHasMoved(t *testing.T) {
 	inClosingMarkets(t, titled("binance-spot", "bitget-spot"), func(t *testing.T, m *twinMarket) {
 		b := enterWithExits(t, newTwin(t, m), false, "stop")

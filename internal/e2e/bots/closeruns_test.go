@@ -23,6 +23,8 @@ func closingMarkets(t *testing.T) []*twinMarket {
 
 // TestCloseUnderFaults closes a position with random exits while random things go wrong. Each position must end closed, protected as before, or
 // reported within ten seconds. None of the owner's coins may be sold, and no report may be false. With -short, it has one run.
+//
+//suite:slow
 func TestCloseUnderFaults(t *testing.T) {
 	t.Parallel()
 	markets, runs := closingMarkets(t), 1000

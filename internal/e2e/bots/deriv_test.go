@@ -148,6 +148,7 @@ func (b *derivBot) checkExecuted(first int, want ...string) {
 
 const bought, notPermitted = "buy_price", "Warder: "
 
+//suite:slow
 func TestDeriv(t *testing.T) {
 	t.Parallel()
 	memnet.Test(t, func(t *testing.T) {

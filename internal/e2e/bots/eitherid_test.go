@@ -80,6 +80,8 @@ func TestStopOfARestingEntryIsTightenedByEitherID(t *testing.T) {
 }
 
 // Each amendment of an entry passes, or its refusal names another way.
+//
+//suite:slow
 func TestRefusedAmendmentOfAnEntryNamesAnotherWay(t *testing.T) {
 	t.Parallel()
 	inMarkets(t, func(m *twinMarket) bool { return m.isFutures() && m.Amend != nil }, func(t *testing.T, w *twin) {

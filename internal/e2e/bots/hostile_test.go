@@ -22,6 +22,8 @@ import (
 )
 
 // TestHostileBot sends every trading endpoint and parameter to one node, under each of two limits. WARDER_SEED chooses other requests.
+//
+//suite:slow
 func TestHostileBot(t *testing.T) {
 	t.Parallel()
 	seed := seedtest.Seed(t)

@@ -295,6 +295,7 @@ func TestLostOrdersInABusyAccountDoNotBlockClosing(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestCloseFindsTheFillsOfOldBidsInABusyAccount(t *testing.T) {
 	forClosingMarkets(t, titled("kraken-spot"), func(t *testing.T, w *twin) {
 		w.account.SetBalance(w.instrument.Wallet, w.instrument.Base, ownersCoins)

@@ -206,7 +206,6 @@ func TestBotLeavesAFrozenLeaderThatItsEndpointsDoNotList(t *testing.T) {
 	})
 }
 
-//suite:slow
 func TestBotBehindABalancerLeavesASealedNode(t *testing.T) {
 	forClosingMarkets(t, titled("binance-spot", "kraken-spot"), func(t *testing.T, w *twin) {
 		enterWithStop(t, w, 3, false)
@@ -241,6 +240,7 @@ func TestBotBehindABalancerKeepsItsExitWithoutQuorum(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestFrozenNodeBehindABalancerDoesNotHideTheLeader(t *testing.T) {
 	forClosingMarkets(t, needLeader, func(t *testing.T, w *twin) {
 		c := enterWithStop(t, w, 3, false)

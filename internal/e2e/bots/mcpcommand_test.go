@@ -39,6 +39,7 @@ func (u *user) writeScript(name, text string) {
 	must(u.t, os.WriteFile(filepath.Join(u.dir, name), []byte("#!/bin/sh\n"+text+"\n"), 0o700))
 }
 
+//suite:slow
 func TestAPersonApprovesAnEntryByCommand(t *testing.T) {
 	withNode(t, func(t *testing.T, f *fixture) {
 		s, u := f.newSessionAt(t, "binance")

@@ -29,6 +29,7 @@ func TestCapsOnOneOrderApplyToWhatAReversalOpens(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestCancelledEntryFreesItsRoomWhileItIsStillListed(t *testing.T) {
 	inLimitedMarkets(t, "binance-futures", func(b *ordinaryBot) {
 		const lag = 5 * time.Second // longer than an entry waits

@@ -76,6 +76,8 @@ func TestEntryPassesAfterATakeProfit(t *testing.T) {
 }
 
 // The position is the same at each reading.
+//
+//suite:slow
 func TestPositionThatIsOpenedAgainCountsOnce(t *testing.T) {
 	inLimitedMarkets(t, "futures", func(b *ordinaryBot) {
 		b.bid(400, 1.001)
@@ -131,6 +133,7 @@ func TestCancelledStopEntryFreesItsRoom(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestOneOrderReversesAPosition(t *testing.T) {
 	inLimitedMarkets(t, "futures", func(b *ordinaryBot) {
 		b.bid(600, 1.001)
@@ -155,6 +158,7 @@ func TestOneOrderReversesAPosition(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestClosedPositionGivesNoRoomForAReversal(t *testing.T) {
 	inLimitedMarkets(t, "futures", func(b *ordinaryBot) {
 		for _, lag := range []time.Duration{0, 10 * time.Second} {

@@ -104,6 +104,7 @@ func TestUnmarkedExitOfABatchGetsTheFlag(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestExitOfABatchDoesNotWaitForItsEntries(t *testing.T) {
 	t.Parallel()
 	inMarkets(t, titled("binance-futures", "okx-spot"), func(t *testing.T, w *twin) {

@@ -233,6 +233,8 @@ func TestTwinReviews(t *testing.T) {
 }
 
 // Alpaca lists withdrawals without their time, so Warder finds only those after its first look.
+//
+//suite:slow
 func TestAnUndatedWithdrawalFromANewAccountHasAMessage(t *testing.T) {
 	t.Parallel()
 	withWatchedBot(t, twinMarketNamed(t, "alpaca-crypto"), false, func(b *watchedBot) {

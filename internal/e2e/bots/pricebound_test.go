@@ -76,6 +76,7 @@ func TestPurchaseThatCannotGetALimitPriceIsRefused(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestNewLimitBoundsMarketPurchases(t *testing.T) {
 	withNode(t, func(t *testing.T, f *fixture) {
 		s, u := f.newSessionAt(t, "binance")

@@ -81,6 +81,8 @@ func TestRefusalNamesTheMarginOfAMarketOrder(t *testing.T) {
 }
 
 // Bitget's answers state no fill, so no reading can prove that an order just after a market exit has nothing to close.
+//
+//suite:slow
 func TestRepeatedEntryAfterAnUnstatedExitCausesFewReadings(t *testing.T) {
 	t.Parallel()
 	withOrdinaryBot(t, twinMarketNamed(t, "bitget-futures"), func(b *ordinaryBot) {

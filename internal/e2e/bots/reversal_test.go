@@ -115,6 +115,7 @@ func TestReversalOnlyClosesAfterTenSecondsWithoutPositions(t *testing.T) {
 	}
 }
 
+//suite:slow
 func TestReversalPassesWhenPositionsReturn(t *testing.T) {
 	whileLong(t, func(b *ordinaryBot) {
 		for range 2 { // each reversal has its own ten seconds
@@ -133,6 +134,7 @@ func TestReversalPassesWhenPositionsReturn(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestAnExitEndsThePostponementOfAReversal(t *testing.T) {
 	whileLong(t, func(b *ordinaryBot) {
 		for range 2 {

@@ -89,6 +89,7 @@ func unmarked(c *call) *call {
 	return &call{c.At, strip(c.Params)}
 }
 
+//suite:slow
 func TestExitWithoutReduceOnlyGetsTheFlag(t *testing.T) {
 	t.Parallel()
 	inMarkets(t, inFutures, func(t *testing.T, w *twin) {

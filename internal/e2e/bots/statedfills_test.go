@@ -50,6 +50,7 @@ func (w *twin) heldDollars() float64 {
 	return w.account.Holding(w.instrument) * w.account.Price(w.instrument)
 }
 
+//suite:slow
 func TestLossesInALoopStopEntriesBeforeTheNextReading(t *testing.T) {
 	t.Parallel()
 	withSpotBot(t, followsOrders, false, func(t *testing.T, w *twin) {

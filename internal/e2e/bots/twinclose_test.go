@@ -46,6 +46,8 @@ func closingRefusals(t *testing.T) map[string]func(*twin) (end func()) {
 
 // TestTwinClose runs "warder close" at a random moment while the bots trade and both exchanges refuse orders. Afterwards the position must be gone,
 // have a stop if the direct bot's has one, or be reported. With -short, the seed chooses one market and one refusal.
+//
+//suite:slow
 func TestTwinClose(t *testing.T) {
 	t.Parallel()
 	markets, refusals := closingMarkets(t), slices.Sorted(maps.Keys(closingRefusals(t)))

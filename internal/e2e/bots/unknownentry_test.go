@@ -115,6 +115,7 @@ func TestOtherAnswersSettleNoEntryOfUnknownOutcome(t *testing.T) {
 	}
 }
 
+//suite:slow
 func TestLaterOrderWithTheSameClientIDSettlesNoEntry(t *testing.T) {
 	inLimitedMarkets(t, mainMarkets+"futures", func(b *ordinaryBot) {
 		named := b.withClientID(b.Entry, "reused")
