@@ -98,7 +98,7 @@ func TestSuccessPrintsOnlyPackagesAndCosts(t *testing.T) {
 
 func TestProgramIsLinkedAgainOnlyAfterAChange(t *testing.T) {
 	run := sampleModule(t)
-	run(os.Args[0], "./fine")
+	run(os.Args[0], "-count=1", "./fine")
 	// A script takes the place of the kept program, and shows that it is used.
 	run("sh", "-c", `for kept in .programs/*/warder/fine.test/*; do printf '#!/bin/sh\necho kept; exit 1' >"$kept"; done`)
 	if tail, passed := run(os.Args[0], "-count=1", "./fine"); passed || !strings.Contains(tail, "kept\n") {
@@ -106,7 +106,7 @@ func TestProgramIsLinkedAgainOnlyAfterAChange(t *testing.T) {
 	}
 
 	run("sed", "-i", `s/t.Log("quiet")/t.Error("changed")/`, "fine/fine_test.go")
-	tail, _ := run(os.Args[0], "./fine")
+	tail, _ := run(os.Args[0], "-count=1", "./fine")
 	expect(t, tail, "FAIL warder/fine TestFine\n", "changed")
 	if files, _ := run("sh", "-c", "find .programs -type f | wc -l"); strings.TrimSpace(files) != "1" {
 		t.Errorf("%s programs are kept, want only the latest", files)
