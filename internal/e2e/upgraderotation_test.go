@@ -61,7 +61,7 @@ func startWaitingRotation(t *testing.T, c *testcluster.Cluster, program releaseP
 	run("secret put shop/db --generate note")
 	run("identity create workload:shop/web --out $DIR/web")
 	run("secret allow shop/db workload:shop/web")
-	run("rotation source shop/db --database shop/app --overlap 1s")
+	run("rotation source shop/db --database shop/app --field username,password --overlap 1s")
 	run("rotation start shop/db --no-wait") // Warder revokes only the logins that it has created
 	r.awaitDone()
 	r.oldLogin = r.activeLogin()

@@ -46,7 +46,8 @@ func TestRotationsOfTheLastReleaseContinue(t *testing.T) {
 		name := nameOf(step)
 		proxy := s.putDatabase(name, server)
 		s.run(strings.ReplaceAll(`warder secret put shop/NAME --generate note
-			warder rotation source shop/NAME --database NAME --overlap 1s; warder rotation start shop/NAME`, "NAME", name))
+			warder rotation source shop/NAME --database NAME --field username,password --overlap 1s
+			warder rotation start shop/NAME`, "NAME", name))
 		before[name] = active(name)
 		proxy.intercept(func() filter {
 			if held.Err() == nil && stepOf(name) == step {
