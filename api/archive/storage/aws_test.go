@@ -202,7 +202,8 @@ func TestAProfileCanAssumeARole(t *testing.T) {
 }
 
 func TestUnreadableProfileDoesNotLeadToTheMachinesRole(t *testing.T) {
-	for _, variables := range []string{"SHARED_CREDENTIALS_FILE=marked", "CONFIG_FILE=marked", "SHARED_CREDENTIALS_FILE=marked PROFILE=default"} {
+	const credentials = "SHARED_CREDENTIALS_FILE=marked"
+	for _, variables := range []string{credentials, credentials + " PROFILE=default", "CONFIG_FILE=marked"} {
 		c := newCloud(t, variables)
 		write(t, "marked", "\uFEFF"+profile)
 		c.want(t, storage.Config{Location: "s3://backups" + localBucket}, "; .*no credentials.*marked.*byte order mark")
