@@ -35,7 +35,7 @@ var stsRemedies = map[string]string{
 // AWS returns the token of sts:GetWebIdentityToken for the program's role
 // (https://docs.aws.amazon.com/STS/latest/APIReference/API_GetWebIdentityToken.html). AWS's SDK reads the variables of the process itself.
 func AWS(ctx context.Context, network sockets.Network, audience string, _ func(string) string) (string, error) {
-	options := awsconfig.Options{IgnoresDefaultProfile: true} // a person's own keys must not replace the role of the machine
+	options := awsconfig.Options{IgnoresProfiles: true} // a person's own keys must not replace the role of the machine
 	if network.DialFunc != nil {
 		options.HTTPClient = &http.Client{
 			Transport:     newTransport(network, nil),
@@ -50,7 +50,8 @@ func AWS(ctx context.Context, network sockets.Network, audience string, _ func(s
 	if !awsRegion().MatchString(settings.Region) { // STS's global endpoint lacks the action
 		return "", errors.New("set $AWS_REGION to a region, such as eu-west-1")
 	}
-	answer, err := sts.NewFromConfig(settings.Config).GetWebIdentityToken(ctx, &sts.GetWebIdentityTokenInput{
+	client := sts.NewFromConfig(settings.Config, awsconfig.KeepOwnEndpoint)
+	answer, err := client.GetWebIdentityToken(ctx, &sts.GetWebIdentityTokenInput{
 		Audience: []string{audience}, SigningAlgorithm: new("ES384"), DurationSeconds: new(awsTokenSeconds),
 	})
 	if err != nil {

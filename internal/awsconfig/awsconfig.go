@@ -38,9 +38,9 @@ type Options struct {
 	Region          string // replaces the region of the environment and of the profile
 	CredentialsFile string // like ~/.aws/credentials; if it is set, it is the only source
 	Profile         string // the profile in CredentialsFile; empty means "default"
-	// IgnoresDefaultProfile leaves ~/.aws unread, unless AWS_PROFILE names a profile.
-	IgnoresDefaultProfile bool
-	HTTPClient            aws.HTTPClient // nil means the SDK's own
+	// IgnoresProfiles leaves ~/.aws unread. AWS_PROFILE is then an error, because the credentials would not be those that it names.
+	IgnoresProfiles bool
+	HTTPClient      aws.HTTPClient // nil means the SDK's own
 }
 
 // Config is the configuration for the SDK's clients, which renew the credentials by themselves.
@@ -89,12 +89,15 @@ func (o Options) check() error {
 			return errors.New(err.Error()) // not wrapped, because a missing file would look like a missing backup
 		}
 		return usertext.WhyNotPlain(o.CredentialsFile)
+	case o.IgnoresProfiles && os.Getenv("AWS_PROFILE") != "":
+		return errors.New("$AWS_PROFILE is not supported: unset it, " +
+			"or give the token of aws sts get-web-identity-token with --proof env:VARIABLE")
 	case hasAccessKeyVariable():
 		if cmp.Or(os.Getenv("AWS_SECRET_ACCESS_KEY"), os.Getenv("AWS_SECRET_KEY")) == "" {
 			return errors.New("the environment has an access key, but no secret in AWS_SECRET_ACCESS_KEY")
 		}
 		return nil
-	case os.Getenv("AWS_WEB_IDENTITY_TOKEN_FILE") != "", o.ignoresProfiles():
+	case os.Getenv("AWS_WEB_IDENTITY_TOKEN_FILE") != "", o.IgnoresProfiles:
 		return nil
 	}
 	return errors.Join(
@@ -105,10 +108,6 @@ func (o Options) check() error {
 
 func hasAccessKeyVariable() bool {
 	return cmp.Or(os.Getenv("AWS_ACCESS_KEY_ID"), os.Getenv("AWS_ACCESS_KEY")) != ""
-}
-
-func (o Options) ignoresProfiles() bool {
-	return o.IgnoresDefaultProfile && os.Getenv("AWS_PROFILE") == ""
 }
 
 func (o Options) forSDK() []func(*config.LoadOptions) error {
@@ -137,7 +136,7 @@ func (o Options) forSDK() []func(*config.LoadOptions) error {
 	case o.CredentialsFile != "": // a named profile must exist, and comes before the environment
 		return append(options, config.WithSharedCredentialsFiles([]string{o.CredentialsFile}), config.WithSharedConfigFiles([]string{}),
 			config.WithSharedConfigProfile(cmp.Or(o.Profile, "default")))
-	case o.ignoresProfiles():
+	case o.IgnoresProfiles:
 		return append(options, config.WithSharedCredentialsFiles([]string{}), config.WithSharedConfigFiles([]string{}))
 	}
 	return options
@@ -148,11 +147,17 @@ func (o Options) forSDK() []func(*config.LoadOptions) error {
 func atCommonEndpoint(client *sts.Client) *sts.Client {
 	endpoint, options := os.Getenv("AWS_ENDPOINT_URL"), client.Options()
 	isIgnored := strings.EqualFold(os.Getenv("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"), "true")
-	if endpoint == "" || isIgnored || options.BaseEndpoint != nil {
-		return client
+	if endpoint != "" && !isIgnored && options.BaseEndpoint == nil {
+		options.BaseEndpoint = &endpoint
 	}
-	options.BaseEndpoint = &endpoint
-	return sts.New(options)
+	return sts.New(options, KeepOwnEndpoint)
+}
+
+// KeepOwnEndpoint lets a client use a configured endpoint beside AWS_USE_DUALSTACK_ENDPOINT. The SDK would refuse that combination.
+func KeepOwnEndpoint(options *sts.Options) {
+	if options.BaseEndpoint != nil {
+		options.EndpointOptions.UseDualStackEndpoint = aws.DualStackEndpointStateDisabled
+	}
 }
 
 // metadataIPv6 has the addresses of the metadata service and of EKS Pod Identity. In IPv4, they are link-local.
