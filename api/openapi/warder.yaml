@@ -9708,7 +9708,7 @@ components:
             $ref: '#/components/schemas/warder.v1.SymbolLimit'
           title: symbol_limits
           maxItems: 500
-          description: As in TradingLimit. Only lowest_price is read; see PlanBotResponse.needs_lowest_price.
+          description: Ignored, because a new limit needs no lowest price.
       title: PlanBotRequest
       additionalProperties: false
     warder.v1.PlanBotResponse:
@@ -9779,7 +9779,7 @@ components:
           items:
             type: string
           title: needs_lowest_price
-          description: The symbols that the bot could buy, but not sell, until they have a lowest_price.
+          description: Always empty, because a new limit needs no lowest price.
       title: PlanBotResponse
       additionalProperties: false
     warder.v1.PlanQuorumRecoveryRequest:

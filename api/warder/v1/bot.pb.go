@@ -271,7 +271,7 @@ type PlanBotRequest struct {
 	NoRepeats      bool   `protobuf:"varint,17,opt,name=no_repeats,json=noRepeats,proto3" json:"no_repeats,omitempty"`
 	NoAccountModes bool   `protobuf:"varint,18,opt,name=no_account_modes,json=noAccountModes,proto3" json:"no_account_modes,omitempty"`
 	MaxEquity      string `protobuf:"bytes,19,opt,name=max_equity,json=maxEquity,proto3" json:"max_equity,omitempty"`
-	// As in TradingLimit. Only lowest_price is read; see PlanBotResponse.needs_lowest_price.
+	// Ignored, because a new limit needs no lowest price.
 	SymbolLimits  []*SymbolLimit `protobuf:"bytes,20,rep,name=symbol_limits,json=symbolLimits,proto3" json:"symbol_limits,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -533,7 +533,7 @@ type PlanBotResponse struct {
 	Equity *AccountEquity `protobuf:"bytes,14,opt,name=equity,proto3" json:"equity,omitempty"`
 	// A max_equity that leaves room for profits, if the limit has none and can have one.
 	ProposedMaxEquity string `protobuf:"bytes,15,opt,name=proposed_max_equity,json=proposedMaxEquity,proto3" json:"proposed_max_equity,omitempty"`
-	// The symbols that the bot could buy, but not sell, until they have a lowest_price.
+	// Always empty, because a new limit needs no lowest price.
 	NeedsLowestPrice []string `protobuf:"bytes,16,rep,name=needs_lowest_price,json=needsLowestPrice,proto3" json:"needs_lowest_price,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache

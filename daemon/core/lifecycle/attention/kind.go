@@ -22,6 +22,7 @@ const (
 	LoginEnding
 	LoginEnded
 	LoginFailing
+	LimitOutdated
 	DatabaseFailing
 	DatabaseUserStuck
 	DatabaseRotationFailing
@@ -104,6 +105,10 @@ var descriptions = [kindCount]Description{
 	LoginFailing: {
 		Name: "login-failing", Receivers: "its namespace",
 		When: "the renewal of a login at an exchange has failed for a minute",
+	},
+	LimitOutdated: {
+		Name: "limit-outdated", Receivers: "its namespace",
+		When: "a trading limit from before 0.10.0 can refuse ordinary orders; the message has the step that mends it",
 	},
 	DatabaseFailing: {
 		Name: "database-failing", Receivers: "its namespace",
