@@ -77,7 +77,9 @@ func connect(ctx context.Context, c Config) (*token, error) {
 	c.Timeout = cmp.Or(c.Timeout, 10*time.Second)
 	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
 	defer cancel()
-	settings, err := awsconfig.Load(ctx, awsconfig.Options{Region: c.Region, CredentialsFile: c.CredentialsFile, HTTPClient: c.HTTPClient})
+	settings, err := awsconfig.Load(ctx, awsconfig.Options{
+		Region: c.Region, CredentialsFile: c.CredentialsFile, Lenient: true, HTTPClient: c.HTTPClient,
+	})
 	if err != nil {
 		return nil, fmt.Errorf("%w: no credentials for AWS KMS (%w): give the node an IAM role, or a credentials file that it can read",
 			hsm.ErrUnavailable, err)

@@ -3,6 +3,7 @@ package awskms_test
 import (
 	"context"
 	"errors"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -219,13 +220,14 @@ func TestErrorsQuoteNoCredentials(t *testing.T) {
 	defer agent.Close()
 	t.Setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", agent.URL)
 	must(t, os.WriteFile(c.CredentialsFile, []byte("[default]\n"), 0o600))
-	check("the profile has no access key")
+	c.HTTPClient = nil
+	check("failed to load credentials")
 	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", c.CredentialsFile)
 	for _, name := range []string{"AWS_ACCESS_KEY_ID", "AWS_PROFILE", "AWS_WEB_IDENTITY_TOKEN_FILE"} {
 		t.Setenv(name, "")
 	}
 	t.Setenv("AWS_CONFIG_FILE", os.DevNull)
-	c.CredentialsFile, c.HTTPClient = "", nil
+	c.CredentialsFile = ""
 	check("failed to load credentials")
 }
 
@@ -377,4 +379,42 @@ func TestYoungKeyCanBeMissingAgain(t *testing.T) {
 			isReached = requests >= first
 		})
 	}
+}
+
+func TestAnIncompleteSourceDoesNotKeepANodeFromItsRole(t *testing.T) {
+	role := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = io.WriteString(w, `{"AccessKeyId": "ROLE", "SecretAccessKey": "role"}`)
+	}))
+	defer role.Close()
+	for _, text := range []string{"[default]\n", "\uFEFF[default]\nregion = eu-west-1\n"} {
+		m, c := newMock(t)
+		must(t, os.WriteFile(c.CredentialsFile, []byte(text), 0o600))
+		for name, value := range map[string]string{
+			"AWS_ACCESS_KEY_ID": "WITHOUT-SECRET", "AWS_SECRET_ACCESS_KEY": "", "AWS_PROFILE": "", "AWS_WEB_IDENTITY_TOKEN_FILE": "",
+			"AWS_CONTAINER_CREDENTIALS_RELATIVE_URI": "", "AWS_CONTAINER_CREDENTIALS_FULL_URI": role.URL,
+			"AWS_CONFIG_FILE": c.CredentialsFile, "AWS_SHARED_CREDENTIALS_FILE": os.DevNull,
+		} {
+			t.Setenv(name, value)
+		}
+		if text != "[default]\n" {
+			c.CredentialsFile = ""
+		}
+		c.HTTPClient = besideServer{m, role}
+		if _, err := awskms.Open(t.Context(), c); err != nil {
+			t.Errorf("%q: %v", text, err)
+		}
+	}
+}
+
+// besideServer sends the requests for a server to that server, and all others to the mock.
+type besideServer struct {
+	mock   *mock
+	server *httptest.Server
+}
+
+func (b besideServer) Do(r *http.Request) (*http.Response, error) {
+	if r.URL.Host == b.server.Listener.Addr().String() {
+		return b.server.Client().Do(r)
+	}
+	return b.mock.Do(r)
 }

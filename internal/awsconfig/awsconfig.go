@@ -2,6 +2,7 @@
 // of the container or the machine. The seal, the backups and the sign-in all call [Load].
 //
 // The first source that is configured is final, because the next source would act as a principal that nobody has chosen.
+// The seal is the exception: see [Options.Lenient].
 package awsconfig
 
 import (
@@ -36,9 +37,11 @@ var ErrNoRole = errors.New("the environment has none, and no role of the machine
 // Options narrow the search. The zero value searches like AWS's own tools.
 type Options struct {
 	Region          string // replaces the region of the environment and of the profile
-	CredentialsFile string // like ~/.aws/credentials; if it is set, it is the only source
-	Profile         string // the profile in CredentialsFile; empty means "default"
-	// IgnoresProfiles leaves ~/.aws unread. AWS_PROFILE is then an error, because the credentials would not be those that it names.
+	CredentialsFile string // replaces ~/.aws, and comes before the environment; it must have the profile "default"
+	// Lenient searches exactly as AWS's SDK does, which passes over an incomplete source. A node should not stay sealed while it has
+	// a role that may use its keys.
+	Lenient bool
+	// IgnoresProfiles takes no credentials from ~/.aws. AWS_PROFILE is then an error, unless the environment has keys, which come first.
 	IgnoresProfiles bool
 	HTTPClient      aws.HTTPClient // nil means the SDK's own
 }
@@ -50,22 +53,25 @@ type Config struct {
 	Source  string          // where they are from, for messages
 }
 
-// Load finds credentials. Its errors contain no secrets, and wrap nothing but [ErrNoRole].
+// Load finds credentials. Its errors contain no secrets.
 func Load(ctx context.Context, o Options) (Config, error) {
-	if err := o.check(); err != nil {
-		return Config{}, err
+	mistake := o.check()
+	if mistake != nil && !o.Lenient {
+		return Config{}, mistake
 	}
+	found, err := o.search(ctx)
+	if err != nil && mistake != nil {
+		return Config{}, mistake
+	}
+	return found, err
+}
+
+func (o Options) search(ctx context.Context) (Config, error) {
 	settings, err := config.LoadDefaultConfig(ctx, o.forSDK()...)
 	if err != nil {
 		return Config{}, fmt.Errorf("%s: %s", cmp.Or(o.CredentialsFile, "the environment or ~/.aws"), Describe(err))
 	}
-	source := sourceOf(settings.Credentials)
-	if o.CredentialsFile != "" {
-		if source == containerRole || source == machineRole { // the SDK has passed over the file
-			return Config{}, fmt.Errorf("%s: the profile has no access key", o.CredentialsFile)
-		}
-		source = o.CredentialsFile
-	}
+	source := o.sourceOf(settings.Credentials)
 	if source == machineRole && strings.EqualFold(os.Getenv("AWS_EC2_METADATA_DISABLED"), "true") {
 		return Config{}, fmt.Errorf("%w: AWS_EC2_METADATA_DISABLED is set", ErrNoRole)
 	}
@@ -86,17 +92,17 @@ func (o Options) check() error {
 	switch {
 	case o.CredentialsFile != "":
 		if _, err := os.Stat(o.CredentialsFile); err != nil {
-			return errors.New(err.Error()) // not wrapped, because a missing file would look like a missing backup
+			return err
 		}
 		return usertext.WhyNotPlain(o.CredentialsFile)
-	case o.IgnoresProfiles && os.Getenv("AWS_PROFILE") != "":
-		return errors.New("$AWS_PROFILE is not supported: unset it, " +
-			"or give the token of aws sts get-web-identity-token with --proof env:VARIABLE")
 	case hasAccessKeyVariable():
 		if cmp.Or(os.Getenv("AWS_SECRET_ACCESS_KEY"), os.Getenv("AWS_SECRET_KEY")) == "" {
 			return errors.New("the environment has an access key, but no secret in AWS_SECRET_ACCESS_KEY")
 		}
 		return nil
+	case o.IgnoresProfiles && os.Getenv("AWS_PROFILE") != "":
+		return errors.New("$AWS_PROFILE is not supported: unset it, " +
+			"or give the token of aws sts get-web-identity-token with --proof env:VARIABLE")
 	case os.Getenv("AWS_WEB_IDENTITY_TOKEN_FILE") != "", o.IgnoresProfiles:
 		return nil
 	}
@@ -111,35 +117,46 @@ func hasAccessKeyVariable() bool {
 }
 
 func (o Options) forSDK() []func(*config.LoadOptions) error {
-	client := o.HTTPClient
+	client, containerClient := o.HTTPClient, o.HTTPClient
 	if client == nil {
-		client = awshttp.NewBuildableClient().WithTransportOptions(func(t *http.Transport) { t.Proxy = chooseProxy })
+		own := awshttp.NewBuildableClient().WithTransportOptions(func(t *http.Transport) { t.Proxy = chooseProxy })
+		client = own
+		containerClient = &http.Client{ // after a redirect, another host would get the container's token
+			Transport:     own.GetTransport(),
+			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+		}
 	}
 	options := []func(*config.LoadOptions) error{
 		config.WithRegion(o.Region),
 		config.WithDefaultRegion(GlobalRegion),
 		config.WithLogger(logging.Nop{}),
 		config.WithHTTPClient(client),
-		config.WithEndpointCredentialOptions(func(container *endpointcreds.Options) { container.HTTPClient = client }),
-		config.WithWebIdentityRoleCredentialOptions(func(role *stscreds.WebIdentityRoleOptions) {
-			if client, isSet := role.Client.(*sts.Client); isSet {
-				role.Client = atCommonEndpoint(client)
-			}
-		}),
-		config.WithAssumeRoleCredentialOptions(func(role *stscreds.AssumeRoleOptions) {
-			if client, isSet := role.Client.(*sts.Client); isSet {
-				role.Client = atCommonEndpoint(client)
-			}
-		}),
+		config.WithEndpointCredentialOptions(func(container *endpointcreds.Options) { container.HTTPClient = containerClient }),
+	}
+	if !o.Lenient {
+		options = append(options, withCommonEndpoint...)
 	}
 	switch {
 	case o.CredentialsFile != "": // a named profile must exist, and comes before the environment
 		return append(options, config.WithSharedCredentialsFiles([]string{o.CredentialsFile}), config.WithSharedConfigFiles([]string{}),
-			config.WithSharedConfigProfile(cmp.Or(o.Profile, "default")))
-	case o.IgnoresProfiles:
+			config.WithSharedConfigProfile("default"))
+	case o.IgnoresProfiles && os.Getenv("AWS_PROFILE") == "": // the SDK demands a named profile, even beside keys in the environment
 		return append(options, config.WithSharedCredentialsFiles([]string{}), config.WithSharedConfigFiles([]string{}))
 	}
 	return options
+}
+
+var withCommonEndpoint = []func(*config.LoadOptions) error{
+	config.WithWebIdentityRoleCredentialOptions(func(role *stscreds.WebIdentityRoleOptions) {
+		if client, isSet := role.Client.(*sts.Client); isSet {
+			role.Client = atCommonEndpoint(client)
+		}
+	}),
+	config.WithAssumeRoleCredentialOptions(func(role *stscreds.AssumeRoleOptions) {
+		if client, isSet := role.Client.(*sts.Client); isSet {
+			role.Client = atCommonEndpoint(client)
+		}
+	}),
 }
 
 // atCommonEndpoint applies AWS_ENDPOINT_URL to a client that has no endpoint of its own. The SDK creates the clients for credentials
@@ -180,7 +197,7 @@ const (
 // IsMachineRole reports whether the credentials are from the metadata service of an EC2 instance.
 func (c Config) IsMachineRole() bool { return c.Source == machineRole }
 
-func sourceOf(provider aws.CredentialsProvider) string {
+func (o Options) sourceOf(provider aws.CredentialsProvider) string {
 	switch {
 	case aws.IsCredentialsProvider(provider, (*ec2rolecreds.Provider)(nil)):
 		return machineRole
@@ -188,6 +205,8 @@ func sourceOf(provider aws.CredentialsProvider) string {
 		return containerRole
 	case aws.IsCredentialsProvider(provider, (*stscreds.WebIdentityRoleProvider)(nil)):
 		return "the web identity"
+	case o.CredentialsFile != "":
+		return o.CredentialsFile
 	case hasAccessKeyVariable():
 		return "the environment"
 	}

@@ -239,7 +239,8 @@ func TestCredentialsFileForS3(t *testing.T) {
 	}
 	for form, want := range map[string]string{
 		"clean": "localhost=FILE localhost=FILE; <nil>", "CRLF": "localhost=FILE localhost=FILE; <nil>",
-		"UTF-16LE": "; .*no credentials.*save it as UTF-8", "UTF-16BE": "; .*no credentials.*save it as UTF-8",
+		"byte order mark": "localhost=FILE localhost=FILE; <nil>",
+		"UTF-16LE":        "; .*no credentials.*save it as UTF-8", "UTF-16BE": "; .*no credentials.*save it as UTF-8",
 	} {
 		write(t, form, string(usertexttest.Saved(profile)[form]))
 		c.want(t, with(form), want)

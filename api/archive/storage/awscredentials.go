@@ -4,7 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
+	"io/fs"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"warder/internal/awsconfig"
+	"warder/internal/usertext"
 )
 
 const (
@@ -19,9 +21,10 @@ const (
 	renewalMargin = time.Minute      // how long before their expiry credentials are replaced
 )
 
-// awsCredentials gives the S3 client the credentials that [awsconfig.Load] finds. Only if no source is configured are requests
-// anonymous, as a public bucket allows.
+// awsCredentials gives the S3 client the credentials of the configured file, or else those that [awsconfig.Load] finds. Only if no source
+// is configured are requests anonymous, as a public bucket allows.
 type awsCredentials struct {
+	file         string
 	options      awsconfig.Options
 	current      aws.Credentials // the S3 client's lock guards it
 	whyAnonymous atomic.Pointer[error]
@@ -29,9 +32,7 @@ type awsCredentials struct {
 }
 
 func newAWSCredentials(cfg Config, region string) *awsCredentials {
-	return &awsCredentials{options: awsconfig.Options{
-		Region: region, CredentialsFile: cfg.CredentialsFile, Profile: os.Getenv("AWS_PROFILE"), HTTPClient: cfg.CredentialsClient,
-	}}
+	return &awsCredentials{file: cfg.CredentialsFile, options: awsconfig.Options{Region: region, HTTPClient: cfg.CredentialsClient}}
 }
 
 // IsExpired is always true of credentials without an expiry, so that a changed file applies to the next request.
@@ -48,7 +49,7 @@ func (c *awsCredentials) RetrieveWithCredContext(request *credentials.CredContex
 	}
 	ctx, cancel := context.WithTimeout(ctx, searchTimeout)
 	defer cancel()
-	found, err := awsconfig.Load(ctx, c.options)
+	found, err := c.find(ctx)
 	c.current = found.Current
 	if err != nil {
 		missing := fmt.Errorf("no credentials for S3: %w", err)
@@ -64,4 +65,30 @@ func (c *awsCredentials) RetrieveWithCredContext(request *credentials.CredContex
 		AccessKeyID: c.current.AccessKeyID, SecretAccessKey: c.current.SecretAccessKey, SessionToken: c.current.SessionToken,
 		SignerType: credentials.SignatureV4,
 	}, nil
+}
+
+// find reads the configured file with the S3 library, because AWS's SDK cannot read a file with a byte order mark.
+func (c *awsCredentials) find(ctx context.Context) (awsconfig.Config, error) {
+	if c.file == "" {
+		return awsconfig.Load(ctx, c.options)
+	}
+	value, err := (&credentials.FileAWSCredentials{Filename: c.file}).RetrieveWithCredContext(nil)
+	if unreadable, ok := errors.AsType[*fs.PathError](err); ok {
+		return awsconfig.Config{}, errors.New(unreadable.Error()) // not wrapped, because a missing file would look like a missing backup
+	}
+	if err != nil {
+		if cause := usertext.WhyNotPlain(c.file); cause != nil {
+			return awsconfig.Config{}, cause
+		}
+		cause, _, _ := strings.Cut(err.Error(), ":") // the rest can quote a secret
+		return awsconfig.Config{}, fmt.Errorf("%s: %s", c.file, cause)
+	}
+	current := aws.Credentials{
+		AccessKeyID: value.AccessKeyID, SecretAccessKey: value.SecretAccessKey, SessionToken: value.SessionToken,
+		CanExpire: !value.Expiration.IsZero(), Expires: value.Expiration,
+	}
+	if !current.HasKeys() {
+		return awsconfig.Config{}, fmt.Errorf("%s: the profile has no access key, or no secret for it", c.file)
+	}
+	return awsconfig.Config{Current: current, Source: c.file}, nil
 }
