@@ -96,7 +96,7 @@ func (t *Trading) unclosedLosses(ctx context.Context) (warnings []attention.Cond
 	return warnings
 }
 
-// maxClosing is the time after which ClosePositions starts nothing new. It is shorter than the request timeout, so that the caller gets the results.
+// maxClosing is the time after which ClosePositions starts nothing new. A sale whose stop is cancelled goes on beyond it.
 const maxClosing = 22 * time.Second
 
 // ClosePositions halts a scope, and closes the positions of several credentials at the same time.

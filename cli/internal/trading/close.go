@@ -26,7 +26,7 @@ import (
 )
 
 // closeTimeout exceeds the node's own time for closing, so that the user learns what remains.
-const closeTimeout = 90 * time.Second
+const closeTimeout = 3 * time.Minute
 
 type closeOptions struct {
 	credential, symbol singleValue

@@ -34,3 +34,16 @@ func TestLossLimitClosesWhenABanEnds(t *testing.T) {
 		b.awaitClosed(t, 30*time.Second)
 	})
 }
+
+func TestCloseReportsASaleThatOutlastsTheRequestTimeout(t *testing.T) {
+	forClosingMarkets(t, titled("binance-spot"), func(t *testing.T, w *twin) {
+		c := enterWithStop(t, w, 1, false)
+		w.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Orders, Delay: 9 * time.Second})
+		w.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.AllEndpoints, Delay: 2500 * time.Millisecond})
+		began := time.Now()
+		c.close(scopeOfBot(), true, "BTCUSDT")
+		if took := time.Since(began); took < 32*time.Second { // in virtual time
+			t.Errorf("the request has not outlasted its timeout: it took %v", took)
+		}
+	})
+}

@@ -52,7 +52,7 @@ func (s *Server) limitRequests(next http.Handler, memory *ratelimit.Pool) http.H
 		} else {
 			growStack()
 			ctx, cancel = context.WithDeadline(ctx, deadline)
-			_ = response.controller().SetWriteDeadline(deadline.Add(time.Second)) // a refusal at the deadline is still sent
+			response.deadline = deadline
 		}
 		defer cancel()
 		body := r.Body
@@ -97,6 +97,15 @@ type trackedResponseWriter struct {
 	http.ResponseWriter
 	begun        bool
 	writeTimeout time.Duration // 0 unless the response is a stream
+	deadline     time.Time     // of the request; zero if the response is a stream
+}
+
+// begin limits the time for sending the response. A handler that had to finish its work after the deadline still gets a second to report it.
+func (a *trackedResponseWriter) begin() {
+	if !a.begun && !a.deadline.IsZero() {
+		_ = a.controller().SetWriteDeadline(time.Now().Add(max(0, time.Until(a.deadline)) + time.Second))
+	}
+	a.begun = true
 }
 
 // controller returns the ResponseController for setting deadlines. Callers ignore its errors, because test recorders have no deadlines.
@@ -106,13 +115,15 @@ func (a *trackedResponseWriter) controller() *http.ResponseController {
 
 // WriteHeader implements http.ResponseWriter.
 func (a *trackedResponseWriter) WriteHeader(status int) {
-	a.begun = a.begun || status >= http.StatusOK
+	if status >= http.StatusOK {
+		a.begin()
+	}
 	a.ResponseWriter.WriteHeader(status)
 }
 
 // Write implements http.ResponseWriter.
 func (a *trackedResponseWriter) Write(b []byte) (int, error) {
-	a.begun = true
+	a.begin()
 	defer a.startWriteTimeout()()
 	return a.ResponseWriter.Write(b)
 }
