@@ -43,7 +43,7 @@ type CheckConfig struct {
 	Site       Site
 	Client     account.Client // with the node's authority to read
 	SendPublic PublicSender
-	Limits     []risk.Limit // that apply to the bot
+	Limits     []risk.Limit // that apply to the bot, with their usage
 	Coins      []book.Coins // of all bots of the credential
 	Pace       ledger.Pace
 	WithShapes bool
@@ -198,6 +198,7 @@ func (c *Checker) steps(listings []listing) (steps []checkStep) {
 	if len(listings) > 0 {
 		steps = append(steps, checkStep{"entries", 0, func(ctx context.Context, i *Item) { c.checkEntries(ctx, spot, i) }})
 	}
+	steps = append(steps, checkStep{"funds", 0, func(ctx context.Context, i *Item) { c.checkFunds(ctx, listings, i) }})
 	add("account ID", 0, "Warder does not notice a new key of another account", func(ctx context.Context) error {
 		id, err := client.AccountID(ctx)
 		if err == nil && id == "" {
