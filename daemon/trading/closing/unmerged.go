@@ -8,11 +8,13 @@ import (
 
 	"warder/daemon/exchange/money"
 	"warder/daemon/trading/account"
+	"warder/internal/slicesx"
 )
 
 // withhold finds the coins that other nodes may have sold without merging that. A second sale would take the owner's coins. Call it before
 // the run sells anything. unread is why the open orders are not all known.
 func (c *coins) withhold(ctx context.Context, unmerged []string, unread error) {
+	defer c.withholdSinceBackup()
 	defer c.withholdDoubted()
 	nodes := slices.Compact(slices.Sorted(slices.Values(slices.Concat(unmerged, c.holding.Unmerged))))
 	if len(nodes) == 0 || c.limits.areDedicated() {
@@ -52,6 +54,23 @@ func (c *coins) withholdDoubted() {
 		c.whyWithheld = fmt.Sprintf("an order that Warder does not know may have sold them; check the account, run \"warder limit assign %s --identity %s %s=QUANTITY\", "+
 			"and repeat the command", c.Credential, c.Owner, c.Symbol)
 	}
+}
+
+// withholdSinceBackup withholds the coins of the open sales that a restored backup has lacked, such as a stop that the bot has moved.
+// After a sale of these coins, such an order would sell the owner's.
+func (c *coins) withholdSinceBackup() {
+	known := c.cfg.Controls.Accounts.Ledger().Book(c.Credential)
+	sales := filter(c.strangers, func(o account.Open) bool { return c.mayBeBotsSale(o) && known.MayBeSinceBackup(&o.ListedOrder) })
+	if len(sales) == 0 {
+		return
+	}
+	ids := strings.Join(slicesx.Map(sales, func(o account.Open) string { return o.ID }), ",")
+	why := fmt.Sprintf(`the restored backup lacks the open sale %s; if it is the bot's, run "warder limit assign %s --identity %s --orders %[1]s", `+
+		"or else cancel it at the exchange, and repeat the command", ids, c.Credential, c.Owner)
+	if c.withheld.Sign() > 0 {
+		why = c.whyWithheld + ". Also, " + why
+	}
+	c.withheld, c.whyWithheld = c.holding.Qty, why
 }
 
 // mayBeBotsSale reports whether an unknown order may sell the bot's coins. A much larger one is the owner's.

@@ -197,7 +197,7 @@ func TestCoinWithoutAPriceHidesNoOtherLoss(t *testing.T) {
 	})
 }
 
-func TestRestoredCoinsAreInDoubt(t *testing.T) {
+func TestSalesSinceTheBackupCount(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		for _, wasSold := range []bool{true, false} {
 			e, n := holdBeside(t, 90, 500)
@@ -215,20 +215,23 @@ func TestRestoredCoinsAreInDoubt(t *testing.T) {
 				t.Fatal(err)
 			}
 			n = e.node()
+			if wasSold {
+				e.refuse(n, spot("sell", 90), "only its own coins")
+				e.readFor(n, 4*time.Minute)
+				e.refuse(n, spot("sell", 90), "only its own coins")
+				wantQuestion(t, n)
+				continue
+			}
 			stop := e.reserve(n, bot("one"), spot("sell", 90), "")
 			stop.Settle(e.now(), risk.Settlement{})
 			if !stop.IsInDoubt() {
 				t.Error("the sale is not in doubt")
 			}
 			e.readFor(n, 4*time.Minute)
-			if coins := e.status(n).Coins; len(coins) != 1 || coins[0].InDoubt.IsZero() == wasSold {
+			if coins := e.status(n).Coins; len(coins) != 1 || !coins[0].InDoubt.IsZero() {
 				t.Errorf("the coins are %+v", coins)
 			}
-			if wasSold {
-				wantQuestion(t, n, book.InDoubt)
-			} else {
-				wantQuestion(t, n)
-			}
+			wantQuestion(t, n)
 		}
 	})
 }

@@ -189,7 +189,7 @@ func (e *ending) unpricedFee() {
 	e.wantLoss()
 }
 
-// restored checks that the coins of a backup are in doubt, until the history shows no later sale.
+// restored checks that the coins of a backup are in doubt, until the history shows whether they were sold.
 func (e *ending) restored() {
 	if !e.addOwnersCoins(10) {
 		return
@@ -205,7 +205,8 @@ func (e *ending) restored() {
 	}
 	e.restore(step{})
 	e.pass(recovery)
-	e.want(e.says("may have sold") == (hasSold || isOld), "the owner hears: %q", e.cluster.leader().notices())
+	e.want(e.says("may have sold") == isOld, "the owner hears: %q", e.cluster.leader().notices())
+	e.want(isOld || e.says("were sold since") == hasSold, "the owner hears: %q", e.cluster.leader().notices())
 	e.want(e.try(step{}, sell, e.truth.holding(0, 0).coins) == nil, "the bot cannot sell its coins")
 }
 

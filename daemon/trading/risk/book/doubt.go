@@ -116,7 +116,7 @@ func (b *Book) addDoubt(at Place, qty money.Amount) {
 }
 
 // NoteRestore notes that the book comes from a backup. The bots may have sold their coins since, so these are in doubt until the exchange's
-// history lacks such a sale. They stay free for exits.
+// history shows such a sale, or lacks it. Coins in doubt stay free for exits.
 func (b *Book) NoteRestore(now time.Time) {
 	b.Reading.Scope = "" // entries wait for the next reading
 	for _, o := range where(b.withDead(), func(o *Order) bool { return o.Kind == trade.Spot }) {
@@ -137,14 +137,14 @@ func (b *Book) NoteRestore(now time.Time) {
 		if len(b.HoldingAt(at).Unmerged) == 0 { // otherwise a separated node may have sold them at any time before the backup
 			from = later(from, later(b.Reading.Began, c.Traded).Add(-b.Reading.Lag-timing.Idle)) // the balance needs that long to prove such a sale
 		}
-		b.restored = append(b.restored, &restoredCoins{gap{Key: key, Place: at, From: from, Until: now}, qty})
+		b.restored = append(b.restored, &restoredCoins{gap: gap{Key: key, Place: at, From: from, Until: now}, Qty: qty})
 		b.addDoubt(at, zero)
 	}
 }
 
 // doubted returns how many of a bot's coins an order may have sold that the book lacks.
 func (b *Book) doubted(c *coins) money.Amount {
-	return c.Doubted.Add(sum(where(b.restored, func(r *restoredCoins) bool { return r.isOf(c) }), func(r *restoredCoins) money.Amount { return r.Qty }))
+	return c.Doubted.Add(sum(where(b.restored, func(r *restoredCoins) bool { return r.isOf(c) }), (*restoredCoins).inDoubt))
 }
 
 // owed returns the owner's coins that a bot may have taken, apart from its open sales.

@@ -58,7 +58,7 @@ func (b *Book) loadOrders(all []storedOrder) {
 		case o.Qty.IsZero():
 			b.dead = append(b.dead, &deadAllowance{g, o.Value})
 		default:
-			b.restored = append(b.restored, &restoredCoins{g, o.Qty})
+			b.restored = append(b.restored, &restoredCoins{gap: g, Qty: o.Qty, Sold: o.Filled})
 		}
 	}
 }

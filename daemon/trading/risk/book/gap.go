@@ -28,14 +28,19 @@ type deadAllowance struct {
 type restoredCoins struct {
 	gap
 	Qty money.Amount
+	// Sold is the part of Qty that the exchange's history shows as sold, and that the bot's coins no longer include.
+	Sold money.Amount
 }
+
+// inDoubt returns the coins that the bot still has in the book, and may have sold.
+func (r *restoredCoins) inDoubt() money.Amount { return rest(r.Qty, r.Sold) }
 
 func (a *deadAllowance) worstCase() *Order {
 	return &Order{Key: a.Key, Place: a.Place, Value: a.Value, IsLimited: true, Sent: a.From, Asked: a.Asked}
 }
 
 func (r *restoredCoins) worstCase() *Order {
-	return &Order{Key: r.Key, Place: r.Place, Qty: r.Qty, Sent: r.From, Asked: r.Asked}
+	return &Order{Key: r.Key, Place: r.Place, Qty: r.Qty, Filled: r.Sold, Sent: r.From, Asked: r.Asked}
 }
 
 // withDead returns the orders, and the worst that dead nodes can have sent.
@@ -57,11 +62,16 @@ func (b *Book) search(g *gap, p *Report, now time.Time) (found []trade.ListedOrd
 	if slices.Contains(p.Asked, g.Key) {
 		g.Asked = now
 	}
-	history, isSearched := p.Searches[g.Key]
-	return where(slices.Concat(p.openSpot(), history.Ended), func(o trade.ListedOrder) bool {
+	_, isSearched := p.Searches[g.Key]
+	return b.unknownIn(g, p, g.Side), isSearched && g.isOver(p.Times, p.Began)
+}
+
+// unknownIn returns the spot orders on one side of a gap's symbol that a report lists for the gap's time, and that the book lacks.
+func (b *Book) unknownIn(g *gap, p *Report, side string) []trade.ListedOrder {
+	return where(slices.Concat(p.openSpot(), p.Searches[g.Key].Ended), func(o trade.ListedOrder) bool {
 		isInTime := o.Created.After(g.From.Add(-timing.ClockError)) && o.Created.Before(g.Until.Add(timing.Delivery))
-		return isInTime && o.ID != "" && o.Side == g.Side && IsSamePair(o.Symbol, g.Symbol) && !b.Knows(o.Symbol, o.ID)
-	}), isSearched && g.isOver(p.Times, p.Began)
+		return isInTime && o.ID != "" && o.Side == side && IsSamePair(o.Symbol, g.Symbol) && !b.Knows(o.Symbol, o.ID)
+	})
 }
 
 // endGaps turns what a report finds into unconfirmed purchases and into doubt. Without a whole history, the worst case counts.
@@ -78,11 +88,12 @@ func (b *Book) endGaps(p *Report, now time.Time) {
 	})
 	b.restored = where(b.restored, func(r *restoredCoins) bool {
 		found, hasEnded := b.search(&r.gap, p, now)
+		b.countSalesSinceBackup(r, p, now)
 		if hasEnded && !p.Searches[r.Key].IsPartial && r.Until.Sub(r.From) < timing.History {
 			r.Qty = money.Min(r.Qty, sum(found, mostFilled))
 		}
 		if hasEnded {
-			b.addDoubt(r.Place, r.Qty)
+			b.addDoubt(r.Place, r.inDoubt())
 		}
 		return !hasEnded
 	})

@@ -21,6 +21,13 @@ type Restore struct {
 	Found []string  `json:"found,omitempty"` // the symbol and ID of each, so that the owner is asked once
 	// Unassigned are the symbols of the purchases whose owner is unknown. Spot entries wait until an operator assigns coins in each.
 	Unassigned []string `json:"unassigned,omitempty"`
+	// Lacked is the time whose orders the latest restored backup has lacked. It outlasts From and Until, as an open stop does.
+	Lacked period `json:"lacked,omitzero"`
+}
+
+type period struct {
+	From  time.Time `json:"from"`
+	Until time.Time `json:"until"`
 }
 
 // SearchSinceBackup makes the next readings look for the purchases since the book's last reading. Call it for a book from a backup.
@@ -32,6 +39,7 @@ func (b *Book) SearchSinceBackup(now time.Time) {
 		b.Restore.From = b.Reading.Began.Add(-timing.Idle) // a node can have published a purchase after the backup
 	}
 	b.Restore.Until = now
+	b.Restore.Lacked = period{b.Restore.From, now}
 }
 
 // errLacksResult halts a dedicated account. In a shared one, entries wait until the coins are assigned.
@@ -67,7 +75,7 @@ func (b *Book) findPurchasesSinceBackup(s *Snapshot) {
 	if len(s.SinceBackup)+len(b.Coins) > 0 && r.Until.Sub(r.From) > timing.History {
 		b.notify(s.Began, "the restored backup is older than the history of orders, so the bots may have coins that Warder does not count")
 	}
-	*r = Restore{Unassigned: r.Unassigned}
+	*r = Restore{Unassigned: r.Unassigned, Lacked: r.Lacked}
 }
 
 // lacksPurchase reports whether a listed order is a purchase between the backup and its restore that has bought coins, or still can.

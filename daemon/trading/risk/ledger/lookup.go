@@ -58,9 +58,9 @@ func (r *replica) followOrdersAt(ctx context.Context, at book.Place) error {
 	}
 	return r.follow(ctx, func() []*book.Order {
 		b := r.current()
-		return append(b.OrdersOf(at.Owner, at.Symbol), b.CreditOrders(func(o *book.Order) bool {
+		return slices.Concat(b.OrdersOf(at.Owner, at.Symbol), b.SalesSinceBackup(at), b.CreditOrders(func(o *book.Order) bool {
 			return o.Side == book.Sell && o.Owner == at.Owner && book.IsSamePair(o.Symbol, at.Symbol) && o.CanBeRead(r.now())
-		})...)
+		}))
 	}, r.storeReport(ctx))
 }
 

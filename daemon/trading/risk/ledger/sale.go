@@ -77,13 +77,20 @@ func (r *replica) hasSale(wanted *book.Order) bool {
 		slices.ContainsFunc(r.localSales(), func(s book.LocalSale) bool { return !s.HasEnded && isIt(&s.Order) })
 }
 
-// prepareSale brings a bot's coins up to date where the account can have changed without an order: the credential has another key, or the
-// bot has fewer coins than it sells, as after a split. If the exchange does not answer, the last known coins count.
+// prepareSale brings a bot's coins up to date where the account can have changed without an order: the credential has another key, the
+// book comes from a backup, or the bot has fewer coins than it sells, as after a split. If the exchange does not answer, the last known
+// coins count.
 func (r *replica) prepareSale(ctx context.Context, sale *book.Order, isDedicated bool) {
-	b := r.current()
 	ctx, cancel := ExitContext(ctx)
 	defer cancel()
+	if r.current().Reading.Began.IsZero() { // a node that has just started has no copy yet
+		_ = r.reload(ctx)
+	}
+	b := r.current()
 	_ = r.followKey(ctx)
+	if len(b.SalesSinceBackup(sale.Place)) > 0 {
+		_ = r.askForExit(ctx, func(ctx context.Context) error { return r.followOrdersAt(ctx, sale.Place) })
+	}
 	if b.MayHaveMore(sale, isDedicated) && r.cfg.Needs(r.of) != nil && r.askForBalances() {
 		_ = r.readForOrder(ctx)
 	}
