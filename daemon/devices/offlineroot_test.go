@@ -41,6 +41,8 @@ func TestChainsAsOpenSSLMakesThem(t *testing.T) {
 		const install, pss = "device ca install --yes plant/second $DIR/own.pem $DIR/root.pem", " -sigopt rsa_padding_mode:pss"
 		for script, cause := range map[string]string{
 			"root; sign -sha1": "is signed with SHA1-RSA",
+			"root; sign -extfile <(echo basicConstraints=CA:false; echo keyUsage=keyCertSign,cRLSign)":            "needs basicConstraints",
+			"root; sign -extfile <(echo basicConstraints=CA:true; echo keyUsage=keyCertSign)":                     "needs basicConstraints",
 			"root; sign" + pss + " -sigopt rsa_pss_saltlen:max":                                                   "rsa_pss_saltlen:digest",
 			"root -addext keyUsage=digitalSignature; sign":                                                        "may not issue certificates",
 			"root; sign; openssl req -x509 -newkey ed25519 -noenc -keyout other.key -subj /CN=root -out root.pem": "signed by another key",
@@ -54,6 +56,10 @@ func TestChainsAsOpenSSLMakesThem(t *testing.T) {
 			f.Warder(install, "subject +CN=installed,O=Acme")
 			f.enrol(string(rune('a' + i)))
 		}
+		f.Fails("device ca install --yes plant/second $DIR/own.pem", "self-signed root")
+		f.openssl("cp own.pem kept.pem; sign -subj /CN=renamed")
+		f.Fails(install, "must keep the subject")
+		f.openssl("mv kept.pem own.pem")
 		f.Warder("device ca show plant/second", "subject +CN=installed,O=Acme")
 		f.Warder("device ca list -n plant", "plant/second +CN=installed,O=Acme")
 		const bundle = "openssl crl2pkcs7 -nocrl -certfile root.pem -certfile own.pem "

@@ -45,6 +45,7 @@ func TestOAuthTokens(t *testing.T) {
 		testnode.Case(t, "defaults", func() { checkAPIPortHasSafeDefaults(t, c, n) })
 		testnode.Case(t, "exchange", func() { checkExchangedTokenIsLimitedByItsSubjectToken(t, c, n) })
 		testnode.Case(t, "owners", func() { checkOnlyOwnersAndOperatorsManageTokens(t, c, n) })
+		testnode.Case(t, "malformed", func() { checkMalformedTokenRequestsAreRefused(c) })
 		testnode.Case(t, "removed issuer", func() { checkExchangedTokenEndsWithItsIssuer(t, c, n) })
 	})
 }
@@ -73,6 +74,22 @@ func checkExchangedTokenIsLimitedByItsSubjectToken(t *testing.T, c *oauthClient,
 	c.reveal(one).wants("ok")
 	c.reveal(two).wants("TOKEN_USED_UP")
 	c.wantsActive(two, false)
+}
+
+func checkMalformedTokenRequestsAreRefused(c *oauthClient) {
+	subject := c.byCertificate().issued()
+	for _, call := range []*oauthCall{
+		c.byCertificate().with("grant_type"),
+		c.byCertificate().with("ttl", "4"),
+		c.byCertificate().with("ttl", "3601"),
+		c.byCertificate().exchanging(""),
+		c.byCertificate().exchanging(subject.Text).with("actor_token", subject.Text),
+		c.byCertificate().exchanging(subject.Text).with("requested_token_type", "urn:ietf:params:oauth:token-type:refresh_token"),
+		c.byAssertion().with("client_assertion_type", "urn:ietf:params:oauth:client-assertion-type:saml2-bearer"),
+	} {
+		call.wants("invalid_request INVALID_ARGUMENT")
+	}
+	c.byCertificate().with("ttl", "5").issued()
 }
 
 func checkExchangedTokenEndsWithItsIssuer(t *testing.T, c *oauthClient, n *testnode.Node) {

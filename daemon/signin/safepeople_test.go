@@ -211,3 +211,17 @@ func TestIssuerBehindAProxy(t *testing.T) {
 		}
 	})
 }
+
+func TestPersonCannotEndHerOwnWayIn(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f, stub, add := testnode.NewProviderFixture(t)
+		f.Warder(add)
+		f.Warder("identity create operator:system/ann --group admins")
+		f.Warder("issuer link sso operator:system/ann ann@example.com")
+		ann := f.MustSignIn(stub, testnode.PersonClaims("ann"))
+		const unlink = "issuer unlink system/sso operator:system/ann --yes"
+		for _, command := range []string{add + " --replace --ttl 2h", "issuer remove system/sso --yes", unlink} {
+			f.Fails(command+" "+ann.Flags, "lock yourself out")
+		}
+	})
+}
