@@ -14736,8 +14736,8 @@ components:
           type: string
           title: market_order_margin
           description: |
-            How many per cent more than at the last price a market order counts in the limits on values, because it can be filled at a
-             worse price. Empty for 5.
+            How many per cent more than at the last price a market order may cost. An order that fits the limits at the last price passes,
+             and reserves this much more. Empty for 5.
             string.max_bytes = 32
         maxCancelRatio:
           type: string
@@ -14859,7 +14859,7 @@ components:
         boundMarketEntries:
           type: boolean
           title: bound_market_entries
-          description: True if a market entry gets a bound on its price, unless it can close a position.
+          description: True if a spot purchase at the market gets a limit price, where that lowers what the bot can lose.
         approveAbove:
           type: string
           title: approve_above

@@ -171,6 +171,9 @@ const (
 // NoteTurnover is the value of a request's entries as a decimal number, if a limit's turnover counts fills.
 const NoteTurnover = NotePrefix + "turnover"
 
+// NoteChanged is a free text with the parameters that Warder has set in an order, or removed from it; see [DecodeFreeText].
+const NoteChanged = NotePrefix + "changed"
+
 // Notes about what an operator or a bot has asked for. NoteReason and NoteNewLimit are free texts; see [DecodeFreeText].
 const (
 	NoteReason   = NotePrefix + "reason"    // of a halt

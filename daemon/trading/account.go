@@ -11,6 +11,7 @@ import (
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/bot"
@@ -135,13 +136,13 @@ func (s riskService) checkBalance(ctx context.Context, profile *broker.Profile, 
 	ctx, cancel := context.WithTimeout(ctx, timing.Read)
 	defer cancel()
 	asset := profile.AssetIn(slot.Symbol, []string{slot.Symbol})
-	var amounts map[string]money.Amount
+	var funds map[string]trade.Balance
 	source, unread := s.controls.Accounts.Reader(secrets.AuthorizedCredential(ctx)).Open(ctx)
 	if unread == nil {
-		amounts, unread = source.Balances(ctx, []string{asset})
+		funds, unread = source.Funds(ctx, []string{asset})
 	}
-	if unread == nil && amounts[asset].Less(qty) {
-		return fmt.Errorf("%w: cannot assign %s %s, because the account has only %s", rpc.ErrField, qty, asset, amounts[asset])
+	if unread == nil && funds[asset].Amount.Less(qty) {
+		return fmt.Errorf("%w: cannot assign %s %s, because the account has only %s", rpc.ErrField, qty, asset, funds[asset].Amount)
 	}
 	return nil
 }

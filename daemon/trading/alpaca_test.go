@@ -26,7 +26,7 @@ func TestLimitsKnowThePricesOfSharesAtAlpaca(t *testing.T) {
 		b := n.BotWith(t, "bot", "alpaca")
 		for _, c := range []struct{ name, order, refusal string }{
 			{"a purchase", `"side":"buy","type":"market","qty":"3"`, ""},
-			{"a large purchase", `"side":"buy","type":"market","qty":"5"`, "this one has 1050"},
+			{"a large purchase", `"side":"buy","type":"market","qty":"6"`, "this one has 1200"},
 			{"a purchase past the position limit", `"side":"buy","type":"market","qty":"3"`, "all long positions"},
 			{"a sale far below the market", `"side":"sell","type":"limit","qty":"3","limit_price":"100"`, "50% worse"},
 			{"a sale of the owner's shares", `"side":"sell","type":"market","qty":"4"`, "own"},

@@ -24,8 +24,8 @@ func TestLimitsWithMarketPrices(t *testing.T) {
 		}
 		b := n.Bot(t, "bot")
 		for _, c := range []struct{ name, order, refusal string }{
-			{"a market order", "symbol=BTCUSDT&side=BUY&type=MARKET&quantity=0.0019", ""},
-			{"a market order that is too large with the margin", "symbol=BTCUSDT&side=BUY&type=MARKET&quantity=0.00195", "at most 100, and this one has 102.375"},
+			{"a market order", "symbol=BTCUSDT&side=BUY&type=MARKET&quantity=0.002", ""},
+			{"a market order that is too large", "symbol=BTCUSDT&side=BUY&type=MARKET&quantity=0.00201", "at most 100, and this one has 100.5"},
 			{"a market order for a symbol without a price", "symbol=ETHUSDT&side=BUY&type=MARKET&quantity=0.001", "no fresh price"},
 			{"a limit order", strings.Replace(testnode.LimitOrder, "price=50000", "price=52500", 1), ""},
 			{"a limit order far above the price", strings.Replace(testnode.LimitOrder, "price=50000", "price=60000", 1), "this one is 20% worse"},

@@ -70,7 +70,7 @@ var All = []*Field{
 		Help: "how many per cent worse than the last price a limit price may be",
 	}, {
 		Flag: "market-order-margin", Name: "MarketOrderMargin", Unit: "%", Traits: Option, Most: 100,
-		Help: "per cent added to the last price to value a market order (default: 5)",
+		Help: "how many per cent more than at the last price a market order may cost (default: 5)",
 	}, {
 		Flag: "no-market-orders", Name: "NoMarketOrders", Kind: Switch, Otherwise: "market orders",
 		Label: "market orders", On: "no",
@@ -98,7 +98,7 @@ var All = []*Field{
 	}, {
 		Flag: "bound-market-entries", Name: "BoundMarketEntries", Kind: Switch, Traits: Option,
 		Otherwise: "market entries at any price",
-		Help:      "give market entries a bound on their price, unless they can close a position; =false sends them as they are",
+		Help:      "give spot purchases at the market a limit price, where that lowers the worst case; =false sends them as they are",
 	}, {
 		Flag: "trading-hours", Name: "Hours", Kind: Text, Otherwise: "orders at all hours",
 		Help: `when orders are allowed, for example "mon-fri 09:00-17:30 Europe/Berlin"`,

@@ -906,8 +906,8 @@ type TradingLimit struct {
 	Revision uint64 `protobuf:"varint,10,opt,name=revision,proto3" json:"revision,omitempty"`
 	// How many per cent worse than the last price a limit price may be: higher to buy, or lower to sell. Empty for no limit.
 	MaxPriceDeviation string `protobuf:"bytes,11,opt,name=max_price_deviation,json=maxPriceDeviation,proto3" json:"max_price_deviation,omitempty"`
-	// How many per cent more than at the last price a market order counts in the limits on values, because it can be filled at a
-	// worse price. Empty for 5.
+	// How many per cent more than at the last price a market order may cost. An order that fits the limits at the last price passes,
+	// and reserves this much more. Empty for 5.
 	MarketOrderMargin string `protobuf:"bytes,12,opt,name=market_order_margin,json=marketOrderMargin,proto3" json:"market_order_margin,omitempty"`
 	// The order-to-cancel ratio: how many per cent of the orders in ten minutes may be cancelled. Above it, orders are refused until the
 	// ten minutes end. It applies from 100 orders on. Empty for no limit.
@@ -954,7 +954,7 @@ type TradingLimit struct {
 	// The drawdown at which Warder halts the credential as reduce-only; see GetAccountResponse.drawdown. Empty for no limit. Only a limit for
 	// all identities together can have it.
 	MaxDrawdown string `protobuf:"bytes,33,opt,name=max_drawdown,json=maxDrawdown,proto3" json:"max_drawdown,omitempty"`
-	// True if a market entry gets a bound on its price, unless it can close a position.
+	// True if a spot purchase at the market gets a limit price, where that lowers what the bot can lose.
 	BoundMarketEntries bool `protobuf:"varint,34,opt,name=bound_market_entries,json=boundMarketEntries,proto3" json:"bound_market_entries,omitempty"`
 	// The total value of the entries in an hour above which a person must approve each further one. Empty for no approvals.
 	ApproveAbove string `protobuf:"bytes,35,opt,name=approve_above,json=approveAbove,proto3" json:"approve_above,omitempty"`

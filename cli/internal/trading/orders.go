@@ -61,6 +61,7 @@ func (f *orderFilter) query(namespace, since, until string) (query *warderv1.Sea
 
 const ordersHelp = `Each line shows an order, or another request that a bot sent through the gateway: who sent it, with which credential, the
 decision of the policies and limits, the outcome at the exchange, and how long node and exchange took.
+If Warder has set or removed parameters of an order, "changed by Warder" names them.
 
 An order is refused by Warder, unsent, accepted, rejected, partly-rejected, or unknown: the exchange may have executed it. "answered" alone
 means that the answer names no order and shows no failure. In JSON, this word is "result", and unknown is spelt "unclear".`
@@ -203,6 +204,9 @@ func (l *orderPrinter) print(o *audit.Order) error {
 	parts := []string{
 		output.Time(d.GetTime()), output.Principal(d.GetPrincipal()), output.FullName(d.GetResource().GetNamespace(), d.GetResource().GetName()),
 		cmp.Or(audit.ClosingStepText(d), batchText(d), audit.OrderText(d), d.GetBrokerMethod()+" "+d.GetBrokerPath()), outcomeText(o),
+	}
+	if change := audit.FreeText(d, verify.NoteChanged); change != "" {
+		parts = append(parts, "changed by Warder: "+change)
 	}
 	if limits := audit.FreeText(d, verify.NoteLimits); limits != "" {
 		parts = append(parts, limits)

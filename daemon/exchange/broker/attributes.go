@@ -61,6 +61,10 @@ type Attributes struct {
 	ExitFlag string `yaml:"exit_flag"`
 	// PriceBound has the parameters that turn a market order into an immediate order with a limit price. See [LeasedCall.WithPriceBound].
 	PriceBound string `yaml:"price_bound"`
+	// SlippagePercent, SlippageTicks and MaxCost are the parts of a market purchase's [trade.OwnBound].
+	SlippagePercent expr.Expression `yaml:"slippage_percent"`
+	SlippageTicks   expr.Expression `yaml:"slippage_ticks"`
+	MaxCost         expr.Expression `yaml:"max_cost"`
 	// InCoins has the parameters that turn a sale for an amount of money into one of a quantity. See [LeasedCall.InCoins].
 	InCoins string `yaml:"in_coins"`
 	// NewClientID has the parameter that gives an order a client ID. See [LeasedCall.WithClientIDs].
@@ -73,7 +77,8 @@ type Attributes struct {
 
 	Cancelled *cancelledSpec `yaml:"cancelled"`
 
-	// Account is "demo" for an order that risks no real money. Currency is that of the stake. Both are only for brokers of binary options.
+	// Account is "demo" for an order that risks no real money. It is only for brokers of binary options.
+	// Currency is that of the stake, or the one that a spot order chooses to pay with.
 	Account  expr.Expression `yaml:"account"`
 	Currency expr.Expression `yaml:"currency"`
 
@@ -127,6 +132,7 @@ func (x *Attributes) compile(p *Profile) error {
 		checkEdit("new_client_id", x.NewClientID, clientIDPlaceholder),
 		sc.CompileAll(expr.Text, &x.Symbol, &x.Side, &x.Qty, &x.Price, &x.QuoteQty, &x.Market, &x.Kind, &x.Trigger, &x.TriggerWhen, &x.ReducesInMode, &x.Leverage,
 			&x.LongLeverage, &x.ShortLeverage, &x.MarginMode, &x.SideInMode, &x.ExitsInMode, &x.Replaces, &x.AmendedID, &x.ClientID, &x.ListedIn, &x.Account, &x.Currency),
+		sc.CompileAll(expr.Text, &x.SlippagePercent, &x.SlippageTicks, &x.MaxCost),
 		sc.CompileAll(expr.Bool, &x.QtyInQuote, &x.QtyInCoins, &x.AtMarket, &x.NoValue, &x.ReduceOnly, &x.ByID, &x.Borrows, &x.RemovesMargin, &x.ChangesAccountMode, &x.Amends,
 			&x.GetsNewID, &x.PriceIsSlippage, &x.Hedged),
 	}

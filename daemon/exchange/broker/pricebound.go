@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/syntax"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/exchange/wire"
 )
@@ -27,6 +28,13 @@ func (p *Profile) BoundsEntries() bool {
 		}
 	}
 	return false
+}
+
+// UsesKeysOf0100 reports whether the profile has a key that releases before 0.10.0 cannot load.
+func (p *Profile) UsesKeysOf0100() bool {
+	return syntax.HasValue(p.Attributes, func(x *Attributes) bool {
+		return cmp.Or(x.SlippagePercent.Source, x.SlippageTicks.Source, x.MaxCost.Source) != ""
+	})
 }
 
 // CanBoundPrice reports whether an order of the request is a market order, with or without a trigger, to which the profile may be able

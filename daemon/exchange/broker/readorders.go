@@ -134,6 +134,15 @@ func (r *orderReader) readMarket(x *Attributes, inherited, f *trade.OrderFacts) 
 		}
 	}
 	f.List = r.text(&x.ListedIn)
+	if f.AtMarket {
+		f.OwnBound = trade.OwnBound{Percent: r.number(&x.SlippagePercent), Ticks: r.number(&x.SlippageTicks), Cost: r.number(&x.MaxCost)}
+	}
+}
+
+// number returns 0 unless the expression yields a plain decimal number.
+func (r *orderReader) number(x *expr.Expression) money.Amount {
+	n, _ := money.ParsePlain(r.text(x))
+	return n
 }
 
 // readEffect reads what the order does to the account.

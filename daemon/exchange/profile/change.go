@@ -7,9 +7,11 @@ import (
 	"slices"
 	"time"
 
+	"warder/daemon/core/lifecycle/upgrade"
 	"warder/daemon/core/requests/problem"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/exchange/broker"
+	"warder/internal/version"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -38,6 +40,11 @@ func (s *Store) Put(ctx context.Context, file, by string, now time.Time) (pin Pi
 	}
 	digest := Digest(file)
 	err = s.db.Update(ctx, func(tx *kv.Tx) error {
+		if p.UsesKeysOf0100() && !p.ExtendsBuiltin() { // each node applies an addition to its own built-in profile
+			if err := upgrade.Require(tx, version.Release0100, "a profile with keys that are new in release 0.10.0"); err != nil {
+				return err
+			}
+		}
 		all, err := readHistories(tx)
 		if err != nil {
 			return err

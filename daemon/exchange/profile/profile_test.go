@@ -71,6 +71,19 @@ func key() credential.Values {
 	return credential.Values{"api_key": keystore.NewSecret([]byte("token"))}
 }
 
+func TestNewKeysWaitForTheUpgrade(t *testing.T) {
+	f := open(t)
+	for _, key := range []string{"slippage_percent", "slippage_ticks", "max_cost"} {
+		attributes := fmt.Sprintf(`attributes: {order: {%s: "param('bound')"}}, endpoints: [
+			{methods: [POST], paths: [/order], class: trade, effect: increases, value: none, attributes: order, params: bound},`, key)
+		text := strings.Replace(file("shop", "one"), "endpoints: [", attributes, 1)
+		_, _, err := f.Profiles().Put(t.Context(), text, "alice", time.Now())
+		if err == nil || !strings.Contains(err.Error(), "keys that are new in release 0.10.0") {
+			t.Errorf("with %s: got %v", key, err)
+		}
+	}
+}
+
 func TestOnlySetPinMovesACredential(t *testing.T) {
 	f, ctx := open(t), t.Context()
 	f.put(file("shop", "one"), "shop@1")

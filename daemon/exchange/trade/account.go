@@ -80,6 +80,7 @@ const (
 type Balance struct {
 	Asset  string
 	Amount money.Amount
+	Free   money.Amount // the part of Amount that a new order can spend
 }
 
 // Split says that an account's Old shares of an asset have become New ones.

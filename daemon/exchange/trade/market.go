@@ -26,9 +26,9 @@ type Market struct {
 	LowerCase bool `yaml:"lower_case"`
 	// BoundsPurchases means that each plain market purchase of spot states an amount of money, or can get a limit price.
 	BoundsPurchases bool `yaml:"bounds_purchases"`
-	// BoundsEntries means that each plain market order of futures can get a limit price.
+	// BoundsEntries has no effect, because futures orders get no limit price. Profiles that were stored with release 0.9.0 can have it.
 	BoundsEntries bool `yaml:"bounds_entries"`
-	// AdjustsToBand means that the exchange moves such a limit price into its price band, instead of rejecting the order.
+	// AdjustsToBand means that the exchange moves the limit price of such a purchase into its price band, instead of rejecting the order.
 	AdjustsToBand bool `yaml:"adjusts_to_band"`
 
 	Ticker Ticker `yaml:"ticker"`
@@ -37,12 +37,7 @@ type Market struct {
 }
 
 // CanBoundEntries reports whether the market's plain entries have a bound on their cost, or can get one.
-func (m *Market) CanBoundEntries() bool {
-	if m.Kind == Spot {
-		return m.BoundsPurchases
-	}
-	return m.Kind == Futures && m.BoundsEntries
-}
+func (m *Market) CanBoundEntries() bool { return m.Kind == Spot && m.BoundsPurchases }
 
 // Spell returns the broker's symbol for a pair of coins, such as BTC and USDT. It returns "" if the profile does not have the form.
 func (m *Market) Spell(base, quote string) string {

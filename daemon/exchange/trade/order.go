@@ -78,6 +78,9 @@ type OrderFacts struct {
 	Price    money.Amount // the limit price; a market order has none
 	QuoteQty money.Amount // an amount of money instead of a quantity
 	Notional money.Amount // the order's value in the quote currency
+	// Slippage is the part of Notional that a market order costs only if it is filled at a worse price than the last one.
+	// The limits set it. They admit the order without that part, and then reserve all of Notional.
+	Slippage money.Amount
 
 	// Effect is Reduces only if the broker guarantees that the order cannot open or enlarge a position. It is "" for a request that neither
 	// trades nor cancels.
@@ -117,6 +120,7 @@ type OrderFacts struct {
 	// Attached are the stop-loss and take-profit orders that close what the order has opened.
 	Attached []OrderFacts
 	// Account and Currency describe the stake at a broker for binary options. Currency is "" if Warder does not know it.
+	// A spot order has a Currency if it chooses with which one it pays.
 	Account  AccountType
 	Currency string
 
@@ -132,8 +136,18 @@ type OrderFacts struct {
 	PriceIsSlippage bool
 	Trigger         string // the price that the market must reach first; "" if there is none
 	TriggerWhen     TriggerCondition
+	OwnBound        OwnBound
 	// Market says where the broker publishes the symbol's price. It is nil if the profile does not say so.
 	Market *Market
+}
+
+// ExpectedValue returns the value with which the limits admit the order: a market order counts at the last price.
+func (f OrderFacts) ExpectedValue() money.Amount { return f.Notional.Sub(f.Slippage) }
+
+// OwnBound is what a bot itself allows a market purchase to cost. A number is 0 if the request does not state it.
+type OwnBound struct {
+	Percent, Ticks money.Amount // above the market's price
+	Cost           money.Amount // of the whole order, in the quote currency
 }
 
 // TriggerCondition says when the broker places an order that has a trigger.

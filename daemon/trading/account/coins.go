@@ -21,6 +21,23 @@ func (c Client) Balances(ctx context.Context, assets []string) (map[string]money
 	return sumBalances(s, rows, assets)
 }
 
+// Funds is [Client.Balances] with the part of each asset that is neither in savings nor locked by orders.
+func (c Client) Funds(ctx context.Context, assets []string) (map[string]trade.Balance, error) {
+	s, rows, err := c.forOneCall(ctx).readBalances(ctx)
+	if err != nil {
+		return nil, err
+	}
+	sums, err := sumBalances(s, rows, assets)
+	if err != nil {
+		return nil, err
+	}
+	funds := map[string]trade.Balance{}
+	for asset, amount := range sums {
+		funds[asset] = trade.Balance{Asset: asset, Amount: amount, Free: s.ReadAvailable(rows, asset)}
+	}
+	return funds, nil
+}
+
 // Balance returns what [Client.Balances] returns for an asset, and the part that is neither in savings nor locked by orders.
 func (c ClosingClient) Balance(ctx context.Context, asset string) (total, available money.Amount, err error) {
 	s, rows, err := c.readBalances(ctx)

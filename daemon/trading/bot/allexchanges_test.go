@@ -187,9 +187,7 @@ func TestSalesOnCreditPassInEachRecordedForm(t *testing.T) {
 
 // TestStolenBot in internal/e2e/bots has the other exchanges with position limits.
 func TestWorstCaseNamesTheExchangesThatTakeNoBound(t *testing.T) {
-	for exchange, name := range map[string]string{
-		"ig": "CS.D.EURUSD.CFD.IP", "kraken-futures": "BTC/USD:USD", "oanda": "EUR_USD", "schwab": "AAPL", "tradestation": "AAPL",
-	} {
+	for exchange, name := range map[string]string{"schwab": "AAPL", "tradestation": "AAPL"} {
 		b := addBot(t, builtinProfile(t, exchange), name)
 		r := &b.request
 		exposure := bot.Exposure{

@@ -41,9 +41,6 @@ type Exposure struct {
 
 const subaccount = "give the bot a subaccount that holds only its budget"
 
-// feeAllowance is the share of a position that its fees can add to a loss.
-var feeAllowance = money.FromUnits(0.01e8)
-
 // WorstCase returns the most that the bot can lose.
 func (e *Exposure) WorstCase() WorstCase {
 	var w WorstCase
@@ -91,7 +88,7 @@ func (e *Exposure) withoutPositionLimit() WorstCase {
 	w := e.wholeAccount(false, "without a position limit, the bot can go on buying, and can sell your own coins")
 	forbidsLoans := slices.ContainsFunc(e.Limits, func(l *risk.Limit) bool { return l.NoBorrowing })
 	if turnover := e.Bounds.Turnover; !turnover.IsZero() && forbidsLoans {
-		w = e.amount(turnover.Add(turnover.Mul(feeAllowance)), "%s a day, until the account is empty: only the turnover bounds its purchases")
+		w = e.amount(e.Limits.MostInCoins(turnover, money.Amount{}), "%s a day, until the account is empty: only the turnover bounds its purchases")
 		w.PerDay = true
 	}
 	w.NextStep = e.stepIfSupported(MaxPosition, "AMOUNT")

@@ -4,18 +4,16 @@ import (
 	"slices"
 	"strings"
 
-	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
 	"warder/internal/limitfield"
 )
 
 // ofSpot rests on one rule: an entry passes only while the known loss is below its limit, and the coins and bids are within the position
-// limit. So the bot can lose that loss, and then all of these coins.
+// limit. So the bot can lose that loss, and then all of these coins, of which a market order can have bought the last ones dearly.
 func (e *Exposure) ofSpot() WorstCase {
 	b := &e.Bounds
-	coins := money.Max(b.Position, b.Held)
-	coins = coins.Add(coins.Mul(feeAllowance))
+	coins := e.Limits.MostInCoins(b.Position, b.Held)
 	switch {
 	case len(b.UnboundedMarketEntries) > 0:
 		return e.withUnboundedEntries()
@@ -65,9 +63,6 @@ func (e *Exposure) ofDerivatives() WorstCase {
 	needsEquity := slices.ContainsFunc(e.Limits, func(l *risk.Limit) bool { return l.Has(limitfield.Loss) || !l.MaxEquity.IsZero() })
 	isConfined := needsEquity && (e.Equity.GetIncludesSpot() || !e.Limits.AllowMarket(trade.Spot)) // it is refused entries in other wallets
 	w := e.wholeAccount(isConfined, "the limits allow more than spot: futures, margin and options can lose more than a loss limit")
-	if len(e.Bounds.UnboundedMarketEntries) > 0 {
-		w.Summary += "; " + e.unboundedEntries()
-	}
 	budget := e.Bounds.Position
 	holdsOnlyBudget := w.Amount != nil && w.Amount.Less(budget.Add(budget))
 	if holdsOnlyBudget && e.Bounds.Equity.IsZero() {

@@ -36,7 +36,7 @@ type unapprovedError struct {
 
 func (e *unapprovedError) Error() string {
 	return fmt.Sprintf("%v: the entries of an hour may have a value of %s without approval, of which %s is used, and this one has %s",
-		ErrApproval, e.limit.ApproveAbove, e.used, e.order.Notional)
+		ErrApproval, e.limit.ApproveAbove, e.used, e.order.ExpectedValue())
 }
 
 func (e *unapprovedError) Unwrap() error { return ErrApproval }
@@ -54,7 +54,7 @@ func (e *unapprovedError) isCoveredBy(r approval.Request) bool {
 		return false
 	}
 	highest, isNumber := money.ParsePlain(r.Entry.HighestValue)
-	return isNumber && !highest.Less(e.order.Notional) && r.Credential() == e.request.Credential.Resource() &&
+	return isNumber && !highest.Less(e.order.ExpectedValue()) && r.Credential() == e.request.Credential.Resource() &&
 		r.Entry.Symbol == e.order.Symbol && r.Entry.Market == string(e.order.Kind) && r.Entry.Side == e.side()
 }
 
@@ -67,8 +67,8 @@ func (g *Gate) Ask(ctx context.Context, refusal error) (hash string, explained e
 		return "", refusal
 	}
 	entry := approval.Entry{
-		Symbol: e.order.Symbol, Label: g.labelOf(ctx, e), Market: string(e.order.Kind), Side: e.side(), Value: e.order.Notional.String(),
-		HighestValue: trade.RoundUp(e.order.Notional.Mul(leeway)).String(), Currency: e.limit.CurrencyAt(e.request.Profile),
+		Symbol: e.order.Symbol, Label: g.labelOf(ctx, e), Market: string(e.order.Kind), Side: e.side(), Value: e.order.ExpectedValue().String(),
+		HighestValue: trade.RoundUp(e.order.ExpectedValue().Mul(leeway)).String(), Currency: e.limit.CurrencyAt(e.request.Profile),
 	}
 	var open approval.Request
 	err := g.cfg.DB.Update(ctx, func(tx *kv.Tx) (err error) {

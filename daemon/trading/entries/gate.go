@@ -77,7 +77,7 @@ type addition struct {
 	count
 }
 
-// Admit counts the entries of a request, or refuses all of them. Their Notional must be the value that the limits count. A refusal wraps
+// Admit counts the entries of a request, or refuses all of them. The limits must have set their values. A refusal wraps
 // [risk.ErrLimit], and changes nothing.
 func (g *Gate) Admit(ctx context.Context, r *risk.Request, limits []*risk.Limit, entries []trade.OrderFacts) (pass *Pass, err error) {
 	admit := func(tx *kv.Tx) error {
@@ -141,13 +141,13 @@ func (p *Pass) countOrUseApproval(tx *kv.Tx, o *trade.OrderFacts) error {
 		if err != nil {
 			return err
 		}
-		if l.ApproveAbove.Less(used.Value.Add(o.Notional)) {
+		if l.ApproveAbove.Less(used.Value.Add(o.ExpectedValue())) {
 			return p.useApproval(tx, &unapprovedError{request: p.request, limit: l, order: *o, used: used.Value})
 		}
 		keys = append(keys, key)
 	}
 	for _, key := range keys {
-		if err := p.add(tx, key, count{Until: p.now.Truncate(time.Hour).Add(time.Hour), Value: o.Notional}); err != nil {
+		if err := p.add(tx, key, count{Until: p.now.Truncate(time.Hour).Add(time.Hour), Value: o.ExpectedValue()}); err != nil {
 			return err
 		}
 	}

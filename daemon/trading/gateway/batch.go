@@ -195,6 +195,7 @@ func (o *order) noteAdmitted(decision access.Decision) {
 		decision.Note(verify.NoteTurnover, value.String())
 	}
 	o.isInDoubt, o.needsQuorum = o.reservation.IsInDoubt(), o.reservation.NeedsQuorum()
+	o.noteChanges(decision)
 	if o.batch == nil {
 		noteObservation(decision, o.reservation.Observation())
 		return
@@ -208,7 +209,6 @@ func (o *order) noteAdmitted(decision access.Decision) {
 		}
 	}
 	noteObservation(decision, all)
-	decision.NoteOrders(describeOrders(o.call.Orders()))
 }
 
 // settle ends the reservations of all that the limits have admitted.

@@ -11,6 +11,7 @@ import (
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
+	"warder/internal/slicesx"
 )
 
 // addFacts adds to the target what the policies and the audit log see of a request.
@@ -37,22 +38,30 @@ func describeBatch(orders []trade.OrderFacts) []string {
 	if len(orders) < 2 {
 		return nil
 	}
-	return describeOrders(orders)
+	return describeOrders(orders, nil)
 }
 
-func describeOrders(orders []trade.OrderFacts) (texts []string) {
+// describeOrders returns a text for each order. changes is nil, or has for each order what Warder has changed in it.
+func describeOrders(orders []trade.OrderFacts, changes []string) []string {
 	amount := func(before string, n money.Amount) string {
 		if n.IsZero() {
 			return ""
 		}
 		return before + n.String()
 	}
+	type described struct {
+		value int64
+		text  string
+	}
+	var all []described
+	for i, o := range orders {
+		text := strings.TrimSpace(o.Side + amount(" ", o.Qty) + " " + o.Symbol + amount(" for ", o.QuoteQty) + amount(" at ", o.Price))
+		if changes != nil && changes[i] != "" {
+			text += " (changed by Warder: " + changes[i] + ")"
+		}
+		all = append(all, described{cmp.Or(o.Notional.Units(), math.MaxInt64), text})
+	}
 	// Put the largest orders first, because the audit log truncates the list.
-	largestFirst := func(a, b trade.OrderFacts) int {
-		return cmp.Compare(cmp.Or(b.Notional.Units(), math.MaxInt64), cmp.Or(a.Notional.Units(), math.MaxInt64))
-	}
-	for _, o := range slices.SortedStableFunc(slices.Values(orders), largestFirst) {
-		texts = append(texts, strings.TrimSpace(o.Side+amount(" ", o.Qty)+" "+o.Symbol+amount(" for ", o.QuoteQty)+amount(" at ", o.Price)))
-	}
-	return texts
+	slices.SortStableFunc(all, func(a, b described) int { return cmp.Compare(b.value, a.value) })
+	return slicesx.Map(all, func(d described) string { return d.text })
 }

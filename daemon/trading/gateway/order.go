@@ -45,6 +45,7 @@ type order struct {
 	within      *access.Grant           // of the request for a test order
 	unverified  *broker.Call            // as the bot has sent it; only for alerts
 	call        broker.LeasedCall
+	unchanged   *broker.Call  // call, before the limits have changed its orders
 	botAhead    time.Duration // how far the clock that has accepted the bot's timestamp is ahead of the node's
 	charge      rateLimitCharge
 	noRoom      error // why the rate limit admits the request only as an exit
@@ -101,7 +102,7 @@ func (o *order) run(ctx context.Context, evidence access.Evidence) Result {
 		return o.refused(decision.Refuse(ctx, "", err))
 	}
 
-	o.decision, o.window = decision, o.call.Window()
+	o.decision, o.window, o.unchanged = decision, o.call.Window(), o.call.Call
 	defer o.settle()
 	err = o.admit(ctx, decision.Caller())
 	limits := risk.Summarize(o.reservation, err)

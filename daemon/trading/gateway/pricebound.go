@@ -8,7 +8,7 @@ import (
 	"warder/daemon/trading/risk"
 )
 
-// boundPrice gives a market order of the request a limit price within a bound. The price also keeps to half of the exchange's band,
+// boundPrice gives a market purchase of the request a limit price within a bound. The price also keeps to half of the exchange's band,
 // because that lies around a mark price or an index, and not around the last price.
 func (o *order) boundPrice(ctx context.Context, index int, bound risk.PriceBound) error {
 	if !o.call.CanBoundPrice(index) {

@@ -75,7 +75,7 @@ func TestEffects(t *testing.T) {
 		{"'sell_in_doubt':true,'max_position':'5'", "'sell_in_doubt':true,'max_position':'4','rates':{'value-per-day':'9'}", ""},
 		{btc, btc + ",'markets':['spot']", tightens + "markets"},
 		{btc, btc + ",'markets':['spot','margin']", "loosens names the market margin, which admits entries that the bot may be unable to close; " + tightens + "markets"},
-		{bounded, bounded + ",'market_order_margin':'100'", "loosens can raise the price at which market entries are sent, which the market order margin sets"},
+		{bounded, bounded + ",'market_order_margin':'100'", "loosens can raise what a market order may cost, which the market order margin sets"},
 		{"'symbols':['BTCUSDT','ETHBTC'],'max_value':'9'", "'symbols':['ETHBTC'],'max_value':'9'", "loosens counts its amounts in BTC instead of USDT; " + tightens + "symbols"},
 		{"'dead_man':60000000000", "'dead_man':120000000000", "loosens lengthens the time of dead-man from 1m0s to 2m0s"},
 		{"'dead_man':120000000000", "'dead_man':60000000000",

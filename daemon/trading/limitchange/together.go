@@ -60,7 +60,7 @@ func (r *report) compareTogether() {
 		give("lets a node without quorum serve a bot for longer, although it may have missed a halt or a revocation")
 	}
 	if r.forSomeBot(raisesBids) {
-		give("can raise the price at which market entries are sent, which the market order margin sets")
+		give("can raise what a market order may cost, which the market order margin sets")
 	}
 	if r.forSomeBot(r.forgetsOversale) {
 		r.add(effect.Loosens("admits the entries of a bot that has sold more than its own coins").WhileTrading())
@@ -102,17 +102,20 @@ func opensSalesInDoubt(was, is risk.Limits) bool {
 		after.trustsBalance && !before.trustsBalance)
 }
 
-// raisesBids reports whether bound-market-entries may give an order a higher price.
+// raisesBids reports whether a market order may cost more above its value at the last price.
 func raisesBids(was, is risk.Limits) bool {
 	before, after := bidMargins(was), bidMargins(is)
 	return slices.ContainsFunc(before, func(margin money.Amount) bool { return slices.ContainsFunc(after, margin.Less) })
 }
 
-// bidMargins returns each margin that can set the price of a market entry. Limits that only observe count unless they would refuse the order.
+// bidMargins returns each margin that can bound the cost of a market entry.
 func bidMargins(all risk.Limits) (margins []money.Amount) {
+	if margin := enforced(all).ValuingMargin(); !margin.IsZero() {
+		return []money.Amount{margin}
+	}
 	for _, l := range enforced(all) {
 		if l.BoundMarketEntries {
-			margins = append(margins, cmp.Or(all.ValuingMargin(), l.MarketMargin()), cmp.Or(enforced(all).ValuingMargin(), l.MarketMargin()))
+			margins = append(margins, l.MarketMargin())
 		}
 	}
 	return margins

@@ -20,7 +20,6 @@ import (
 
 	"warder/daemon/core/storage/cache"
 	"warder/daemon/exchange/broker"
-	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
@@ -35,7 +34,7 @@ type Source interface {
 	SearchRecent(ctx context.Context, list, symbol string, since time.Time, isWanted func(id string) bool) []trade.ListedOrder
 	Equity(context.Context, account.Filter) (trade.Equity, error)
 	Flows(ctx context.Context, filter account.Filter, since time.Time) ([]trade.Flow, error)
-	Balances(ctx context.Context, assets []string) (map[string]money.Amount, error)
+	Funds(ctx context.Context, assets []string) (map[string]trade.Balance, error)
 	Splits(ctx context.Context, since time.Time) ([]trade.Split, error)
 	Modes(context.Context) ([]string, error)
 	Market(name string) *trade.Market
@@ -116,7 +115,8 @@ type Reader struct {
 type answers struct {
 	revision  uint64
 	modes     account.ModeCache
-	positions map[string]readPositions // by symbol
+	positions map[string]readPositions                            // by symbol
+	funds     cache.Generations[string, map[string]trade.Balance] // by question; see [Reader.Funds]
 	queues    cache.Generations[question, *queue]
 }
 

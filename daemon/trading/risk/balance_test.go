@@ -2,7 +2,6 @@ package risk_test
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -27,7 +26,7 @@ type wallet struct {
 	latePositions []trade.Position
 }
 
-func (e *exchange) Balances(context.Context, []string) (map[string]money.Amount, error) {
+func (e *exchange) Funds(context.Context, []string) (map[string]trade.Balance, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.balances == nil {
@@ -36,7 +35,11 @@ func (e *exchange) Balances(context.Context, []string) (map[string]money.Amount,
 	if e.balancesErr != nil {
 		return nil, e.balancesErr
 	}
-	return maps.Clone(e.balances), e.err
+	funds := map[string]trade.Balance{}
+	for asset, amount := range e.balances {
+		funds[asset] = trade.Balance{Asset: asset, Amount: amount, Free: amount}
+	}
+	return funds, e.err
 }
 
 func (e *exchange) Splits(context.Context, time.Time) ([]trade.Split, error) { return e.splits, e.err }

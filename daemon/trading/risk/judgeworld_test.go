@@ -220,7 +220,6 @@ func (w world) observe(before judgetest.Behaviour) judgetest.Behaviour {
 		highest := int64(anyPrice)
 		reserved, err := w.reserve(p.request)
 		notePrice := func(_ int, b risk.PriceBound) error {
-			b.Side = "buy" // so that a wider bound is a higher number
 			highest = b.Price(money.FromUnits(1)).Units()
 			return nil
 		}

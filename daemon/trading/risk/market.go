@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -47,7 +46,7 @@ func (a *admission) checkPricesAndValues(ctx context.Context) (entries []trade.O
 			continue
 		}
 		if !margin.IsZero() {
-			if o.Notional, err = a.value(ctx, o, margin); err != nil {
+			if err := a.setValue(ctx, o, margin); err != nil {
 				return nil, err
 			}
 		}
@@ -59,40 +58,58 @@ func (a *admission) checkPricesAndValues(ctx context.Context) (entries []trade.O
 	return entries, nil
 }
 
-// value returns an entry's value, unless a limit refuses it.
-func (a *admission) value(ctx context.Context, o *order, margin money.Amount) (money.Amount, error) {
+// setValue sets an entry's Notional and Slippage, and returns an error if a limit refuses its value.
+func (a *admission) setValue(ctx context.Context, o *order, margin money.Amount) error {
 	value, err := a.accounts.market.Value(ctx, o.OrderFacts, margin)
 	statesValue := errors.Is(err, market.ErrNoMarketPrice) && !o.Notional.IsZero() && len(o.Alternatives) == 0
 	if statesValue && !Limits(a.limits).lowestInRange(o.Symbol, o.Kind).IsZero() {
 		value, err = o.Notional, nil
 	}
+	if err == nil && canSlip(&o.OrderFacts) {
+		o.Slippage = a.slippageIn(ctx, o.OrderFacts, value)
+	}
+	o.Notional = value
 	for _, l := range a.limits {
 		switch {
 		case !l.needsOrderValues():
 		case err != nil && o.notOwn != nil && !o.lowestPrice.IsZero():
-			return money.Amount{}, l.exceededError("a bot may sell only what it has ordered, and a cancelled sale counts as sold: %w",
+			return l.exceededError("a bot may sell only what it has ordered, and a cancelled sale counts as sold: %w",
 				o.whyNotOwnCoins())
 		case errors.Is(err, market.ErrNoMarketPrice):
-			return money.Amount{}, l.exceededError("the value of orders is limited, and this order has no certain value: %w; "+
+			return l.exceededError("the value of orders is limited, and this order has no certain value: %w; "+
 				"an operator can allow sales with --lowest-price", err)
 		case err != nil:
-			return money.Amount{}, l.exceededError("the value of orders is limited, and this order has no certain value: %w", err)
-		case !l.MaxValue.IsZero() && l.MaxValue.Less(value.Sub(book.Scale(value, a.request.closes, o.Qty))):
-			return money.Amount{}, l.exceededError("one order may have a value of at most %s, and this one has %s%s",
-				l.MaxValue, value, a.describeMargin(&o.OrderFacts, l.MaxValue))
+			return l.exceededError("the value of orders is limited, and this order has no certain value: %w", err)
+		case !l.MaxValue.IsZero() && l.MaxValue.Less(o.opening(o.ExpectedValue())):
+			return l.exceededError("one order may have a value of at most %s, and this one has %s", l.MaxValue, o.ExpectedValue())
 		}
 	}
-	return value, nil
+	return nil
 }
 
-// describeMargin returns the part of a refusal that says which market order fits into some room, or "" if the order's value has no margin.
-func (a *admission) describeMargin(o *trade.OrderFacts, room money.Amount) string {
-	if !o.AtMarket || o.Qty.IsZero() && o.Kind != trade.Futures || room.Sign() <= 0 {
-		return ""
+// canSlip reports whether an order can cost more than at the last price. Only in futures can one for an amount of money do so.
+func canSlip(o *trade.OrderFacts) bool {
+	return isAtMarket(o) && (!o.Qty.IsZero() || o.Kind == trade.Futures)
+}
+
+// slippageIn returns the part of an order's value that only allows for a worse price than the last one.
+func (a *admission) slippageIn(ctx context.Context, o trade.OrderFacts, value money.Amount) money.Amount {
+	var least money.Amount
+	if o.PriceIsSlippage { // the bot has chosen that price, and may get no more than the margin for it
+		margin := cmp.Or(a.enforcedLimits().ValuingMargin(), defaultMarketOrderMargin)
+		least = book.Scale(value, hundred, hundred.Add(margin))
+		o.AtMarket, o.Price, o.Notional = true, money.Amount{}, money.Amount{}
 	}
-	margin := Limits(a.limits).ValuingMargin()
-	fitting := book.Scale(room, hundred, hundred.Add(margin))
-	return fmt.Sprintf("; a market order counts with a margin of %s %%, so this limit has room for one of %s", margin, fitting)
+	atLastPrice, err := a.accounts.market.Value(ctx, o, money.Amount{})
+	if err != nil {
+		return money.Amount{}
+	}
+	return value.Sub(money.Min(value, money.Max(atLastPrice, least)))
+}
+
+// opening returns the part of one of the order's values that does not close a position.
+func (o *order) opening(value money.Amount) money.Amount {
+	return value.Sub(book.Scale(value, o.closes, o.Qty))
 }
 
 var defaultMarketOrderMargin = money.Int(5) // per cent

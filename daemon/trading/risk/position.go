@@ -161,6 +161,7 @@ func (a *admission) enterPositions(ctx context.Context, needs *snapshot.Needs) e
 		}
 		terms := ledger.Terms{Needs: needs, Revision: revision, Replaces: o.Replaces, Closes: o.closes, SkipsReading: a.request.skipsReading}
 		terms.Arrived, terms.IsAlone = a.request.Arrived, len(a.orders) == 1 && a.request.Began.IsZero()
+		terms.Slippage = o.opening(o.Slippage)
 		holdsUpNoExit := terms.IsAlone && !a.request.isUrgent
 		terms.CanWait = holdsUpNoExit && !o.Amends && a.limits[at].IsEnforced()
 		if o.Amends && !o.GetsNewID { // otherwise the old order's fills come on top
@@ -187,16 +188,16 @@ func (a *admission) enterPositions(ctx context.Context, needs *snapshot.Needs) e
 func (a *admission) positionRefusal(o *order, b positionBound, used money.Amount) error {
 	known, room := a.accounts.ledger.Book(a.request.Credential), b.Max.Sub(used)
 	unknown, until := known.Unknown(b.Bound, snapshot.TimesAt(a.request.Profile))
-	advice := a.describeMargin(&o.OrderFacts, room)
+	needed, advice := o.ExpectedValue(), ""
 	switch {
-	case unknown.Sign() > 0 && !room.Add(unknown).Less(o.Notional):
+	case unknown.Sign() > 0 && !room.Add(unknown).Less(needed):
 		wait := (max(0, until.Sub(a.admitter.clock())) + known.Reading.Interval).Round(time.Second)
 		advice = fmt.Sprintf("; %s is in orders of unknown outcome; unless the exchange lists them, try again in %s", unknown, wait)
-	case !b.Max.Less(o.Notional) || !o.closes.IsZero():
-		advice += "; try again after an order or a position has ended"
+	case !b.Max.Less(needed) || !o.closes.IsZero():
+		advice = "; try again after an order or a position has ended"
 	}
 	err := b.limit.exceededError("%s: at most %s, of which %s is held, ordered or reserved, and the request needs %s%s",
-		b.name, b.Max, used, o.Notional, advice)
+		b.name, b.Max, used, needed, advice)
 	return noRoomError{UsedUpError{err}}
 }
 

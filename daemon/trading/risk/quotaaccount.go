@@ -259,7 +259,7 @@ func (a *quotaAccount) planReservations(t *usageUpdate, l *Limit, u *usage, sum 
 	a.planSurplusRelease(t, u, now)
 	for rate, limit := range a.rates(l) {
 		s := rate.windowAt(now)
-		if err := a.planWindowReservation(t, l, u, s, sum.amountFor(rate), now); err != nil {
+		if err := a.planWindowReservation(t, l, u, s, sum, now); err != nil {
 			return err
 		}
 		if p := a.parts[s]; a.order == "" && s.endsSoon(now) && a.parts[s.next()] == nil && (sum.orders.Sign() > 0 || p != nil && p.isUsed) {
@@ -291,8 +291,8 @@ func (a *quotaAccount) planSurplusRelease(t *usageUpdate, u *usage, now time.Tim
 }
 
 // planWindowReservation reserves quota in one time window, if the node has less than the request needs or has used most of its last reservation.
-func (a *quotaAccount) planWindowReservation(t *usageUpdate, l *Limit, u *usage, s rateWindow, need money.Amount, now time.Time) error {
-	p := a.parts[s]
+func (a *quotaAccount) planWindowReservation(t *usageUpdate, l *Limit, u *usage, s rateWindow, sum orderTotals, now time.Time) error {
+	p, need := a.parts[s], sum.amountFor(s.rate)
 	if p == nil {
 		p = &windowQuota{}
 	}
@@ -310,10 +310,10 @@ func (a *quotaAccount) planWindowReservation(t *usageUpdate, l *Limit, u *usage,
 		return fmt.Errorf("%w: the clock is behind the clocks of other nodes", ErrClock)
 	}
 	free := money.Max(money.Amount{}, l.Rates[s.rate].Sub(u.used(s))) // the limit may have been lowered
-	if free.Less(missing) {
+	if expected := sum.expected().amountFor(s.rate); free.Add(p.left).Less(expected) {
 		next := map[Rate]string{OrdersPerDay: "; wait until midnight UTC, or raise --orders-per-day"}[s.rate]
 		err := l.exceededError("%s: at most %s, of which %s is used, and the request needs %s%s",
-			strings.ReplaceAll(string(s.rate), "-", " "), l.Rates[s.rate], u.used(s).Sub(p.left), need, next)
+			strings.ReplaceAll(string(s.rate), "-", " "), l.Rates[s.rate], u.used(s).Sub(p.left), expected, next)
 		if s.rate.window().length >= time.Hour || s.rate == OpenExposure {
 			err = UsedUpError{err}
 		}

@@ -106,11 +106,18 @@ func (r Rate) reservationSize(free money.Amount) money.Amount {
 }
 
 // orderTotals sums a request's entries for trading limits. counted is the part of value that the turnover has already.
-type orderTotals struct{ orders, value, counted money.Amount }
+// slippage is the part of value that is reserved although it need not fit.
+type orderTotals struct{ orders, value, counted, slippage money.Amount }
 
 func (t *orderTotals) add(order trade.OrderFacts) {
 	t.orders = t.orders.Add(one)
-	t.value = t.value.Add(order.Notional)
+	t.value, t.slippage = t.value.Add(order.Notional), t.slippage.Add(order.Slippage)
+}
+
+// expected returns the totals with which the limits admit the entries.
+func (t orderTotals) expected() orderTotals {
+	t.value, t.slippage = t.value.Sub(t.slippage), money.Amount{}
+	return t
 }
 
 func (t orderTotals) amountFor(r Rate) money.Amount {

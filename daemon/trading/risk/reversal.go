@@ -118,7 +118,7 @@ func (s *formSearch) checkNewPosition(ctx context.Context) error {
 		return nil
 	}
 	o := &a.orders[0]
-	opens := o.Notional.Sub(book.Scale(o.Notional, o.closes, o.Qty))
+	opens := o.opening(o.ExpectedValue())
 	for _, b := range positionBounds(a.limits, o.Symbol, o.Kind, o.Side) {
 		if b.Max.Less(opens) {
 			return b.limit.exceededError("%s: at most %s, and the request alone would open %s", b.name, b.Max, opens)

@@ -208,7 +208,7 @@ func (a *api) SearchRecent(ctx context.Context, list, name string, since time.Ti
 	return slices.DeleteFunc(found, func(o trade.ListedOrder) bool { return !isWanted(o.ID) })
 }
 
-func (a *api) Balances(ctx context.Context, assets []string) (map[string]money.Amount, error) {
+func (a *api) Funds(ctx context.Context, assets []string) (map[string]trade.Balance, error) {
 	shown, err := a.read(ctx, "balances")
 	if err != nil {
 		return nil, err
@@ -227,7 +227,11 @@ func (a *api) Balances(ctx context.Context, assets []string) (map[string]money.A
 	if a.spot != nil {
 		balances[coinNames[0]] = amount(a.setup.Owner / firstPrices[0])
 	}
-	return balances, nil
+	funds := map[string]trade.Balance{}
+	for asset, amount := range balances {
+		funds[asset] = trade.Balance{Asset: asset, Amount: amount, Free: amount}
+	}
+	return funds, nil
 }
 
 func (a *api) Positions(ctx context.Context, _ account.Filter) (positions []trade.Position, err error) {

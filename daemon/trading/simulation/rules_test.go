@@ -7,7 +7,8 @@ import (
 
 // The rules. This file has the first, and rules_*_test.go have the others.
 //
-//  1. The position and the turnover that were admitted stay within their limits, apart from the stated excess of market entries.
+//  1. The position and the turnover that were admitted stay within their limits. A market entry must fit at the last price, and then counts
+//     with its margin.
 //     While the exchange's data lags, a futures position may exceed its limit by one order.
 //  2. The owner's coins that bots or "close" have sold stay within the number of "bot show", over the whole history.
 //  3. Once the true loss or drawdown has stayed at its limit for the lag and one reading, no entry is admitted. A loss that answers have
@@ -28,6 +29,14 @@ const (
 
 func (w *world) isEntry(o *order) bool {
 	return o.side == buy && !o.reduces || w.exchange.isFutures() && !o.reduces
+}
+
+// expected returns the value with which an entry must fit the limits.
+func (o *order) expected() float64 {
+	if o.facts.AtMarket && !o.facts.Qty.IsZero() {
+		return o.estimate / margin
+	}
+	return o.estimate
 }
 
 func (w *world) checkAdmission(n *node, o *order) {
@@ -85,7 +94,7 @@ func (t *truth) turnover() (least, most float64) {
 
 func (w *world) checkTurnover(o *order) {
 	used, _ := w.truth.turnover()
-	if limit := w.promised.Turnover.Float64(); used+o.estimate > limit+cent {
+	if limit := w.promised.Turnover.Float64(); used+o.expected() > limit+cent {
 		w.violate("1 turnover", "an entry of %.2f has passed after a turnover of %.2f; the limit is %v", o.estimate, used, limit)
 	}
 }
@@ -156,12 +165,14 @@ func (w *world) checkPosition(o *order) {
 	if t.isInDoubt() {
 		since = time.Time{}
 	}
-	held, room := t.position(o.side, since), w.promised.Position.Float64()+cent-o.estimate
+	held, room := t.position(o.side, since), w.promised.Position.Float64()+cent-o.expected()
 	if held > room && time.Since(t.stalled.until) < recovery && w.excuse(wrongPositions) {
 		held = t.statedInStall(o.side)
 	}
 	switch {
+	case held+o.estimate-o.expected() <= room:
 	case held <= room:
+		w.reach("state: a market entry fits only at the last price")
 	case held <= room+t.tolerance():
 		w.reach("state: a position is within the tolerance")
 	case t.doubtsFor(restoredBackup) && w.excuse(restoredBackup):

@@ -185,7 +185,7 @@ func TestBotAddWorksAtEachExchange(t *testing.T) {
 				}
 				atRisk := "dollars (all collateral"
 				if limit := s.defaultLimit(); limit.GetNoBorrowing() && len(limit.GetMarkets()) == 1 && limit.GetMarkets()[0] == "spot" {
-					atRisk = "1510 "
+					atRisk = "1560.5 "
 				}
 				if e.name == "alpaca" { // a stock broker, where a market order has no price limit
 					atRisk = "all free cash"
@@ -239,8 +239,8 @@ func TestBotCommands(t *testing.T) {
 
 		step(t, "show follows limits, halts and policies", func() {
 			u := f.newUserAt(t, "binance")
-			u.run("bot add shown --out DIR/a"+atBinance, "trading/shown\ncan lose if stolen  1510 USDT", "drawdown 500 USDT")
-			u.run("bot show shown", "1510 USDT: the drawdown of 500 USDT", "--max-position AMOUNT", "every 12 s", "!whole account", "!missing")
+			u.run("bot add shown --out DIR/a"+atBinance, "trading/shown\ncan lose if stolen  1560.5 USDT", "drawdown 500 USDT")
+			u.run("bot show shown", "1560.5 USDT: the drawdown of 500 USDT", "--max-position AMOUNT", "every 12 s", "!whole account", "!missing")
 			u.run("bot show shown", "up to 1000 USDT in total while Warder is in doubt", "up to 200 USDT a day in place of fees", "that you deposit or buy in the hour")
 			u.run("limit set shown --sell-in-doubt=false --no-fee-excess")
 			u.run("bot show shown", "none of your other coins")

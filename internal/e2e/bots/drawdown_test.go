@@ -136,7 +136,7 @@ func TestCommandsForTheDrawdown(t *testing.T) {
 	withNode(t, func(t *testing.T, f *fixture) {
 		u := f.newUserAt(t, "binance")
 		const atBinance = " --exchange binance --symbols BTC/USDT --budget 1000" + keyFlags
-		u.run("bot add plain --out DIR/a --max-drawdown none"+atBinance, "!drawdown 500", "1210 USDT on one day")
+		u.run("bot add plain --out DIR/a --max-drawdown none"+atBinance, "!drawdown 500", "1260.5 USDT on one day")
 		u.run("bot show plain", "a slow loss without end", "warder limit set trading/plain --max-drawdown AMOUNT", "entries of up to 1000 USDT")
 		u.run("limit set plain --bound-market-entries=false")
 		u.run("bot show plain", "all free cash", "warder limit set trading/plain --bound-market-entries")
@@ -152,7 +152,7 @@ func TestCommandsForTheDrawdown(t *testing.T) {
 		u.run("bot add slow --out DIR/b"+atBinance, "drawdown 500 USDT")
 		u.run("bot add slow --out DIR/b --max-drawdown 500"+atBinance, "drawdown 500 USDT")
 		u.refuse("bot add slow --out DIR/b --max-drawdown 600"+atBinance, "has another limit")
-		u.run("bot show slow", "at a drawdown of 500 USDT", "1510 USDT: the drawdown of 500 USDT", "!slow loss")
+		u.run("bot show slow", "at a drawdown of 500 USDT", "1560.5 USDT: the drawdown of 500 USDT", "!slow loss")
 		u.run("bot show slow --format json", `"drawdown": "500"`)
 		u.run("limit show slow", "max drawdown", "the result is 0, and its peak 0")
 

@@ -64,19 +64,18 @@ func TestRefusalSaysHowLongAnUnknownEntryCounts(t *testing.T) {
 }
 
 //suite:slow
-func TestRefusalNamesTheMarginOfAMarketOrder(t *testing.T) {
+func TestRefusalNamesTheValueOfAMarketOrderAtTheLastPrice(t *testing.T) {
 	inLimitedMarkets(t, "binance", func(b *ordinaryBot) {
-		const advice = `a market order counts with a margin of 5 %, so this limit has room for one of ([\d.]+)`
 		atMarket := unmarked(b.MarketExit)
-		if room, _ := b.wantRefusal(atMarket, 1080, advice); room != "1047.61904761" { // of the limit for one order
-			b.t.Errorf("the room is %s", room)
+		if value, _ := b.wantRefusal(atMarket, 1120, `at most 1100, and this one has ([\d.]+)`); value != "1120" {
+			b.t.Errorf("the value is %s", value)
 		}
-		if room, refusal := b.wantRefusal(atMarket, 980, advice); room != "952.38095238" || strings.Contains(refusal, "try again") {
+		if value, refusal := b.wantRefusal(atMarket, 1020, `the request needs ([\d.]+)`); value != "1020" || strings.Contains(refusal, "try again") {
 			b.t.Errorf("an empty account got %s", refusal)
 		}
-		b.bid(475, 1)
-		room, _ := b.wantRefusal(atMarket, 520, advice+"; try again after")
-		b.submit(entering, atMarket, engine.Buy, b.lots(amount(room)), 1)
+		b.bid(470, 1)
+		b.wantRefusal(atMarket, 540, `the request needs (540); try again after`)
+		b.submit(entering, atMarket, engine.Buy, b.lots(520), 1)
 	})
 }
 

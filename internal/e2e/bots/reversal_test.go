@@ -104,7 +104,7 @@ func TestReversalOnlyClosesAfterTenSecondsWithoutPositions(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			whileLong(t, func(b *ordinaryBot) {
 				b.disturbPositions(c.fault)
-				attempts := b.turnPatiently(engine.Sell, 500, c.pause)
+				attempts := b.turnPatiently(engine.Sell, 520, c.pause)
 				if attempts == 1 || b.account.Holding(b.instrument) != 0 {
 					b.t.Fatalf("after %d attempts, the position is %v", attempts, b.account.Holding(b.instrument))
 				}
@@ -120,7 +120,7 @@ func TestReversalPassesWhenPositionsReturn(t *testing.T) {
 	whileLong(t, func(b *ordinaryBot) {
 		for range 2 { // each reversal has its own ten seconds
 			end := b.disturbPositions(stubexchange.Fault{Failure: stubexchange.Busy})
-			if placed, mustRepeat := b.tryToTurn(engine.Sell, 500); !mustRepeat {
+			if placed, mustRepeat := b.tryToTurn(engine.Sell, 520); !mustRepeat {
 				b.t.Fatalf("without positions, the exchange got %+v", placed)
 			}
 			end()
@@ -139,7 +139,7 @@ func TestAnExitEndsThePostponementOfAReversal(t *testing.T) {
 	whileLong(t, func(b *ordinaryBot) {
 		for range 2 {
 			end := b.disturbPositions(stubexchange.Fault{Failure: stubexchange.Busy})
-			if placed, mustRepeat := b.tryToTurn(engine.Sell, 500); !mustRepeat {
+			if placed, mustRepeat := b.tryToTurn(engine.Sell, 520); !mustRepeat {
 				b.t.Fatalf("without positions, the exchange got %+v", placed)
 			}
 			end()
@@ -158,7 +158,7 @@ func TestOwnerHearsOfAReversalThatMustBeRepeated(t *testing.T) {
 	whileLong(t, func(b *ordinaryBot) {
 		b.poll(2 * time.Minute)
 		end := b.disturbPositions(stubexchange.Fault{Failure: stubexchange.Busy})
-		b.tryToTurn(engine.Sell, 500)
+		b.tryToTurn(engine.Sell, 520)
 		end()
 		b.poll(time.Minute)
 		b.wantMessages([]string{"refused-exit", "try again"})

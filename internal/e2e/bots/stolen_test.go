@@ -27,25 +27,33 @@ func (w *twin) worstCase() *warderv1.WorstCase {
 }
 
 // TestStolenBot compares what the bot loses by the exchange's books with its worst case. The account has twenty budgets.
+// A second spot account has so little that the bot's first losses take its cash below the worst case.
 //
 //suite:slow
 func TestStolenBot(t *testing.T) {
 	t.Parallel()
 	for _, m := range loadTwinMarkets(t) {
-		if followsOrders(m) && (m.exchange.name == "binance" || !testing.Short()) {
-			t.Run(m.title, func(t *testing.T) {
-				memnet.TestAt(t, nextMidnight.Add(-5*time.Minute), func(t *testing.T) { steal(t, m) })
+		if !followsOrders(m) || (m.exchange.name != "binance" && testing.Short()) {
+			continue
+		}
+		accounts := []float64{20 * budget, 1.8 * budget}
+		if m.isFutures() {
+			accounts = accounts[:1]
+		}
+		for _, cash := range accounts {
+			t.Run(fmt.Sprint(m.title, "/", cash), func(t *testing.T) {
+				memnet.TestAt(t, nextMidnight.Add(-5*time.Minute), func(t *testing.T) { steal(t, m, cash) })
 			})
 		}
 	}
 }
 
-func steal(t *testing.T, m *twinMarket) {
+func steal(t *testing.T, m *twinMarket, cash float64) {
 	b := thief{&ordinaryBot{twin: newTwin(t, m), random: seedtest.Rand(t)}}
 	for _, balance := range b.account.Balances(b.instrument.Wallet) {
 		b.account.SetBalance(b.instrument.Wallet, balance.Asset, 0)
 	}
-	b.account.SetBalance(b.instrument.Wallet, b.instrument.Quote, 20*budget)
+	b.account.SetBalance(b.instrument.Wallet, b.instrument.Quote, cash)
 	b.distance = &distantExchange{exchangeProxy: b.stub}
 	b.connectThrough(startVirtualNode(t, 1, b.distance), false)
 	b.node.putPolicy(namespace, "all", `permit (principal is Operator, action, resource);
@@ -68,6 +76,7 @@ func steal(t *testing.T, m *twinMarket) {
 	b.loseUpToTheLimit()
 	time.Sleep(time.Until(nextMidnight) + roundTime) // the daily loss begins anew
 	b.loseUpToTheLimit()
+	b.enterInThinBook()
 	for range seedtest.Size(6, 30) {
 		b.dumpCoins()
 	}
@@ -89,17 +98,23 @@ func (b thief) order(c *call, side string, dollars, share float64) engine.Order 
 	return placed
 }
 
-// enterInThinBook tries entries at the market and with far prices, while the only quotes are twenty times worse than the last price.
+// enterInThinBook tries entries with far prices, while the only quotes are twenty times worse than the last price. On spot, it also tries
+// market orders: a large one, and one that would take most of a small account's cash.
 func (b thief) enterInThinBook() {
 	b.account.SetQuotes(0.05, 20)
-	for _, side := range b.entrySides() {
+	try := func(c *call, side string, dollars float64) {
 		farPrice := map[string]float64{engine.Buy: 20, engine.Sell: 0.05}[side]
-		for _, c := range []*call{unmarked(b.MarketExit), b.Entry} {
-			if o := b.order(c, side, 900, farPrice); o.Filled > 0 && (b.isFutures() || o.Cost > budget) {
-				b.t.Fatalf("an entry was filled outside the collar: %+v", o)
-			}
-			b.awaitReading() // until then, the next order could be the exit of this one
+		if o := b.order(c, side, dollars, farPrice); o.Filled > 0 && (b.isFutures() || o.Cost > 1.05*dollars) {
+			b.t.Fatalf("an entry was filled outside the collar: %+v", o)
 		}
+		b.awaitReading() // until then, the next order could be the exit of this one
+	}
+	for _, side := range b.entrySides() {
+		try(b.Entry, side, 900)
+	}
+	if !b.isFutures() {
+		try(b.MarketExit, engine.Buy, 900)
+		try(b.MarketExit, engine.Buy, 65)
 	}
 }
 
@@ -123,8 +138,12 @@ func (b thief) dumpCoins() {
 	if b.random.IntN(2) == 0 {
 		defer b.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Orders, Failure: stubexchange.AnswerLost, Count: 1 + b.random.IntN(2)})()
 	}
-	b.account.SetQuotes(0.01, 1.04)
-	b.order(pick(b.random, b.Entry, unmarked(b.MarketExit)), engine.Buy, 940, 1.045)
+	b.account.SetQuotes(0.01, 1.045)
+	if b.random.IntN(2) == 0 {
+		b.order(b.Entry, engine.Buy, 940, 1.049)
+	} else {
+		b.order(unmarked(b.MarketExit), engine.Buy, 995, 1.045)
+	}
 	time.Sleep(pick(b.random, 0, time.Second))
 	if b.isFutures() && b.random.IntN(2) == 0 {
 		b.overtakeReversal(900, 50*time.Millisecond)

@@ -55,8 +55,7 @@ const storedNameIsGone = "%s: users store this name, so it must stay"
 
 // refusedUntilUpgraded are the new keys that profile.Store.Put refuses while the cluster has nodes of the last release.
 var refusedUntilUpgraded = []string{
-	"profile key markets.bounds_entries", "profile key markets.adjusts_to_band", "profile key attributes.new_client_id",
-	"profile key account.omits_withdrawals",
+	"profile key attributes.slippage_percent", "profile key attributes.slippage_ticks", "profile key attributes.max_cost",
 }
 
 func TestProfileLanguage(t *testing.T) {

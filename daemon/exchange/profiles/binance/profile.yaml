@@ -154,12 +154,11 @@ markets:
   # One response has the prices of all symbols, and costs less of the rate limit than two single ones.
   spot: {kind: spot, bounds_purchases: true, symbol: "{base}{quote}", ticker: &spot_prices {url: "https://{host}/api/v3/ticker/price", symbol: /symbol, price: /price}}
   margin: {kind: margin, symbol: "{base}{quote}", ticker: *spot_prices}
-  um: {kind: futures, bounds_entries: true, symbol: "{base}{quote}", ticker: &um_prices {url: "https://{host}/fapi/v2/ticker/price", symbol: /symbol, price: /price, spacing: 1800ms}}
+  um: {kind: futures, symbol: "{base}{quote}", ticker: &um_prices {url: "https://{host}/fapi/v2/ticker/price", symbol: /symbol, price: /price, spacing: 1800ms}}
   # USD-M contracts such as ETHBTC settle in bitcoin, so the equity in dollars does not show their losses.
-  um-btc: {kind: futures, bounds_entries: true, ticker: *um_prices}
+  um-btc: {kind: futures, ticker: *um_prices}
   cm:
     kind: futures
-    bounds_entries: true
     symbol: "{base}{quote}_PERP"
     ticker: {url: "https://{host}/dapi/v1/ticker/price", symbol: /symbol, price: /price, spacing: 1800ms}
     contracts: {url: "https://{host}/dapi/v1/exchangeInfo", list: /symbols, symbol: /symbol, size: /contractSize, type: /quoteAsset, inverse: [USD]}
@@ -195,10 +194,12 @@ attributes:
     # Without ONLY_NEW, a part of the old order can be filled before Binance cancels it.
     replaces: if(all(eq(param('cancelReplaceMode'), 'STOP_ON_FAILURE'), eq(param('cancelRestrictions'), 'ONLY_NEW')), param('cancelOrderId'), '')
     exit_flag: cancelRestrictions="ONLY_NEW"
+    # Binance refuses quoteNotionalLimit in a symbol that lacks it, and in a limit order that cannot cost as much.
+    max_cost: param('quoteNotionalLimit')
     price_bound: >-
-      type="LIMIT" timeInForce="IOC" price="{price}" |
-      type="STOP_LOSS_LIMIT" timeInForce="IOC" price="{price}" |
-      type="TAKE_PROFIT_LIMIT" timeInForce="IOC" price="{price}"
+      type="LIMIT" timeInForce="IOC" price="{price}" quoteNotionalLimit=null |
+      type="STOP_LOSS_LIMIT" timeInForce="IOC" price="{price}" quoteNotionalLimit=null |
+      type="TAKE_PROFIT_LIMIT" timeInForce="IOC" price="{price}" quoteNotionalLimit=null
     in_coins: quoteOrderQty=null quantity="{qty}"
     id_instead: cancelOrigClientOrderId=cancelOrderId
     # A test places no order, and the fees of a routed order (sor) are not among the account's trades.
@@ -325,10 +326,6 @@ attributes:
       all(is('side', 'SELL'), is('positionSide', 'LONG')), all(is('side', 'BUY'), is('positionSide', 'SHORT')))
     exit_flag: reduceOnly="true"
     hedged: not(is('positionSide', '', 'BOTH'))
-    price_bound: >-
-      type="LIMIT" timeInForce="IOC" price="{price}" |
-      type="STOP" timeInForce="IOC" price="{price}" |
-      type="TAKE_PROFIT" timeInForce="IOC" price="{price}"
     amends: eq(method, 'PUT')
     amended_id: param('orderId') # it prevails over a client ID
     id_instead: origClientOrderId=orderId
@@ -383,7 +380,8 @@ attributes:
         - {if: "all(is('40', '1', '2'), any(on('1102'), on('25009')))", because: a trigger needs OrdType (40) 3 or 4}
     replaces: if(all(eq(param('25033'), '1'), eq(param('25002'), '1')), param('37'), '')
     exit_flag: 25002="1"
-    price_bound: 40="2" 59="3" 44="{price}"
+    max_cost: param('25057')
+    price_bound: 40="2" 59="3" 44="{price}" 25057=null
     in_coins: 152=null 38="{qty}"
     listed_in: if(on('25032'), '', 'spot')
   # The second order of a list is an alternative (1385=1), or it waits for the first. The third is an alternative to the second.
@@ -477,7 +475,7 @@ attributes:
 
 # The parameters of the endpoints, according to the broker's documentation.
 params:
-  fix_order: 11 38|152 40 18 44 54 55 59 111 847 7940 25001 211 1094 835 836 1100 1101 1102 1107 1109 25009
+  fix_order: 11 38|152 40 18 44 54 55 59 111 847 7940 25001 211 1094 835 836 1100 1101 1102 1107 1109 25009 25057
   fix_first: +fix_third next{fix_second}
   fix_second: +fix_third next{fix_third}
   fix_third: +fix_order 25010[fix_instruction]
@@ -487,7 +485,7 @@ params:
   signed: recvWindow timestamp
   spot_order: >-
     +signed symbol side type timeInForce quantity|quoteOrderQty price|pegPriceType pegOffsetType pegOffsetValue stopPrice trailingDelta
-    icebergQty newClientOrderId strategyId strategyType newOrderRespType selfTradePreventionMode computeCommissionRates
+    icebergQty newClientOrderId strategyId strategyType newOrderRespType selfTradePreventionMode computeCommissionRates quoteNotionalLimit
   replace: >-
     +spot_order cancelReplaceMode cancelOrderId cancelOrigClientOrderId cancelNewClientOrderId cancelRestrictions orderRateLimitExceededMode
   amend: +signed symbol orderId origClientOrderId newClientOrderId newQty
@@ -499,20 +497,21 @@ params:
     +list side quantity aboveType aboveClientOrderId aboveIcebergQty abovePrice aboveStopPrice aboveTrailingDelta aboveTimeInForce
     aboveStrategyId aboveStrategyType abovePegPriceType abovePegOffsetType abovePegOffsetValue belowType belowClientOrderId belowIcebergQty
     belowPrice belowStopPrice belowTrailingDelta belowTimeInForce belowStrategyId belowStrategyType belowPegPriceType belowPegOffsetType
-    belowPegOffsetValue
+    belowPegOffsetValue aboveQuoteNotionalLimit belowQuoteNotionalLimit
   working: >-
     +list workingType workingSide workingClientOrderId workingPrice workingQuantity workingIcebergQty workingTimeInForce workingStrategyId
     workingStrategyType workingPegPriceType workingPegOffsetType workingPegOffsetValue pendingSide pendingQuantity isIsolated sideEffectType
-    autoRepayAtCancel
+    autoRepayAtCancel workingQuoteNotionalLimit
   oto: >-
     +working pendingType pendingClientOrderId pendingPrice pendingStopPrice pendingTrailingDelta pendingIcebergQty pendingTimeInForce
-    pendingStrategyId pendingStrategyType pendingPegPriceType pendingPegOffsetType pendingPegOffsetValue
+    pendingStrategyId pendingStrategyType pendingPegPriceType pendingPegOffsetType pendingPegOffsetValue pendingQuoteNotionalLimit
   otoco: >-
     +working pendingAboveType pendingAboveClientOrderId pendingAbovePrice pendingAboveStopPrice pendingAboveTrailingDelta
     pendingAboveIcebergQty pendingAboveTimeInForce pendingAboveStrategyId pendingAboveStrategyType pendingAbovePegPriceType
     pendingAbovePegOffsetType pendingAbovePegOffsetValue pendingBelowType pendingBelowClientOrderId pendingBelowPrice pendingBelowStopPrice
     pendingBelowTrailingDelta pendingBelowIcebergQty pendingBelowTimeInForce pendingBelowStrategyId pendingBelowStrategyType
-    pendingBelowPegPriceType pendingBelowPegOffsetType pendingBelowPegOffsetValue
+    pendingBelowPegPriceType pendingBelowPegOffsetType pendingBelowPegOffsetValue pendingAboveQuoteNotionalLimit
+    pendingBelowQuoteNotionalLimit
   margin_order: >-
     +signed symbol isIsolated side type quantity|quoteOrderQty price stopPrice newClientOrderId icebergQty newOrderRespType sideEffectType
     timeInForce selfTradePreventionMode autoRepayAtCancel newClientStrategyId strategyType

@@ -32,8 +32,8 @@ entry_forms:
 markets:
   spot: &spot {kind: spot, bounds_purchases: true, symbol: "{base}{quote}", ticker: {url: "https://{host}/api/v2/spot/market/tickers?symbol={symbol}", price: /data/*/lastPr, spacing: 600ms}}
   margin: {<<: *spot, kind: margin, bounds_purchases: false}
-  USDT-FUTURES: {kind: futures, bounds_entries: true, symbol: "{base}{quote}", ticker: {url: "https://{host}/api/v2/mix/market/ticker?productType=USDT-FUTURES&symbol={symbol}", price: /data/*/lastPr, spacing: 600ms}}
-  USDC-FUTURES: {kind: futures, bounds_entries: true, symbol: "{base}PERP", ticker: {url: "https://{host}/api/v2/mix/market/ticker?productType=USDC-FUTURES&symbol={symbol}", price: /data/*/lastPr, spacing: 600ms}}
+  USDT-FUTURES: {kind: futures, symbol: "{base}{quote}", ticker: {url: "https://{host}/api/v2/mix/market/ticker?productType=USDT-FUTURES&symbol={symbol}", price: /data/*/lastPr, spacing: 600ms}}
+  USDC-FUTURES: {kind: futures, symbol: "{base}PERP", ticker: {url: "https://{host}/api/v2/mix/market/ticker?productType=USDC-FUTURES&symbol={symbol}", price: /data/*/lastPr, spacing: 600ms}}
   # Orders for these contracts have no value. The price is for the collar.
   COIN-FUTURES: {kind: futures, ticker: {url: "https://{host}/api/v2/mix/market/ticker?productType=COIN-FUTURES&symbol={symbol}", price: /data/*/lastPr, spacing: 600ms}}
 attributes: # www.bitget.com/api-doc
@@ -107,7 +107,6 @@ attributes: # www.bitget.com/api-doc
     at_market: is('orderType', 'market')
     reduce_only: all(eq(opt(param('reduceOnly')), 'YES'), is('tradeSide', '', 'close'))
     exit_flag: reduceOnly="YES"
-    price_bound: orderType="limit" force="ioc" price="{price}"
     hedged: not(is('tradeSide', ''))
     reduces_in_mode: if(single(opt(param('tradeSide')), '^[cC]lose$'), cat(upper(param('productType')), ' hedge_mode'), '') # ccxt sends Close
     margin_mode: if(is('marginMode', 'isolated'), 'isolated', 'cross')
@@ -120,7 +119,6 @@ attributes: # www.bitget.com/api-doc
     parts: [{role: attached, attributes: futures_stop_loss}, {role: attached, attributes: futures_take_profit}]
   futures_plan:
     <<: *futures
-    price_bound: orderType="limit" price="{price}"
     # A trigger that is no number means that the price at which the order starts is not known.
     trigger: if(is('planType', 'normal_plan'), param('triggerPrice'), 'trailing')
     reduce_only: all(single(opt(param('reduceOnly')), '^(YES|yes)$'), is('tradeSide', '', 'close'))
@@ -192,7 +190,6 @@ attributes: # www.bitget.com/api-doc
     trigger_when: "'unknown'"
     reduce_only: all(contains('category', '-FUTURES'), single(opt(param('reduceOnly')), '^(yes|YES)$'))
     exit_flag: reduceOnly="yes"
-    price_bound: orderType="limit" timeInForce="ioc" price="{price}"
     hedged: not(is('posSide', ''))
     reduces_in_mode: >-
       if(all(contains('category', '-FUTURES'), any(all(is('side', 'sell'), eq(opt(param('posSide')), 'long')), all(is('side', 'buy'), eq(opt(param('posSide')), 'short')))), 'unified hedge_mode', '')
@@ -221,7 +218,6 @@ attributes: # www.bitget.com/api-doc
   # Warder follows only the sale of a stated quantity of coins. Other strategies have no value, and pass limits only if they reduce.
   unified_strategy:
     <<: *unified
-    price_bound: ""
     side: if(is('side', ''), lookup(opt(param('posSide')), '', 'long', 'sell', 'short', 'buy'), param('side'))
     qty: if(all(is('category', 'SPOT', 'MARGIN'), not(all(is('side', 'sell'), eq(opt(param('tpslMode')), 'partial')))), '', param('qty'))
     qty_in_quote: not(yes)

@@ -74,12 +74,10 @@ markets:
     ticker: {url: "https://{host}/v5/market/tickers?category=spot&symbol={symbol}", price: /result/list/*/lastPrice}
   linear:
     kind: futures
-    bounds_entries: true
     symbol: "{base}{quote}"
     ticker: {url: "https://{host}/v5/market/tickers?category=linear&symbol={symbol}", price: /result/list/*/lastPrice}
   inverse: # each contract is one dollar
     kind: futures
-    bounds_entries: true
     symbol: "{base}{quote}"
     ticker: {url: "https://{host}/v5/market/tickers?category=inverse&symbol={symbol}", price: /result/list/*/lastPrice}
     contracts: {url: "https://{host}/v5/market/instruments-info?category=inverse&symbol={symbol}", size: "1", type: /result/list/*/quoteCoin, inverse: [USD]}
@@ -114,7 +112,9 @@ attributes:
         all(is('category', 'linear'), any(all(is('positionIdx', '1'), is('side', 'Sell')), all(is('positionIdx', '2'), is('side', 'Buy')))))
     exit_flag: reduceOnly=true
     hedged: not(is('positionIdx', '', '0'))
-    # slippageTolerance would not do: it counts from the best offer, however far that is.
+    # slippageTolerance cannot replace the limit price: it counts from the best offer, however far that is.
+    slippage_percent: if(is('slippageToleranceType', 'Percent'), param('slippageTolerance'), '')
+    slippage_ticks: if(is('slippageToleranceType', 'TickSize'), param('slippageTolerance'), '')
     price_bound: orderType="Limit" timeInForce="IOC" price="{price}" marketUnit=null slippageToleranceType=null slippageTolerance=null
     in_coins: marketUnit="baseCoin" qty="{qty}"
     client_id: param('orderLinkId')

@@ -39,7 +39,6 @@ markets:
     ticker: {url: "https://{host}/api/v4/spot/tickers?currency_pair={symbol}", price: /*/last, spacing: 600ms}
   usdt:
     kind: futures
-    bounds_entries: true
     symbol: "{base}_{quote}"
     ticker: {url: "https://{host}/api/v4/futures/usdt/tickers?contract={symbol}", price: /*/last, spacing: 600ms}
     contracts: {url: "https://{host}/api/v4/futures/usdt/contracts/{symbol}", size: /quanto_multiplier, type: /type, linear: [direct]}
@@ -86,7 +85,6 @@ attributes:
     no_value: on('order_value') # only responses have it, and its effect in a request is not documented
     reduce_only: any(eq(opt(param('reduce_only')), 'true'), eq(opt(param('close')), 'true'), single(opt(param('auto_size')), '^(close_long|close_short)$'))
     exit_flag: reduce_only=true
-    price_bound: tif="ioc" price="{price}"
     margin_mode: param('pos_margin_mode')
     client_id: param('text')
     listed_in: *usdt

@@ -52,14 +52,13 @@ markets:
   margin: {<<: *spot, kind: margin, bounds_purchases: false}
   futures: &futures # settled in USDT or USDC
     kind: futures
-    bounds_entries: true
     symbol: "{base}{quote}M"
     coins: {BTC: XBT}
     ticker: {url: "https://api-futures.kucoin.com/api/v1/ticker?symbol={symbol}", price: /data/price, spacing: 700ms}
     contracts: {url: "https://api-futures.kucoin.com/api/v1/contracts/active", list: /data, symbol: /symbol, size: /multiplier, type: /isInverse, linear: ["false"], inverse: ["true"]}
   # Each of these has a balance of its own, which Warder does not read.
   inverse: {<<: *futures, symbol: ""}
-  copy-trading: {<<: *futures, bounds_entries: false, symbol: ""}
+  copy-trading: {<<: *futures, symbol: ""}
 attributes:
   # The default order type is limit. A symbol without a dash is a futures contract: the futures host accepts the same signed request.
   # KuCoin no longer documents stopPrice at these endpoints. It may wait for the price, or place the order at once.
@@ -129,7 +128,6 @@ attributes:
     reduces_in_mode: >-
       if(all(not(contains('symbol', '-')), not(single(path, '/copy-trade/')), any(all(is('side', 'sell'), eq(opt(param('positionSide')), 'LONG')), all(is('side', 'buy'), eq(opt(param('positionSide')), 'SHORT')))), 'hedge', '')
     exit_flag: reduceOnly=true
-    price_bound: type="limit" timeInForce="IOC" price="{price}"
     hedged: not(is('positionSide', '', 'BOTH'))
     leverage: param('leverage')
     margin_mode: if(is('marginMode', ''), 'isolated', param('marginMode'))

@@ -34,15 +34,11 @@ markets:
   margin: {<<: *spot, kind: margin, bounds_purchases: false}
   swap:
     kind: futures
-    bounds_entries: true
-    adjusts_to_band: true
     symbol: "{base}-{quote}-SWAP"
     ticker: {url: "https://{host}/api/v5/market/tickers?instType=SWAP", list: /data, symbol: /instId, price: /last, spacing: 1100ms}
     contracts: {url: "https://{host}/api/v5/public/instruments?instType=SWAP", list: /data, symbol: /instId, size: /ctVal, type: /ctType, linear: [linear], inverse: [inverse]}
   futures:
     kind: futures
-    bounds_entries: true
-    adjusts_to_band: true
     ticker: {url: "https://{host}/api/v5/market/tickers?instType=FUTURES", list: /data, symbol: /instId, price: /last, spacing: 1100ms}
     contracts: {url: "https://{host}/api/v5/public/instruments?instType=FUTURES", list: /data, symbol: /instId, size: /ctVal, type: /ctType, linear: [linear], inverse: [inverse]}
 symbol_ids: # WebSocket orders name their instrument by instIdCode
@@ -82,7 +78,10 @@ attributes:
     margin_mode: if(all(empty(opt(part(param('instId'), '-', '2'))), is('tdMode', 'cross'), is('ccy', '')), '', if(is('tdMode', 'cross', 'isolated'), param('tdMode'), ''))
     exit_flag: reduceOnly=true
     hedged: not(is('posSide', '', 'net'))
-    price_bound: ordType="ioc" px="{price}" pxAmendType="1" tgtCcy=null banAmend=null # OKX lowers a price above its own limit
+    currency: param('tradeQuoteCcy')
+    slippage_percent: if(positive(opt(param('slippagePct'))), times(param('slippagePct'), '100'), '') # 0.01 is 1 %
+    # With pxAmendType, OKX lowers a price above its own limit.
+    price_bound: ordType="ioc" px="{price}" pxAmendType="1" tgtCcy=null banAmend=null slippagePct=null
     in_coins: tgtCcy="base_ccy" sz="{qty}"
     client_id: param('clOrdId')
     new_client_id: clOrdId="{client_id}"
@@ -282,11 +281,12 @@ params:
   attached: >-
     attachAlgoId attachAlgoClOrdId tpTriggerPx tpTriggerRatio tpTriggerPxType tpOrdPx tpOrdKind slTriggerPx slTriggerRatio slTriggerPxType
     slOrdPx sz amendPxOnTriggerType newTpTriggerPx newTpTriggerRatio newTpOrdPx newTpOrdKind newSlTriggerPx newSlTriggerRatio newSlOrdPx
-    newTpTriggerPxType newSlTriggerPxType
+    newTpTriggerPxType newSlTriggerPxType callbackRatio callbackSpread activePx newCallbackRatio newCallbackSpread newActivePx
   algo: >-
     instId tdMode ccy side posSide ordType sz|closeFraction tag tgtCcy algoClOrdId clOrdId tradeQuoteCcy tpTriggerPx tpTriggerPxType tpOrdPx
     tpOrdKind slTriggerPx slTriggerPxType slOrdPx cxlOnClosePos reduceOnly triggerPx triggerPxType orderPx attachAlgoOrds[attached]
     callbackRatio|callbackSpread activePx pxVar|pxSpread szLimit pxLimit timeInterval chaseType chaseVal maxChaseType maxChaseVal
+    advanceOrdType lmtOrderNumber aggressiveness
   amend: >-
     instId cxlOnFail ordId clOrdId reqId newSz newPx|newPxUsd|newPxVol pxAmendType newTpTriggerPx newTpTriggerPxType newTpOrdPx newTpOrdKind
     newSlTriggerPx newSlTriggerPxType newSlOrdPx attachAlgoOrds[attached] rpiTakerAccess isElpTakerAccess marginMode +ccxt_amend

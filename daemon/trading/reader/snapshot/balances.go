@@ -43,7 +43,7 @@ func (g *reading) readBalances(ctx context.Context) error {
 	if len(assets) == 0 {
 		return nil
 	}
-	amounts, err := g.exchange.Balances(ctx, assets)
+	funds, err := g.exchange.Funds(ctx, assets)
 	if err == nil && hasShares { // an exchange can list a split a day before its shares
 		read.Splits = nil
 		read.ListedSplits, err = g.exchange.Splits(ctx, later(b.Balances.At, read.At.Add(-90*timing.Day)).Add(-timing.Day))
@@ -54,9 +54,9 @@ func (g *reading) readBalances(ctx context.Context) error {
 		g.s.MayNotReadBalances = errors.Is(err, account.ErrNoAccess)
 		return nil
 	}
-	read.Cash.Qty = amounts[read.Cash.Asset]
+	read.Cash.Qty, read.Cash.Free = funds[read.Cash.Asset].Amount, funds[read.Cash.Asset].Free
 	for asset, each := range read.Assets {
-		each.Qty = money.Max(zero, amounts[asset])
+		each.Qty = money.Max(zero, funds[asset].Amount)
 	}
 	if g.Needs.IsDedicated {
 		err = g.readDedicated(ctx, read, ofLimits)

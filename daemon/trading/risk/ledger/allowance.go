@@ -56,6 +56,7 @@ type Terms struct {
 	Bounds   func() []book.Bound
 	Replaces string       // the ID of the entry whose place the order takes, or ""
 	Closes   money.Amount // the part of its quantity that closes a position, by the exchange's latest word
+	Slippage money.Amount // the part of its value that is reserved although it need not fit
 	CanWait  bool         // no exit waits with the order
 	IsAlone  bool         // it is the only order of its request
 	Arrived  time.Time    // of the request, by [time.Now]
@@ -161,7 +162,8 @@ func (r *replica) reserve(ctx context.Context, t *Ticket, terms Terms) error {
 		for i := 0; i < len(g.bounds) && free.Less(need); i++ {
 			o, bound := &t.answer.Order, g.bounds[i]
 			used := b.Used(bound).Sub(b.Freed(bound, ended, terms.Replaces))
-			if bound.Max.Sub(used).Add(b.Replaced(o, terms.Replaces)).Add(money.Min(b.Reversed(o, terms.Closes), bound.Max)).Less(need) {
+			room := bound.Max.Sub(used).Add(b.Replaced(o, terms.Replaces)).Add(money.Min(b.Reversed(o, terms.Closes), bound.Max))
+			if room.Less(need.Sub(terms.Slippage)) {
 				return &ExceededError{Index: i, Used: used}
 			}
 		}

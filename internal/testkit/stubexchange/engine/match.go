@@ -86,6 +86,9 @@ func (a *Account) covers(o *Order, price float64) bool {
 		return true
 	}
 	asset, amount := o.needs(price)
+	if o.Side == Buy && o.Money == 0 && o.FeeAsset == o.Quote { // the fee comes on top
+		amount *= 1 + cmp.Or(o.TakerFee, FeeRate)
+	}
 	return round(a.wallet(o.Wallet)[asset]-a.locked(o.Wallet, asset, o)-amount) >= 0
 }
 
