@@ -11,6 +11,7 @@ import (
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets"
 	"warder/daemon/secrets/credential"
@@ -119,7 +120,9 @@ func (s riskService) AssignCoins(ctx context.Context, request *warderv1.AssignCo
 
 func (s riskService) assign(ctx context.Context, profile *broker.Profile, slot book.Slot, qty money.Amount) (ledger.Assignment, error) {
 	of, books := secrets.AuthorizedCredential(ctx), s.controls.Accounts.Ledger()
-	if lowest := s.controls.Rules.EnforcedLimits(of, slot.Owner).LowestPrice(slot.Symbol, "", profile); !lowest.IsZero() {
+	lowest := s.controls.Rules.EnforcedLimits(of, slot.Owner).LowestPrice(slot.Symbol, "")
+	hasOwnCoins := profile.Account.FollowsSpot() && !symbol.Parse(slot.Symbol).IsContract
+	if !lowest.IsZero() && !hasOwnCoins {
 		return books.AssignCredit(ctx, of, slot, book.Credit{Coins: qty, Price: lowest})
 	}
 	if own, _ := books.Book(of).CoinsOf(slot.Owner, slot.Symbol); own.Qty.Less(qty) { // taking coins away must always work

@@ -117,7 +117,15 @@ func (s botService) PlanBot(ctx context.Context, request *warderv1.PlanBotReques
 		return nil, err
 	}
 	limit.Credential, limit.Currency = of.Credential, limit.CurrencyAt(of.Profile)
-	response := &warderv1.PlanBotResponse{Limit: fromLimit(limit), Warnings: notes, NeedsLowestPrice: limit.Unsellable(of.Profile)}
+	stored := risk.PointersTo(s.controls.Rules.LimitsOf(of.Credential))
+	if err := bot.CheckDedicated(of.Profile, &limit, stored); err != nil {
+		return nil, err
+	}
+	if err := s.controls.Limits.CheckFormat(ctx, &limit, &risk.Limit{}, of.Profile); err != nil {
+		return nil, err
+	}
+	notes = append(notes, limit.MissingExits(of.Profile, append(stored, &limit))...)
+	response := &warderv1.PlanBotResponse{Limit: fromLimit(limit), Warnings: notes}
 	if proposed := bot.WithDrawdown(limit, wanted.Budget); proposed != nil {
 		response.ProposedMaxDrawdown = proposed.MaxDrawdown.String()
 	}
@@ -174,12 +182,6 @@ func toBotRequest(request *warderv1.PlanBotRequest) (wanted bot.Request, err err
 	wanted.Markets = slicesx.Map(request.GetMarkets(), func(kind string) trade.MarketKind { return trade.MarketKind(kind) })
 	if wanted.Budget, err = risk.ParseAmount(request.GetBudget()); err != nil {
 		return wanted, fmt.Errorf("budget: %w", err)
-	}
-	wanted.LowestPrices = map[string]money.Amount{}
-	for _, own := range request.GetSymbolLimits() {
-		if wanted.LowestPrices[own.GetSymbol()], err = risk.ParseAmount(own.GetLowestPrice()); err != nil {
-			return wanted, fmt.Errorf("lowest_price: %w", err)
-		}
 	}
 	wanted.Identity, err = rpc.ToOptionalPrincipal(request.GetIdentity())
 	return wanted, err
@@ -253,9 +255,6 @@ func (s botService) checkAtBroker(ctx context.Context, of gateway.Account, state
 	survey, err := bot.SurveyAccount(ctx, client, limit)
 	if err != nil {
 		return err
-	}
-	if why := bot.CannotBuy(&limit, of.Profile); why != "" {
-		survey.Problems = append(survey.Problems, why)
 	}
 	response.Account, response.Problems, response.Warnings = survey.Facts, survey.Problems, slices.Concat(response.Warnings, unidentified, survey.Warnings)
 	s.addBalances(ctx, of, site, limit, survey, request.GetAdopt(), response)

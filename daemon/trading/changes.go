@@ -62,7 +62,8 @@ func (s riskService) judgeSetLimit(_ context.Context, tx *kv.Tx, change *access.
 	if err != nil {
 		return err
 	}
-	after, _ = completeLimit(after, change.Message.(*warderv1.SetLimitRequest), replacement.Before, profile) // the handler returns the error
+	request := change.Message.(*warderv1.SetLimitRequest)
+	after, _ = completeLimit(after, request, replacement.Before, replacement.Others, profile) // the handler returns the error
 	replacement.After = new(after.WithPairs())
 	change.Replaces(replacement.Before)
 	if replacement.IsNew {

@@ -50,16 +50,22 @@ func withoutCounters(message any) *warderv1.SetLimitRequest {
 }
 
 // completeLimit returns a limit with the request's bounds of single symbols, and with the defaults that it asks for. previous is the limit
-// that it replaces. profile is nil if it is unknown.
-func completeLimit(limit risk.Limit, request *warderv1.SetLimitRequest, previous *risk.Limit, profile *broker.Profile) (risk.Limit, error) {
+// that it replaces, and others are the further limits of the credential. profile is nil if it is unknown.
+func completeLimit(
+	limit risk.Limit, request *warderv1.SetLimitRequest, previous *risk.Limit, others risk.Limits, profile *broker.Profile,
+) (risk.Limit, error) {
 	limit.BySymbol = map[string]risk.SymbolLimit{}
 	for _, bounds := range request.GetLimit().GetSymbolLimits() {
 		if err := limit.ChangeBounds(bounds.GetSymbol(), previous, func(own *risk.SymbolLimit) error { return mergeBounds(own, bounds) }); err != nil {
 			return limit, err
 		}
 	}
-	if profile != nil {
-		bot.AddDefaults(profile, &limit, request.GetDefaults()...)
+	if profile == nil {
+		return limit, nil
+	}
+	bot.AddDefaults(profile, &limit, request.GetDefaults()...)
+	if slices.Contains(request.GetDefaults(), "sell_in_doubt") && limit.CheckNoNewCredit(previous, others, profile) != nil {
+		limit.SellInDoubt = false
 	}
 	return limit, nil
 }
@@ -104,10 +110,18 @@ func (s riskService) SetLimit(ctx context.Context, request *warderv1.SetLimitReq
 	if expected := request.ExpectedRevision; expected != nil && *expected != previous.Revision && kvwrite.Rehearsal(ctx) != nil {
 		return nil, kv.ErrConflict // a real transaction finds that when it is applied
 	}
-	if limit, err = completeLimit(limit, request, &previous, profile); err != nil {
+	others := risk.PointersTo(s.controls.Rules.LimitsOf(limit.Credential))
+	others = slices.DeleteFunc(others, func(l *risk.Limit) bool { return l.Identity == limit.Identity })
+	if limit, err = completeLimit(limit, request, &previous, others, profile); err != nil {
 		return nil, err
 	}
 	if err := limit.FitTo(profile); err != nil {
+		return nil, err
+	}
+	if err := limit.CheckNoNewCredit(&previous, others, profile); err != nil {
+		return nil, err
+	}
+	if err := s.controls.Limits.CheckFormat(ctx, &limit, &previous, profile); err != nil {
 		return nil, err
 	}
 	if kvwrite.LeavesOut(ctx, "whether the limit fits the account at the exchange") {
@@ -138,7 +152,8 @@ func (s riskService) SetLimit(ctx context.Context, request *warderv1.SetLimitReq
 	rpc.Release(ctx) // the broker may be slow
 	return &warderv1.SetLimitResponse{
 		Limit: s.describeLimit(ctx, stored), NotLimited: bot.NotLimited(&stored, profile, s.controls.Rules.LimitsOf(stored.Credential)),
-		Warnings: slices.Concat(unchecked, s.selectors.SymbolWarnings(ctx, &stored, &previous, profile), stored.ChangeWarnings(&previous, account), stored.MissingExits(profile),
+		Warnings: slices.Concat(unchecked, s.selectors.SymbolWarnings(ctx, &stored, &previous, profile), stored.ChangeWarnings(&previous, account),
+			stored.MissingExits(profile, append(others, &stored)),
 			stored.DeadManWarnings(&previous, profile), stored.SettingWarnings(profile, s.controls.Rules.LimitsOf(stored.Credential)),
 			bot.IdleSettings(ctx, s.controls, stored.Credential), bot.EquityWarnings(ctx, s.controls, &stored, &previous, profile)),
 	}, nil

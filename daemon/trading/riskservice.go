@@ -18,6 +18,7 @@ import (
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/catalog"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/exchangekey"
 	"warder/daemon/trading/risk"
@@ -177,11 +178,15 @@ func (s riskService) HaltTrading(ctx context.Context, request *warderv1.HaltTrad
 		response.Warnings = append(response.Warnings, "this node has no quorum, so the halt applies only here until the quorum is back; repeat the command on every node that runs")
 	}
 	response.Warnings = append(response.Warnings, s.controls.Reports.WarnOfUnreached(ctx)...)
-	var withoutExits, withoutStops []string
+	var withoutExits, withoutStops, withAnySale []string
 	for _, c := range credentials {
 		response.Credentials = append(response.Credentials, c.String())
 		hasExits := c.Profile.RecognizesExits() || c.Profile.TakesStakes() // closing a binary option is always an exit
-		if halted.ReduceOnly && !hasExits && !s.controls.Rules.EnforcedLimits(c.Handle, scope.Identity).SellOnCredit() {
+		switch limits := s.controls.Rules.EnforcedLimits(c.Handle, scope.Identity); {
+		case !halted.ReduceOnly:
+		case limits.AreGuarded() && limits.AllowMarket(trade.Spot):
+			withAnySale = append(withAnySale, c.String())
+		case !hasExits && !limits.SellOnCredit():
 			withoutExits = append(withoutExits, c.String())
 		}
 		if !halted.ReduceOnly && c.Profile.SupportsTrading() && !c.Profile.Account.ListsOpenOrders() {
@@ -194,6 +199,10 @@ func (s riskService) HaltTrading(ctx context.Context, request *warderv1.HaltTrad
 	if len(withoutStops) > 0 {
 		response.Warnings = append(response.Warnings, "Warder reads no orders at "+strings.Join(withoutStops, ", ")+
 			", so a bot can cancel its stop there unnoticed, and cannot replace it; --reduce-only lets it")
+	}
+	if len(withAnySale) > 0 {
+		response.Warnings = append(response.Warnings, "Warder counts no fills at "+strings.Join(withAnySale, ", ")+
+			", so sales of any size pass there; where the exchange lends coins, they can open a short position")
 	}
 	if len(withoutExits) > 0 {
 		response.Warnings = append(response.Warnings, "Warder cannot recognize any order that only reduces a position at "+strings.Join(withoutExits, ", ")+

@@ -10,6 +10,7 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/lifecycle/attention"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/exchangekey"
@@ -36,6 +37,12 @@ func (t *Trading) observingLimits(ctx context.Context) (warnings []string) {
 		}
 	}
 	return warnings
+}
+
+// outdatedLimits returns the step for each limit with which an earlier release guessed at fills.
+func (t *Trading) outdatedLimits(ctx context.Context) ([]attention.Condition, error) {
+	isShown := func(ctx context.Context, of credential.Handle) bool { return mayReadLimits(ctx)(of) }
+	return t.Risk.Limits.Outdated(ctx, t.credentials.ProfileIn, isShown)
 }
 
 func mayReadLimits(ctx context.Context) func(credential.Handle) bool {

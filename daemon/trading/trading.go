@@ -169,7 +169,9 @@ func New(n *feature.Node, credentials *exchangekey.Store, certificates access.Au
 			return attention.Notices(t.misuseWarnings(ctx), t.deadMan.Failures(ctx, mayRead),
 				t.endedSessions(ctx), t.Risk.Accounts.Ledger().Notices(mayRead),
 				t.accounts.Warnings(ctx), t.observingLimits(ctx), t.outageWarnings(ctx, n))
-		})},
+		}), {
+			For: attention.Status | attention.Diagnosis | attention.Messages, Check: warderv1.Check_CHECK_RULES, Find: t.outdatedLimits,
+		}},
 		Status: func(ctx context.Context, status *warderv1.GetStatusResponse) {
 			status.Halts, status.Brokers = VisibleHalts(ctx, t.Risk), t.brokerStatuses(ctx)
 			status.TradingUnused = n.Current() && t.isUnused(ctx)

@@ -54,7 +54,7 @@ var All = []*Field{
 		Help: "lowest and highest limit price of an order, as SYMBOL=LOWEST-HIGHEST; either can be left out",
 	}, {
 		Flag: "lowest-price", PerSymbol: []Part{{"LowestPrice", "assumed lowest price"}}, Traits: Option | Permissive,
-		Help: "where Warder reads no prices: a price that the coin will not fall below, as SYMBOL=PRICE; a bot needs it to sell",
+		Help: "only for a limit with credit from before 0.10.0: a price that the coin will not fall below, as SYMBOL=PRICE",
 	}, {
 		Flag: "max-order-value", Name: "MaxValue", Traits: OrderValue,
 		Help: "largest value of one order",

@@ -29,7 +29,7 @@ import (
 type botAddOptions struct {
 	exchange, environment, budget, credential, keyType string
 	withoutQuorum, drawdown, equity, approveAbove      string
-	symbols, markets, fields, adopt, lowestPrices      []string
+	symbols, markets, fields, adopt                    []string
 	realMoney, dedicated, statesAccount, observe, mcp  bool
 	closeOnLoss                                        bool
 	adoptOrders                                        []string
@@ -64,8 +64,8 @@ The bot can sell what it has bought. If Warder cannot find out what that is, the
 holds nothing of yours, add --dedicated-account: then the bot may sell all coins of its symbols. At a terminal, the command shows these
 coins and asks.
 
-At most exchanges, Warder reads no prices. There the command needs a --lowest-price for each symbol, such as half of today's price.
-A purchase lets the bot sell its quantity, but at most its value divided by that price.
+At most exchanges, Warder sees no fills, so the account is the budget. There the command needs --dedicated-account, and every spot
+sale passes. B then bounds each entry if Warder reads prices, and otherwise nothing. docs/reference/exchanges.md says where.
 
 If the bot has a spot trade open, name its coins with --adopt. Otherwise they count as yours, and the bot can neither sell them nor
 replace their stop. Name its open spot orders with --adopt-orders, so that their fills change its coins. Dedicated accounts, and
@@ -127,8 +127,7 @@ If the bot runs on another machine, begin with "warder bot key" there. Its priva
 	f.StringVar(&o.exchange, "exchange", "", `the exchange; "warder exchange list" shows all`)
 	f.StringSliceVar(&o.symbols, "symbols", nil, "what the bot may trade: BTC/USDT is spot, BTC/USDT:USDT a futures contract, '*/USDT' every pair in USDT; all need the same quote currency")
 	f.StringVar(&o.budget, "budget", "", "how much the bot may hold, in the quote currency of its symbols")
-	f.StringArrayVar(&o.lowestPrices, "lowest-price", nil,
-		"where Warder reads no prices: `SYMBOL=PRICE` that the coin will not fall below; may be repeated")
+	f.StringArray("lowest-price", nil, "has no effect; only limits from before 0.10.0 need a lowest price")
 	f.StringSliceVar(&o.markets, "markets", nil, "spot, margin, futures or options (default: what the symbols say)")
 	f.StringVar(&o.environment, "environment", secrets.AnyEnvironment, secrets.EnvironmentHelp)
 	f.StringArrayVar(&o.fields, "field", nil, "a part of the API key: "+secrets.FieldHelp)
@@ -284,9 +283,6 @@ func (r *botAdder) check(ctx context.Context) (err error) {
 		return err
 	}
 	if r.plan, err = r.planBot(ctx, r.request); err != nil {
-		return err
-	}
-	if err := r.askForLowestPrices(ctx); err != nil {
 		return err
 	}
 	if err := r.noteOpenOrders(); err != nil {

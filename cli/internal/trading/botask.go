@@ -70,9 +70,6 @@ func (r *botAdder) completeRequest(ctx context.Context) (request *warderv1.PlanB
 			return nil, err
 		}
 	}
-	if request.SymbolLimits, err = parseLowestPrices(o.lowestPrices, request.GetSymbols()); err != nil {
-		return nil, err
-	}
 	if request.Adopt, err = r.parseAdopted(); err != nil {
 		return nil, err
 	}

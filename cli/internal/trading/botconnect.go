@@ -302,10 +302,18 @@ func (s *botSetup) isOrdinary() bool {
 	return len(remarks) == 0 && s.ExperimentalNote == "" && s.Libraries["ccxtPython"] != ""
 }
 
+// heading names the bot, and says so if no limit holds it to its budget.
+func (s *botSetup) heading() string {
+	if s.limit != nil && turnoverLimit(s.limit) == "" {
+		return s.Bot + "; the account is the budget"
+	}
+	return s.Bot
+}
+
 // showTrialSetup prints the main lines of [showSetup].
 func showTrialSetup(sess *session.Session, result botSetup) error {
 	return sess.Show(result, func(t *output.Table) {
-		t.Row("bot", result.Bot)
+		t.Row("bot", result.heading())
 		t.RowIfSet("can lose if stolen", result.worstCase.GetSummary())
 		t.Row("may trade", tradedText(result.limit))
 		t.Row("limit", limitSummary(result.limit))
@@ -318,7 +326,7 @@ func showTrialSetup(sess *session.Session, result botSetup) error {
 
 func showSetup(sess *session.Session, result botSetup) error {
 	return sess.Show(result, func(t *output.Table) {
-		t.Row("bot", result.Bot)
+		t.Row("bot", result.heading())
 		addWorstCaseRows(t, result.worstCase)
 		t.Row("exchange", fmt.Sprintf("%s (%s)", result.Exchange, result.Environment))
 		t.RowIfSet("experimental", result.ExperimentalNote)

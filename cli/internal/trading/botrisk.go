@@ -138,6 +138,9 @@ func (f *botFacts) entriesStop() (lines []string) {
 		}
 	}
 	other := "an exit"
+	if f.anyLimit((*warderv1.TradingLimit).GetDedicatedAccount) && !f.anyLimit(needsReadings) {
+		lines, other = append(lines, "every spot sale passes these limits"), "any other exit"
+	}
 	if f.inspection.GetOwnersCoins().GetUsesCredit() {
 		lines, other = append(lines, "the sale of what the bot has ordered passes these limits"), "any other exit"
 	}

@@ -17,15 +17,25 @@ type UnfilledSpec struct {
 	list OrderListSpec
 }
 
-// unfilledList is the name of [UnfilledSpec.List].
-const unfilledList = "(unfilled)"
+// CreditList is the name of [UnfilledSpec.List]. Stored orders on credit have it.
+const CreditList = "(unfilled)"
 
 // UnfilledList returns the name with which lookups select Unfilled, or "" if the profile lacks that.
 func (a *Spec) UnfilledList() string {
 	if a.Unfilled == nil {
 		return ""
 	}
-	return unfilledList
+	return CreditList
+}
+
+// FollowedLists returns the names of the lists in which Warder can look up an order.
+func (a *Spec) FollowedLists() (names []string) {
+	for i := range a.Orders {
+		if len(a.Orders[i].Lookup) > 0 {
+			names = append(names, a.Orders[i].Name)
+		}
+	}
+	return names
 }
 
 // List returns the requests as a list that has only lookups. Spec.Orders lacks it.
@@ -37,7 +47,7 @@ func (s *UnfilledSpec) compile(sc *accountScope) error {
 	}
 	errs := []error{sc.profile.checkMarketNames(s.Market), syntax.Within("order", s.Order.compile(sc))}
 	s.list = OrderListSpec{
-		Name: unfilledList, Market: s.Market, Lookup: []Query{s.Lookup}, Recent: s.Recent, CancelAnswer: s.CancelAnswer, profile: sc.profile,
+		Name: CreditList, Market: s.Market, Lookup: []Query{s.Lookup}, Recent: s.Recent, CancelAnswer: s.CancelAnswer, profile: sc.profile,
 	}
 	compile := func(name string, q *Query, expects answerShape, placeholders ...string) {
 		errs = append(errs, syntax.Within(name, q.compile(sc, expects, placeholders...), q.Order.compile(sc)))

@@ -67,6 +67,19 @@ func (p *Profile) HasMarket(kind trade.MarketKind) bool {
 	return syntax.HasValue(p.Markets, func(m trade.Market) bool { return m.Kind == kind })
 }
 
+// TradesOnlyFutures reports whether each new order at the broker is for a contract, however its symbol is written.
+func (p *Profile) TradesOnlyFutures() bool {
+	if len(p.Markets) > 0 {
+		return p.HasMarket(trade.Futures) && !p.HasMarket(trade.Spot) && p.Supports(ControlMarkets)
+	}
+	placesOrders := func(row Endpoint) bool {
+		x := row.Attributes.Expressions
+		return row.Effect == trade.Increases && x != nil && x.Amends.Source == ""
+	}
+	isOther := func(row Endpoint) bool { return placesOrders(row) && row.Attributes.Expressions.Kind.Source != "'futures'" }
+	return slices.ContainsFunc(p.Endpoints, placesOrders) && !slices.ContainsFunc(p.Endpoints, isOther)
+}
+
 // MarketOrdersHavePrices reports whether the broker's form of a market order states a price, which only bounds its slippage.
 func (p *Profile) MarketOrdersHavePrices() bool {
 	return syntax.HasValue(p.Attributes, func(x *Attributes) bool { return x.PriceIsSlippage.Source != "" })

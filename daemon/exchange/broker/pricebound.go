@@ -32,6 +32,9 @@ func (p *Profile) BoundsEntries() bool {
 
 // UsesKeysOf0100 reports whether the profile has a key that releases before 0.10.0 cannot load.
 func (p *Profile) UsesKeysOf0100() bool {
+	if !p.Spelling.IsZero() {
+		return true
+	}
 	return syntax.HasValue(p.Attributes, func(x *Attributes) bool {
 		return cmp.Or(x.SlippagePercent.Source, x.SlippageTicks.Source, x.MaxCost.Source) != ""
 	})

@@ -18,6 +18,7 @@ import (
 	"warder/daemon/exchange/expr"
 	"warder/daemon/exchange/loginspec"
 	"warder/daemon/exchange/secretfield"
+	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/syntax"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/exchange/wire"
@@ -73,6 +74,8 @@ type Profile struct {
 	marketsOfHost map[string]map[string]*trade.Market // by host and name, without {host}; compiled from Markets
 	// SymbolIDs are the lists that give the symbols for the IDs in orders.
 	SymbolIDs []accountspec.SymbolIDList `yaml:"symbol_ids"`
+	// Spelling is for symbols that Warder does not take for the usual BASE/QUOTE.
+	Spelling symbol.Spelling `yaml:"spelling"`
 	// QuoteFirst means that symbols begin with the quote currency, as in KRW-BTC.
 	QuoteFirst bool `yaml:"quote_first"`
 	// ShareCurrency is the currency of the symbols without a slash, at a broker for shares.

@@ -168,6 +168,9 @@ func (r *orderReader) readEffect(x *Attributes, inherited, f *trade.OrderFacts) 
 	f.Replaces, f.ExitsInMode = r.text(&x.Replaces), r.text(&x.ExitsInMode)
 	f.MarginMode = strings.ToLower(r.word("margin_mode", &x.MarginMode))
 	f.Borrows, f.ChangesAccountMode, f.Amends = r.holds(&x.Borrows), r.holds(&x.ChangesAccountMode), r.holds(&x.Amends)
+	if f.Amends && !f.QuoteQty.IsZero() { // the broker can ignore the amount, if the changed order has a quantity
+		f.NoValue, f.Notional = true, money.Amount{}
+	}
 	if id := r.text(&x.AmendedID); f.Amends && len(id) <= wire.MaxIdentifier {
 		f.AmendedID, f.GetsNewID = id, r.holds(&x.GetsNewID)
 	}

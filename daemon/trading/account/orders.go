@@ -16,8 +16,11 @@ import (
 
 // lists returns the selected lists of orders that exist in the account's environment.
 func (c Client) lists(f Filter) []*accountspec.OrderListSpec {
-	if unfilled := c.Profile.Account.Unfilled; unfilled != nil && slices.Contains(f.Lists, unfilled.List().Name) {
-		return []*accountspec.OrderListSpec{unfilled.List()}
+	if spec := &c.Profile.Account; slices.Contains(f.Lists, accountspec.CreditList) {
+		if spec.Unfilled != nil {
+			return []*accountspec.OrderListSpec{spec.Unfilled.List()}
+		}
+		f.Lists = slices.Concat(f.Lists, spec.FollowedLists()) // the order is older than the profile's own lookups
 	}
 	return where(c.Profile.Account.Orders, func(l *accountspec.OrderListSpec) bool {
 		return (len(f.Lists) == 0 || slices.Contains(f.Lists, l.Name)) && f.hasKind(l.Kinds()...) && f.hasQuote(l.Quotes) && l.Open.ExistsIn(c.environment())

@@ -62,17 +62,27 @@ type newBot struct {
 	request  risk.Request
 }
 
-// addBot states a lowest price only if the limit demands one.
 func addBot(t *testing.T, p *broker.Profile, name string) *newBot {
-	wanted := bot.Request{Symbols: []string{name}, Budget: budget}
-	limit, _, err := bot.DefaultLimit(p, wanted)
-	if len(limit.Unsellable(p)) > 0 {
-		wanted.LowestPrices = map[string]money.Amount{name: lowestPrice}
-		limit, _, err = bot.DefaultLimit(p, wanted)
-	}
+	limit, _, err := bot.DefaultLimit(p, bot.Request{Symbols: []string{name}, Budget: budget, Dedicated: risk.IsGuarded(p)})
 	if err != nil {
 		t.Fatal(err)
 	}
+	return botWith(t, p, limit)
+}
+
+// botWithCredit has the limit that "warder bot add" of release 0.9.0 stored at a guarded exchange.
+func botWithCredit(t *testing.T, p *broker.Profile, name string) *newBot {
+	limit := risk.Limit{
+		Symbols: []string{name}, MaxValue: budget, Rates: map[risk.Rate]money.Amount{risk.ValuePerDay: budget},
+		SellInDoubt: true, CountFills: true,
+	}
+	if len(p.Markets) == 0 {
+		limit.BySymbol = map[string]risk.SymbolLimit{name: {LowestPrice: lowestPrice}}
+	}
+	return botWith(t, p, limit)
+}
+
+func botWith(t *testing.T, p *broker.Profile, limit risk.Limit) *newBot {
 	db, _ := keystoretest.Open(t)
 	if err := db.Update(t.Context(), func(tx *kv.Tx) error { return upgrade.InitCluster(tx, version.Current()) }); err != nil {
 		t.Fatal(err)
@@ -165,22 +175,21 @@ func symbolsOf(t *testing.T, p *broker.Profile) map[string][]trade.OrderFacts {
 }
 
 // The bot uses nine tenths of its turnover for a purchase with a limit price, and then sells in each form that a real client has sent.
-// TestDefaultBotCanSellWhatItHasBought in internal/e2e/bots has one form at every exchange.
+// TestOrdinaryBotTradesAtEveryExchange in internal/e2e/bots has one form at every exchange.
 func TestSalesOnCreditPassInEachRecordedForm(t *testing.T) {
 	profiles, err := catalog.Builtin()
 	if err != nil {
 		t.Fatal(err)
 	}
 	for p := range profiles.All() {
-		readsAccount := len(risk.PositionMarkets(p)) > 0
-		if !p.SupportsTrading() || p.TakesStakes() || readsAccount {
+		if !risk.IsGuarded(p) {
 			continue
 		}
 		for name, sales := range symbolsOf(t, p) {
 			if sales[0].Market != nil && sales[0].Kind == trade.Futures { // the exchange's flag marks its exits
 				continue
 			}
-			t.Run(p.Name+"/"+name, func(t *testing.T) { buyAndSell(t, addBot(t, p, name), sales) })
+			t.Run(p.Name+"/"+name, func(t *testing.T) { buyAndSell(t, botWithCredit(t, p, name), sales) })
 		}
 	}
 }
@@ -223,7 +232,7 @@ func TestDefaultBotCanSellOverFIX(t *testing.T) {
 	if err := send("54=1|38=9|847=L|40=2|44=100"); err != nil {
 		t.Fatalf("the purchase: %v", err)
 	}
-	if err := send("54=2|38=9|847=M|40=1"); err != nil {
+	if err := send("54=2|38=900|847=M|40=1"); err != nil {
 		t.Errorf("the sale: %v", err)
 	}
 }
@@ -253,14 +262,14 @@ func builtinProfile(t *testing.T, name string) *broker.Profile {
 	return p
 }
 
-func atBitvavo(t *testing.T) (*newBot, trade.OrderFacts) {
+func atLuno(t *testing.T) (*newBot, trade.OrderFacts) {
 	form := trade.OrderFacts{Symbol: "SOL-EUR", Kind: trade.Spot, Effect: trade.Increases,
 		QtyInCoins: true, Price: coinPrice, Notional: coinPrice}
-	return addBot(t, builtinProfile(t, "bitvavo"), "SOL/EUR"), form
+	return botWithCredit(t, builtinProfile(t, "luno"), "SOL/EUR"), form
 }
 
 func TestLowestPriceRefusesNoExitAndNoPurchaseForMoney(t *testing.T) {
-	b, form := atBitvavo(t)
+	b, form := atLuno(t)
 	forMoney := trade.OrderFacts{Symbol: form.Symbol, Kind: trade.Spot, Effect: trade.Increases,
 		Side: "buy", QuoteQty: budget, Notional: budget}
 	if err := b.sendAsItIs(forMoney); err != nil {
@@ -272,7 +281,7 @@ func TestLowestPriceRefusesNoExitAndNoPurchaseForMoney(t *testing.T) {
 }
 
 func TestCoinsKeepTheirExitWhenTheirSymbolLeavesALimitWithoutPrices(t *testing.T) {
-	b, form := atBitvavo(t)
+	b, form := atLuno(t)
 	if err := b.send(form, "buy", 9, coinPrice); err != nil {
 		t.Fatal(err)
 	}
@@ -293,7 +302,7 @@ func TestCoinsKeepTheirExitWhenTheirSymbolLeavesALimitWithoutPrices(t *testing.T
 func TestBotThatCancelsNothingSellsNoMoreThanStated(t *testing.T) {
 	for name, lowestInRange := range map[string]int64{"with a lowest price": 0, "with a low price range too": 1} {
 		t.Run(name, func(t *testing.T) {
-			b, form := atBitvavo(t)
+			b, form := atLuno(t)
 			r := &b.request
 			limit := b.controls.Rules.LimitsOf(r.Credential)[0]
 			limit.BySymbol = map[string]risk.SymbolLimit{"SOL/EUR": {LowestPrice: lowestPrice, MinPrice: money.Int(lowestInRange)}}

@@ -5,6 +5,7 @@ package bot
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"warder/daemon/core/authorization/identity"
 	"warder/daemon/exchange/broker"
@@ -33,8 +34,6 @@ type Request struct {
 	Identity identity.Principal
 	// Dedicated means that all coins in the account are the bots'.
 	Dedicated bool
-	// LowestPrices are by symbol, in any spelling.
-	LowestPrices map[string]money.Amount
 }
 
 // DefaultLimit returns a limit with safe defaults, without a credential. It leaves out the controls that the broker does not support, and
@@ -43,9 +42,6 @@ func DefaultLimit(p *broker.Profile, r Request) (l risk.Limit, notes []string, e
 	if r.Budget.Less(minBudget) || maxBudget.Less(r.Budget) {
 		return l, nil, fmt.Errorf("%w: the budget must be from %s to %s", risk.ErrInvalid, minBudget, maxBudget)
 	}
-	if p.TakesStakes() && len(r.LowestPrices) > 0 {
-		return l, nil, fmt.Errorf("%w: binary options need no lowest price; leave it out", risk.ErrInvalid)
-	}
 	if p.TakesStakes() {
 		return stakeLimit(p, r)
 	}
@@ -53,11 +49,10 @@ func DefaultLimit(p *broker.Profile, r Request) (l risk.Limit, notes []string, e
 	if err != nil {
 		return l, nil, err
 	}
-	l = risk.Limit{
-		Identity: r.Identity, Symbols: r.Symbols, MaxValue: r.Budget.Add(r.Budget.Div(money.Int(10), money.Down)), // a market order counts 5 % more than it costs
-		Rates: map[risk.Rate]money.Amount{risk.ValuePerDay: r.Budget.Mul(money.Int(20))},
+	l = risk.Limit{Identity: r.Identity, Markets: markets, Dedicated: r.Dedicated}
+	if l.Symbols, err = spellSymbols(p, r.Symbols, markets); err != nil {
+		return l, nil, err
 	}
-	l.Dedicated, l.SellInDoubt, l.CountFills = r.Dedicated, sellsCoins(p, markets) || len(r.LowestPrices) > 0, true
 	controls := Controls(p, markets)
 	supports := func(control, consequence string) bool {
 		if !slices.Contains(controls, control) {
@@ -65,16 +60,19 @@ func DefaultLimit(p *broker.Profile, r Request) (l risk.Limit, notes []string, e
 		}
 		return slices.Contains(controls, control)
 	}
-	if supports(MaxPosition, "instead, its orders may be worth one budget in a day; its position can grow by that much each day") {
-		l.MaxPosition = r.Budget
-	} else {
-		l.MaxValue, l.Rates[risk.ValuePerDay] = r.Budget, r.Budget
+	switch {
+	case slices.Contains(controls, MaxPosition):
+		order, turnover := risk.AmountsFor(r.Budget)
+		l.MaxPosition, l.MaxValue, l.Rates = r.Budget, order, map[risk.Rate]money.Amount{risk.ValuePerDay: turnover}
+		l.SellInDoubt, l.CountFills = slices.Contains(markets, trade.Spot), true
+	case hasPrices(p, markets):
+		l.MaxValue = r.Budget
+		notes = append(notes, accountIsBudget(p)+"; --budget bounds only each entry")
+	default:
+		notes = append(notes, accountIsBudget(p)+"; --budget bounds nothing, because Warder reads no prices there either")
 	}
-	if supports(MaxPriceDeviation, "it reads no prices there, so the bot can trade at any price") {
+	if hasPrices(p, markets) {
 		l.MaxPriceDeviation = collar
-	}
-	if supports(Markets, "the bot can trade its symbols in every market that the key may use") {
-		l.Markets = markets
 	}
 	if supports(MaxLeverage, "choose the leverage at the exchange") {
 		l.MaxLeverage = maxLeverage
@@ -85,6 +83,7 @@ func DefaultLimit(p *broker.Profile, r Request) (l risk.Limit, notes []string, e
 		l.NoBorrowing = supports(NoBorrowing, "turn off margin trading at the exchange")
 	}
 	switch {
+	case l.MaxPosition.IsZero() && !slices.Contains(controls, MaxDailyLoss): // the first note says so
 	case !supports(MaxDailyLoss, "losses do not stop the bot"):
 	case r.Identity != identity.Principal{}:
 		notes = append(notes, "the bot gets no daily loss limit of its own, because that limit applies to all bots of a credential together")
@@ -95,31 +94,31 @@ func DefaultLimit(p *broker.Profile, r Request) (l risk.Limit, notes []string, e
 	default:
 		l.MaxDailyLoss = r.Budget.Div(money.Int(5), money.Down)
 	}
-	if err := setLowestPrices(&l, r.LowestPrices); err != nil {
-		return l, nil, err
-	}
 	err = l.FitTo(p)
-	return l, slices.Concat(notes, l.MissingExits(p), l.PatternWarnings(&risk.Limit{})), err
+	return l, append(notes, l.PatternWarnings(&risk.Limit{})...), err
 }
 
-// sellsCoins reports whether a bot can have spot orders. A profile with one market for all symbols, like Deribit's, calls that futures.
-func sellsCoins(p *broker.Profile, markets []trade.MarketKind) bool {
-	hasOneMarket := len(p.Markets) == 1 && !p.Supports(broker.ControlMarkets)
-	return hasOneMarket || slices.Contains(markets, trade.Spot)
-}
-
-func setLowestPrices(l *risk.Limit, prices map[string]money.Amount) error {
-	l.BySymbol = map[string]risk.SymbolLimit{}
-	for name, price := range prices {
-		err := l.ChangeBounds(name, &risk.Limit{}, func(own *risk.SymbolLimit) error {
-			own.LowestPrice = price
-			return nil
-		})
-		if err != nil {
-			return err
+// spellSymbols returns the symbols as the broker's orders name them, where a limit would not recognize their usual spelling.
+func spellSymbols(p *broker.Profile, symbols []string, markets []trade.MarketKind) (spelled []string, _ error) {
+	hasOnlyFutures := slices.Equal(markets, []trade.MarketKind{trade.Futures})
+	for _, name := range symbols {
+		if p.Spelling.Example != "" && strings.Contains(name, "/") {
+			return nil, fmt.Errorf("%w: orders at %s name their market by an ID, such as %s; write that instead of %s",
+				risk.ErrInvalid, p.Title, p.Spelling.Example, name)
 		}
+		if !symbol.IsPattern(name) {
+			name = p.Spelling.Write(name, hasOnlyFutures || p.Spelling.IsContract(name))
+		}
+		spelled = append(spelled, name)
 	}
-	return nil
+	return spelled, nil
+}
+
+// hasPrices reports whether Warder reads the prices of all of the markets. A profile with one market for all symbols, like Deribit's,
+// calls that futures.
+func hasPrices(p *broker.Profile, markets []trade.MarketKind) bool {
+	lacksPrices := func(kind trade.MarketKind) bool { return kind != trade.Spot && !p.HasMarket(kind) }
+	return len(p.Markets) > 0 && !slices.ContainsFunc(markets, lacksPrices)
 }
 
 // WithDrawdown returns a default limit with a maximum drawdown of half the budget. It returns nil if the limit has one, or cannot count losses.
@@ -139,9 +138,9 @@ func chooseMarkets(p *broker.Profile, r Request) (markets []trade.MarketKind, er
 		}
 	}
 	markets = slices.Clone(r.Markets)
-	hasOnlyFutures := p.HasMarket(trade.Futures) && !p.HasMarket(trade.Spot)
+	hasOnlyFutures := p.TradesOnlyFutures()
 	for _, name := range r.Symbols {
-		switch isContract := symbol.ParseEntry(name).IsContract; {
+		switch isContract := p.Spelling.IsContract(name); {
 		case len(r.Markets) > 0 && isContract && !slices.Contains(markets, trade.Futures):
 			return nil, fmt.Errorf("%w: %s is a futures contract, but futures are not among the markets", risk.ErrInvalid, name)
 		case len(r.Markets) > 0:
@@ -187,7 +186,7 @@ func Controls(p *broker.Profile, markets []trade.MarketKind) (controls []string)
 		{MaxEquity, risk.CanBoundEquity(p, markets)},
 		{MaxPriceDeviation, len(p.Markets) > 0},
 		{MaxLeverage, p.Supports(broker.ControlMaxLeverage)},
-		{Markets, p.Supports(broker.ControlMarkets)},
+		{Markets, true},
 		{NoBorrowing, p.Supports(broker.ControlNoBorrowing)},
 	} {
 		if control.works {

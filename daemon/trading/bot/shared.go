@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
 	"warder/internal/slicesx"
@@ -30,21 +29,10 @@ func CheckSharedLimit(site Site, shared, own risk.Limit) error {
 		missing, flags = append(missing, symbols...), append(flags, "--symbols "+strings.Join(slices.Concat(shared.Symbols, symbols), ","))
 	}
 	if len(missing) == 0 {
-		return checkSharedLowestPrices(site.Profile, shared, own)
+		return nil
 	}
 	return fmt.Errorf("%w: the limit of %s applies to this bot too, and does not allow %s; to allow that for all bots of the credential, run: warder limit set %[2]s %[4]s",
 		risk.ErrInvalid, shared.Credential, strings.Join(missing, ", "), strings.Join(flags, " "))
-}
-
-// checkSharedLowestPrices returns an error if the credential's limit would refuse the sales of a bot's symbols.
-func checkSharedLowestPrices(p *broker.Profile, shared, own risk.Limit) error {
-	own = own.WithPairs()
-	isOthers := func(name string) bool { return !own.Allows(name, "") && !own.Allows(name, trade.Spot) }
-	if symbols := slices.DeleteFunc(shared.Unsellable(p), isOthers); len(symbols) > 0 {
-		return fmt.Errorf("%w: the limit of %s applies to this bot too, and %s", risk.ErrInvalid,
-			shared.Credential, CannotSell(&shared, p, symbols))
-	}
-	return nil
 }
 
 // isAllowed reports whether a limit allows a symbol in one of the markets, as it is written or as the broker writes it.

@@ -126,10 +126,14 @@ func CannotBuy(l *risk.Limit, p *broker.Profile) string {
 		p.Title, l.SetCommand())
 }
 
-// CannotSell says that a limit lacks the lowest prices of some symbols, and names the command that adds them.
-func CannotSell(l *risk.Limit, p *broker.Profile, symbols []string) string {
-	return fmt.Sprintf("the bot cannot sell %s, because Warder reads no prices at %s; run: %s --sell-in-doubt --lowest-price %s=PRICE",
-		strings.Join(symbols, ", "), p.Title, l.SetCommand(), strings.Join(symbols, "=PRICE,"))
+// cannotSell says why a limit refuses the sales of some of the bot's symbols, or returns "".
+func (b *Stored) cannotSell(l *risk.Limit) string {
+	symbols := b.allowedOf(l.Unsellable(b.Profile))
+	if len(symbols) == 0 || IsDedicated(b.Limits) {
+		return ""
+	}
+	return fmt.Sprintf("the bot cannot sell %s, because Warder reads no prices at %s; if it may sell all coins of its symbols, run: %s",
+		strings.Join(symbols, ", "), b.Profile.Title, l.DedicateCommand())
 }
 
 // CheckRules returns the items about what Warder itself allows the bot.
@@ -151,12 +155,12 @@ func (b *Stored) CheckRules(halts []risk.Halt, account *book.Book, withPolicies 
 	}
 	for i := range b.Limits {
 		l := &b.Limits[i]
-		switch symbols := b.allowedOf(l.Unsellable(b.Profile)); {
+		switch {
 		case l.Observe:
 		case CannotBuy(l, b.Profile) != "":
 			add("entries", Failed, "%s", CannotBuy(l, b.Profile))
-		case len(symbols) > 0:
-			add("sales", Failed, "%s", CannotSell(l, b.Profile, symbols))
+		case b.cannotSell(l) != "":
+			add("sales", Failed, "%s", b.cannotSell(l))
 		}
 	}
 	halts = slices.DeleteFunc(slices.Clone(halts), func(h risk.Halt) bool {

@@ -53,7 +53,9 @@ func (e *Exposure) WorstCase() WorstCase {
 		return e.ofStakes()
 	case len(e.Limits) == 0:
 		return e.withoutLimit()
-	case e.Limits.AllowOnlySpot():
+	case e.isGuarded():
+		return e.ofGuarded()
+	case e.Limits.AllowOnlySpot() && e.tellsMarkets():
 		w = e.ofSpot()
 	default:
 		w = e.ofDerivatives()
@@ -132,11 +134,20 @@ func rounded(a money.Amount) money.Amount { return a.Round(valueDecimals(a), mon
 
 // stepIfSupported proposes a control, or a subaccount if the exchange lacks that.
 func (e *Exposure) stepIfSupported(flag, value string) string {
-	markets := slices.DeleteFunc(trade.MarketKinds(), func(kind trade.MarketKind) bool { return !e.Limits.NameMarket(kind) })
-	if !slices.Contains(Controls(e.Profile, markets), flag) {
+	if !slices.Contains(Controls(e.Profile, e.namedMarkets()), flag) {
 		return subaccount
 	}
 	return "run: " + e.command(flag, value)
+}
+
+// tellsMarkets reports whether Warder refuses every order outside the limits' markets. Under a position limit, it refuses those that it
+// cannot follow.
+func (e *Exposure) tellsMarkets() bool {
+	return e.Profile.Supports(broker.ControlMarkets) || e.Limits.LimitPositions()
+}
+
+func (e *Exposure) namedMarkets() []trade.MarketKind {
+	return slices.DeleteFunc(trade.MarketKinds(), func(kind trade.MarketKind) bool { return !e.Limits.NameMarket(kind) })
 }
 
 // command returns the command that adds a flag to the bot's own limit, or else to the credential's.

@@ -21,7 +21,7 @@ func (l *Limit) checkOrder(o *order, p *broker.Profile, now time.Time) error {
 		err = l.exceededError("%w", SymbolError{o.Symbol})
 	}
 	switch {
-	case err == nil || o.closesLeft:
+	case err == nil || o.needsNoSymbol:
 	case o.Effect == trade.Reduces:
 		return fmt.Errorf("%w; --symbols and --markets apply to exits too, except for what the bot held when they changed", err)
 	default:

@@ -9,6 +9,14 @@ import (
 // Limits are the limits that apply to a bot, or to all bots of a credential.
 type Limits []*Limit
 
+// PointersTo returns the limits in a slice.
+func PointersTo(limits []Limit) (all Limits) {
+	for i := range limits {
+		all = append(all, &limits[i])
+	}
+	return all
+}
+
 // AllowMarket reports whether the bots may trade in a kind of market.
 func (all Limits) AllowMarket(kind trade.MarketKind) bool {
 	return !slices.ContainsFunc(all, func(l *Limit) bool { return !l.allowsMarket(kind) })

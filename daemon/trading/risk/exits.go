@@ -23,6 +23,7 @@ func (a *admission) proveEffects(ctx context.Context, current *rules) error {
 		if o.Effect == trade.Reduces && o.Kind == trade.Spot && o.Side == "" && o.List != "" { // closing a position sells what a bot has bought
 			o.Side = "sell"
 		}
+		a.assumeMarket(o)
 		a.noteLowestPrice(o)
 		switch {
 		case o.ReducesInMode != "" && a.accounts.Reader(a.request.Credential).HasMode(ctx, o.ReducesInMode):
@@ -100,25 +101,22 @@ func (a *admission) checkExitsExist(ctx context.Context, l *Limit) error {
 }
 
 // MissingExits returns a warning for each market in which the limit admits entries although Warder recognizes no exit there, and one
-// for the forms of exits that it does not recognize.
-func (l *Limit) MissingExits(p *broker.Profile) (warnings []string) {
+// for the forms of exits that it does not recognize. all are the limits of the same credential, with this one.
+func (l *Limit) MissingExits(p *broker.Profile, all Limits) (warnings []string) {
 	const text = "at %s, Warder recognizes no exit in %s; once this limit refuses entries, a bot can neither protect nor close a position there"
-	switch {
-	case !l.canRefuseForLong() || p.TakesStakes(): // a binary option ends by itself, and loses at most its stake
+	if !l.canRefuseForLong() || p.TakesStakes() { // a binary option ends by itself, and loses at most its stake
 		return nil
-	case len(p.Markets) == 0 && l.hasLowestPrices() && l.SellInDoubt:
-		return []string{fmt.Sprintf("Warder cannot see at %s whether a sale was filled, so a cancelled sale counts as sold; "+
-			"a bot that moves its sales or stops can run out of coins that it may sell", p.Title)}
-	case !p.RecognizesExits():
-		return []string{fmt.Sprintf(text, p.Title, "any market")}
 	}
-	hasOnlyFutures := len(p.Markets) > 0 && !p.HasMarket(trade.Spot)
+	if warning := l.SalesCountAsEntries(p, all); warning != "" {
+		warnings = append(warnings, warning)
+	}
 	var forms []string
 	for _, kind := range trade.MarketKinds() {
 		if l.allowsMarket(kind) {
 			forms = append(forms, p.UnprovedExits(kind)...)
 		}
-		if kind == trade.Spot && l.allowsMarket(kind) && !p.Account.FollowsSpot() && !hasOnlyFutures && !l.Dedicated && (!l.SellInDoubt || p.Account.Unfilled == nil) || slices.Contains(l.Markets, kind) && slices.Contains(p.NoExits, kind) {
+		hasNone := slices.Contains(p.NoExits, kind) || (kind != trade.Spot && !p.RecognizesExits())
+		if hasNone && slices.Contains(l.Markets, kind) {
 			warnings = append(warnings, fmt.Sprintf(text, p.Title, "the market "+string(kind)))
 		}
 	}

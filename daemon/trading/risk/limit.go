@@ -60,8 +60,8 @@ type Limit struct {
 	DeadMan time.Duration `json:"dead_man,omitempty"`
 	// Dedicated means that all coins in the account are the bots', so every spot sale that does not borrow is an exit.
 	Dedicated bool `json:"dedicated,omitempty"`
-	// SellInDoubt lets a bot sell coins whose state is unknown, up to a value of MaxPosition that it may have oversold. Where Warder does
-	// not follow orders, it lets a bot sell what it has ordered, and a day's turnover bounds the doubt.
+	// SellInDoubt lets a bot sell coins whose state is unknown, up to a value of MaxPosition that it may have oversold. In a limit with
+	// credit, it lets a bot sell what it has ordered, and a day's turnover bounds the doubt.
 	SellInDoubt bool `json:"sell_in_doubt,omitempty"`
 	// NoFeeExcess refuses to sell the coins that fees have taken from a purchase.
 	NoFeeExcess bool `json:"no_fee_excess,omitempty"`
@@ -100,7 +100,7 @@ type SymbolLimit struct {
 	MaxPrice money.Amount `json:"max_price,omitzero"`
 	// MaxPosition is like Limit.MaxPosition, for this symbol alone.
 	MaxPosition money.Amount `json:"max_position,omitzero"`
-	// LowestPrice stands in for the market's price where Warder has none. Unlike MinPrice, it refuses no order.
+	// LowestPrice stands in for the market's price in a limit with credit. Unlike MinPrice, it refuses no order.
 	LowestPrice money.Amount `json:"lowest_price,omitzero"`
 }
 

@@ -72,12 +72,12 @@ func (a *admission) setValue(ctx context.Context, o *order, margin money.Amount)
 	for _, l := range a.limits {
 		switch {
 		case !l.needsOrderValues():
-		case err != nil && o.notOwn != nil && !o.lowestPrice.IsZero():
+		case l.sellsBeyondCredit(o), err != nil && o.notOwn != nil && !o.lowestPrice.IsZero():
 			return l.exceededError("a bot may sell only what it has ordered, and a cancelled sale counts as sold: %w",
 				o.whyNotOwnCoins())
 		case errors.Is(err, market.ErrNoMarketPrice):
 			return l.exceededError("the value of orders is limited, and this order has no certain value: %w; "+
-				"an operator can allow sales with --lowest-price", err)
+				"an operator can allow sales with --dedicated-account", err)
 		case err != nil:
 			return l.exceededError("the value of orders is limited, and this order has no certain value: %w", err)
 		case !l.MaxValue.IsZero() && l.MaxValue.Less(o.opening(o.ExpectedValue())):

@@ -19,7 +19,7 @@ func (l *Limit) checkPatterns(p *broker.Profile) error {
 		return nil
 	case len(p.Markets) == 0 || p.QuoteFirst || p.ShareCurrency != "" || p.TakesStakes():
 		return invalid("Warder cannot tell the quote currency and the price of every symbol at %s; %s", p.Title, list)
-	case l.Dedicated:
+	case l.Dedicated && l.needsReading():
 		return invalid("in a dedicated account, Warder counts the balance of each symbol; %s, or leave out --dedicated-account", list)
 	case slices.ContainsFunc(l.timers(p), func(t accountspec.Timer) bool { return t.Symbol != "" }):
 		return invalid("%s has a timer for each symbol; for a dead-man switch, %s", p.Title, list)

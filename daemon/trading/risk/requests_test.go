@@ -349,11 +349,12 @@ func TestLimitNamesTheMarketsWithoutExits(t *testing.T) {
 		{"kraken-futures", nil, "an amendment in a batch"},
 		{"hyperliquid", []trade.MarketKind{trade.Futures}, ""},
 		{"phemex", []trade.MarketKind{trade.Futures}, "refuse them: a futures order that does not say that it only reduces; an amendment; check"},
-		{"htx", nil, "in the market spot"},
-		{"luno", nil, "in any market"},
+		{"coinbase-exchange", nil, "spot sales count as entries"},
+		{"luno", nil, "spot sales count as entries"},
+		{"bitstamp", []trade.MarketKind{trade.Futures}, "in the market futures"},
 	} {
 		l := risk.Limit{MaxValue: money.Int(1), Markets: c.markets}
-		if got := strings.Join(l.MissingExits(profile(c.exchange)), "\n"); (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
+		if got := strings.Join(l.MissingExits(profile(c.exchange), risk.Limits{&l}), "\n"); (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
 			t.Errorf("%s %s: got %q, want %q", c.exchange, c.markets, got, c.want)
 		}
 	}

@@ -86,8 +86,9 @@ type order struct {
 	counted      money.Amount      // the part of an amendment's value that the turnover has from the order's earlier versions
 	lowestPrice  money.Amount      // see [admission.noteLowestPrice]
 	isProvedSale bool              // it sells only what is the bot's
-	closesLeft   bool              // see [admission.closesLeftPosition]; for the limit that is being checked
-	lacksPrice   bool              // it would be the amendment of an exit if it stated both the price and the trigger
+	// needsNoSymbol lets the order pass the symbols and markets of the limit that is being checked.
+	needsNoSymbol bool
+	lacksPrice    bool // it would be the amendment of an exit if it stated both the price and the trigger
 }
 
 // cancelledID returns the ID of the order that the broker cancels for this one, or "".
@@ -313,7 +314,7 @@ func (a *admission) checkOrders(ctx context.Context, now time.Time) (entries []t
 		o := &a.orders[i]
 		a.dropUncheckablePrices(o)
 		for _, l := range a.limits {
-			o.closesLeft = a.closesLeftPosition(ctx, l, o)
+			o.needsNoSymbol = a.amendsByID(o) || a.closesLeftPosition(ctx, l, o)
 			if err := l.checkOrder(o, a.request.Profile, now); err != nil {
 				return nil, err
 			}

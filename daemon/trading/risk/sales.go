@@ -1,14 +1,12 @@
 package risk
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
 
 	"warder/daemon/core/authorization/identity"
 	"warder/daemon/exchange/broker"
-	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/reader/snapshot"
 	"warder/daemon/trading/risk/book"
@@ -63,7 +61,8 @@ func (o *order) onlySells() bool {
 	return !o.Amends && !mayBuy(o.OrderFacts) && !slices.ContainsFunc(o.Alternatives, mayBuy)
 }
 
-// isCovered reports whether the broker itself refuses a spot sale of coins that are not the bots'.
+// isCovered reports whether a spot sale needs no proof of the bot's coins: the broker itself refuses to sell other coins than the bots', or
+// the account is the budget.
 func (a *admission) isCovered(o *order) bool {
 	if o.Borrows || !slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.Dedicated }) {
 		return false
@@ -71,7 +70,7 @@ func (a *admission) isCovered(o *order) bool {
 	if a.isOutsideLimits(o) { // only the coins of the limits' symbols are all the bots'
 		return false
 	}
-	if a.request.Profile.SpotNeedsCoins {
+	if a.request.Profile.SpotNeedsCoins || Limits(a.limits).AreGuarded() {
 		return true
 	}
 	keepsLoansOff := slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.NoBorrowing && l.needsReading() })
@@ -86,7 +85,7 @@ func (a *admission) leeway() book.Leeway {
 	return leewayOf(a.limits, a.request.Profile)
 }
 
-// leewayOf bounds doubt by the limits on positions. Where Warder follows no orders, a day's turnover takes their place.
+// leewayOf bounds doubt by the limits on positions. Under a limit with credit, a day's turnover takes their place.
 func leewayOf(limits []*Limit, p *broker.Profile) book.Leeway {
 	leeway := book.Leeway{Times: snapshot.TimesAt(p), Fees: !slices.ContainsFunc(limits, func(l *Limit) bool { return l.NoFeeExcess })}
 	if !allowDoubt(limits) {
@@ -96,7 +95,7 @@ func leewayOf(limits []*Limit, p *broker.Profile) book.Leeway {
 	leeway.Credit = !slices.ContainsFunc(limits, (*Limit).needsReading)
 	for _, l := range limits {
 		most := l.MaxPosition
-		if !p.Account.FollowsSpot() {
+		if !p.Account.FollowsSpot() || Limits(limits).HaveCredit(p) {
 			most = l.Rates[ValuePerDay]
 		}
 		if !most.IsZero() {
@@ -117,63 +116,6 @@ func allowDoubt(limits []*Limit) bool {
 func (all Limits) AllowDoubt() bool { return allowDoubt(all) }
 
 func (l *Limit) refusesDoubt() bool { return l.hasMoney() && !l.SellInDoubt }
-
-// isPlainAndUnread reports whether a spot order places no further one, at a broker whose spot orders Warder cannot read.
-func (a *admission) isPlainAndUnread(o *order) bool {
-	return !a.request.Profile.Account.FollowsSpot() && !o.Amends && !o.NoValue && !o.Borrows && len(o.Attached)+len(o.Alternatives) == 0
-}
-
-// isForPricedCoins reports whether an order is for coins that have a market price or a lowest price.
-func (o *order) isForPricedCoins() bool {
-	return o.countsAsCoins() && (o.Market != nil || !o.lowestPrice.IsZero())
-}
-
-// usesCredit reports whether the bot may sell what it has ordered, because Warder cannot find out what was filled.
-func (a *admission) usesCredit(o *order) bool {
-	return o.isForPricedCoins() && a.isPlainAndUnread(o) && allowDoubt(a.limits)
-}
-
-// creditFactor is how many more coins a purchase can credit than its value buys at the last price. Without this bound, a bid far below the
-// market would let a bot sell any number of coins.
-var creditFactor = money.FromUnits(1.1e8)
-
-// creditPurchases lets the bot sell the coins of the purchases that Warder does not follow: all at some brokers, and those that a full
-// record has no room for.
-func (a *admission) creditPurchases(ctx context.Context) {
-	for i := range a.orders {
-		o := &a.orders[i]
-		if o.Effect != trade.Increases || o.Side != "buy" || !o.isForPricedCoins() {
-			continue
-		}
-		hasNoRoom := a.needsExit(o) && a.accounts.ledger.IsFull(a.request.Credential)
-		givesCredit := hasNoRoom || (a.usesCredit(o) && !Limits(a.limits).AreDedicated())
-		if !givesCredit && (!a.isPlainAndUnread(o) || !slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.CountFills })) {
-			continue
-		}
-		if credit := a.creditFor(ctx, o); !credit.Coins.IsZero() {
-			credit.GivesNothing = !givesCredit
-			o.tickets = append(o.tickets, a.accounts.ledger.BuyOnCredit(a.ledgerOrder(o, o.Side), credit))
-		}
-	}
-}
-
-// creditFor returns the coins that a purchase can buy. Without a price, it returns none.
-func (a *admission) creditFor(ctx context.Context, o *order) book.Credit {
-	price, value := o.lowestPrice, o.Notional
-	if price.IsZero() {
-		last, err := a.accounts.Price(ctx, a.request.Credential, o.Market, o.Symbol)
-		if err != nil {
-			return book.Credit{}
-		}
-		price, value = last, value.Mul(creditFactor)
-	}
-	most := value.Div(price, money.Down)
-	credit := book.Credit{Coins: money.Min(most, cmp.Or(o.Qty, most))}
-	if o.Kind != trade.Futures { // the price allows sales in doubt, which would open a short position there
-		credit.Price = price
-	}
-	return credit
-}
 
 // needsExit reports whether the bot must be able to sell a purchase's coins, although no limit on positions or losses makes Warder follow it.
 func (a *admission) needsExit(o *order) bool {

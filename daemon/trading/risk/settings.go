@@ -33,7 +33,7 @@ func (l *Limit) SettingWarnings(p *broker.Profile, all []Limit) (warnings []stri
 		{l.CountFills && !hasTurnover, "--count-fills", "this limit has no --value-per-minute, --value-per-hour or --value-per-day"},
 		{l.SellInDoubt && !hasSpot && !l.hasLowestPrices(), "--sell-in-doubt", "the market spot is not allowed"},
 		{l.NoFeeExcess && !hasSpot, "--no-fee-excess", "the market spot is not allowed"},
-		{l.Dedicated && !hasSpot, "--dedicated-account", "the market spot is not allowed"},
+		{l.Dedicated && !hasSpot && l.needsReading(), "--dedicated-account", "the market spot is not allowed"},
 		{l.NoFeeExcess && hasSpot && always.coverAllSales(p), "--no-fee-excess", "the bots may sell all coins of a dedicated account"},
 	} {
 		if setting.isIdle {
@@ -45,7 +45,7 @@ func (l *Limit) SettingWarnings(p *broker.Profile, all []Limit) (warnings []stri
 
 // coverAllSales reports whether plain spot sales are exits whatever the bot has bought. Where a sale can go short, the rules for own coins apply.
 func (all Limits) coverAllSales(p *broker.Profile) bool {
-	return p.SpotNeedsCoins && all.AreDedicated()
+	return all.AreDedicated() && (p.SpotNeedsCoins || IsGuarded(p))
 }
 
 // switchesOff returns a warning if the other limit has settings that every limit in money needs, and l lacks them.
@@ -69,11 +69,12 @@ func (l *Limit) switchesOff(other *Limit, p *broker.Profile) []string {
 }
 
 // MissingSettings returns the flags of "warder limit set" for the settings of "warder bot add" that would help the limit's bots, and that it lacks.
-func (l *Limit) MissingSettings() (flags []string) {
+func (l *Limit) MissingSettings(p *broker.Profile) (flags []string) {
 	if l.WithoutQuorum == 0 && l.hasMoney() {
 		flags = append(flags, "--without-quorum 1h")
 	}
-	if l.refusesDoubt() && l.allowsMarket(trade.Spot) && !l.Dedicated {
+	sellsOwnCoins := l.allowsMarket(trade.Spot) && !l.Dedicated
+	if l.refusesDoubt() && sellsOwnCoins && !l.doubtIsCredit(p) {
 		flags = append(flags, "--sell-in-doubt")
 	}
 	for rate := range l.Rates {

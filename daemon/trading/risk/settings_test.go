@@ -36,7 +36,7 @@ func TestLimitNamesSettingsWithoutEffect(t *testing.T) {
 		"doubt without spot":           {"binance", risk.Limit{Identity: grid, SellInDoubt: true}, risk.Limit{Markets: futures}, "spot is not allowed"},
 		"only one bot has no spot":     {"binance", risk.Limit{SellInDoubt: true}, risk.Limit{Identity: grid, Markets: futures}, ""},
 		"fees without spot":            {"binance", risk.Limit{NoFeeExcess: true, Markets: futures}, risk.Limit{}, "spot is not allowed"},
-		"dedicated without spot":       {"binance", risk.Limit{Dedicated: true, Markets: futures}, risk.Limit{}, "spot is not allowed"},
+		"dedicated without spot":       {"binance", risk.Limit{Dedicated: true, MaxPosition: amount, Markets: futures}, risk.Limit{}, "spot is not allowed"},
 		"fees if dedicated":            {"binance", risk.Limit{Dedicated: true, NoFeeExcess: true}, risk.Limit{}, "dedicated account"},
 		"fees where sales go short":    {"okx", risk.Limit{Dedicated: true, NoFeeExcess: true}, risk.Limit{}, ""},
 	} {

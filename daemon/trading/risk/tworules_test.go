@@ -148,9 +148,9 @@ func TestLowestPriceOfAnotherLimitGivesASaleNoValue(t *testing.T) {
 		})
 		sale := with(order(money.Int(90)), func(o *trade.OrderFacts) { o.Side = "sell" })
 		e.limit(n, limits[0])
-		e.refuse(n, sale, "--lowest-price")
+		e.refuse(n, sale, "no certain value")
 		e.limit(n, limits[1])
-		e.refuse(n, sale, "--lowest-price")
+		e.refuse(n, sale, "no certain value")
 		limits[0].BySymbol, limits[1].BySymbol, limits[1].NoMarketOrders = from(money.Int(90)), nil, true
 		e.limit(n, limits[0])
 		e.limit(n, limits[1])

@@ -126,8 +126,8 @@ func (s *restingOrders) noteEnded(of credential.Handle, listed ...trade.ListedOr
 			continue
 		}
 		at := slices.IndexFunc(r.orders, func(sent order) bool {
-			if o.Symbol == "" { // a stop that was cancelled before it fired names only its list
-				return sent.List == o.List && sent.Trigger != ""
+			if o.Symbol == "" { // an order that was cancelled before it could fill names only its list
+				return sent.List == o.List
 			}
 			hasSize := sent.Qty == o.Qty && (!r.isBatch || sent.Price == o.Price) || !r.isBatch && o.Filled.IsZero()
 			return sent.canBe(&o.OrderFacts) && hasSize && o.Effect == trade.Increases

@@ -74,7 +74,7 @@ func (l *Limit) validate() error {
 	if l.CloseOnLoss && !l.limitsLoss() {
 		return invalid("--close-on-loss needs --max-daily-loss or --max-drawdown")
 	}
-	if !slices.ContainsFunc(limitfield.All, func(f *limitfield.Field) bool { return !f.Is(limitfield.Option) && l.sets(f) }) {
+	if !l.Dedicated && !slices.ContainsFunc(limitfield.All, func(f *limitfield.Field) bool { return !f.Is(limitfield.Option) && l.sets(f) }) {
 		return invalid("nothing is limited; to remove the limit, delete it")
 	}
 	return nil
@@ -167,14 +167,13 @@ func (l *Limit) checkSupport(p *broker.Profile) error {
 	}{
 		{!l.Rates[OpenExposure].IsZero(), p.Account.ListsOpenOrders(), "read the value of open orders"},
 		{!l.MaxPriceDeviation.IsZero(), len(p.Markets) > 0, "read the prices that a price collar needs"},
-		{l.Dedicated, p.SpotNeedsCoins || len(p.Account.Balances) > 0, "treat an account as dedicated, because it cannot rule out that a plain sale goes short"},
-		{l.Dedicated, p.SpotNeedsCoins || l.needsReading(), "treat an account as dedicated without --max-position or --max-daily-loss, which make it read the balances"},
-		{!l.ApproveAbove.IsZero(), p.RecognizesExits() || p.TakesStakes(), "apply --approve-above, because it cannot tell exits from entries"},
+		{l.dedicatesCountedSpot(p), p.SpotNeedsCoins || l.needsReading(),
+			"treat an account as dedicated without --max-position or --max-daily-loss, which make it read the balances"},
+		{!l.ApproveAbove.IsZero(), p.RecognizesExits() || p.TakesStakes() || l.Dedicated, "apply --approve-above, because it cannot tell exits from entries"},
 		{!l.MaxEquity.IsZero(), CanBoundEquity(p, l.Markets), "apply --max-equity, which needs the equity of futures or margin, in these markets"},
-		{l.hasLowestPrices(), len(p.Markets) == 0 && !p.TakesStakes(), "apply --lowest-price, which stands in for prices that it cannot read,"},
+		{l.hasLowestPrices() && !isCountedSince0100(p), len(p.Markets) == 0 && !p.TakesStakes(), "apply --lowest-price, which stands in for prices that it cannot read,"},
 		{l.CloseOnLoss, len(p.Account.Closing.Orders) > 0, "close positions"},
 		{l.AllowSlippage, p.MarketOrdersHavePrices(), "apply --allow-slippage, which is for exchanges whose market orders state a price,"},
-		{len(l.Markets) > 0, p.Supports(broker.ControlMarkets), "tell the market of every order"},
 		{l.NoBorrowing, p.Supports(broker.ControlNoBorrowing), "see whether an order borrows"},
 		{!l.MaxLeverage.IsZero() || len(l.MarginModes) > 0, p.Supports(broker.ControlMaxLeverage), "see which leverage and margin mode a request sets"},
 	} {

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"warder/daemon/exchange/catalog"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk"
@@ -12,6 +13,14 @@ import (
 )
 
 func TestLimitIsOfferedTheSettingsThatItLacks(t *testing.T) {
+	profiles, err := catalog.Builtin()
+	if err != nil {
+		t.Fatal(err)
+	}
+	binance, err := profiles.Get("binance")
+	if err != nil {
+		t.Fatal(err)
+	}
 	turnover := map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(1000)}
 	for _, c := range []struct {
 		limit risk.Limit
@@ -22,7 +31,7 @@ func TestLimitIsOfferedTheSettingsThatItLacks(t *testing.T) {
 		{risk.Limit{Rates: turnover, SellInDoubt: true, CountFills: true, WithoutQuorum: time.Minute}, ""},
 		{risk.Limit{Rates: map[risk.Rate]money.Amount{risk.OrdersPerSecond: money.Int(5)}}, ""},
 	} {
-		found := rules.Settings(&c.limit, c.limit.MissingSettings())
+		found := rules.Settings(&c.limit, c.limit.MissingSettings(binance))
 		if (len(found) == 0) != (c.want == "") || len(found) > 0 && !strings.Contains(found[0].GetRemedy(), c.want) {
 			t.Errorf("%+v: got %v, want %q", c.limit, found, c.want)
 		}

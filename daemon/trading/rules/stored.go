@@ -83,13 +83,16 @@ func Diagnose(ctx context.Context, pipeline *access.Pipeline, caller access.Call
 	}
 	all, readErr := controls.Limits.All(ctx)
 	for i := range all {
-		if l := &all[i]; l.KnowsEffects { // the others must be stored again first
-			flags := l.MissingSettings()
-			if to, err := store.Destination(ctx, l.Credential); err == nil && l.BoundsSlippage(to.Profile) {
-				flags = append(flags, "--allow-slippage")
-			}
-			add(policy.LimitRead, l.Credential.Namespace, Settings(l, flags))
+		l := &all[i]
+		to, err := store.Destination(ctx, l.Credential)
+		if err != nil || !l.KnowsEffects { // a limit of release 0.1.0 must be stored again first
+			continue
 		}
+		flags := l.MissingSettings(to.Profile)
+		if l.BoundsSlippage(to.Profile) {
+			flags = append(flags, "--allow-slippage")
+		}
+		add(policy.LimitRead, l.Credential.Namespace, Settings(l, flags))
 	}
 	return Rules(findings, hidden, errors.Join(err, readErr))
 }

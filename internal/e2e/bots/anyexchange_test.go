@@ -28,27 +28,37 @@ import (
 	"warder/api/gateway"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon"
+	"warder/daemon/core/custody/backup"
+	"warder/daemon/core/custody/inventory"
+	"warder/daemon/core/feature"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/wire"
 	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/stubexchange/engine"
+	"warder/internal/testkit/testnode"
 )
 
-// At the exchanges without a simulated account, a coin costs 100. So nine coins use most of the budget.
-const coinPrice, mostOfBudget = 100, 9
+// At the exchanges without a simulated account, a coin costs 100. So six coins use more than half of the budget.
+const coinPrice, purchasedCoins = 100, 6
 
 // roundTrip is an entry of testdata/twin/roundtrips.yaml. testdata/README.md describes the fields.
 type roundTrip struct {
-	Symbol        string            `yaml:"symbol"`
-	Ticker        string            `yaml:"ticker"`
-	IsSimulated   bool              `yaml:"simulated"`
-	Fields        map[string]string `yaml:"fields"`
-	Flags         string            `yaml:"flags"`
-	Login         *wireForm         `yaml:"login"`
-	Order         *wireForm         `yaml:"order"`
-	Exit          *wireForm         `yaml:"exit"`
-	Cancellations []*wireForm       `yaml:"cancellations"`
+	Symbol      string            `yaml:"symbol"`
+	Ticker      string            `yaml:"ticker"`
+	IsSimulated bool              `yaml:"simulated"`
+	Fields      map[string]string `yaml:"fields"`
+	Flags       string            `yaml:"flags"`
+	Pause       time.Duration     `yaml:"pause"`
+	Login       *wireForm         `yaml:"login"`
+	Order       *wireForm         `yaml:"order"`
+	Market      *wireForm         `yaml:"market"`
+	Exit        *wireForm         `yaml:"exit"`
+	Stop        *wireForm         `yaml:"stop"`
+	Amend       *wireForm         `yaml:"amend"`
+	Bid         *wireForm         `yaml:"bid"`
+	Cancel      *wireForm         `yaml:"cancel"`
 }
 
 func (r *roundTrip) exit() *wireForm { return cmp.Or(r.Exit, r.Order) }
@@ -95,15 +105,26 @@ type anyExchanges struct {
 	accepting atomic.Pointer[broker.Profile] // nil while the simulator answers the bot
 	rejects   atomic.Bool
 	lastID    atomic.Int64
+	received  atomic.Int64 // requests of bots
+	core      atomic.Pointer[feature.Node]
 }
 
-func startAnyExchanges(t *testing.T) *anyExchanges {
-	f := &anyExchanges{fixture: &fixture{caFile: filepath.Join(t.TempDir(), "exchanges.pem")}, t: t}
+func loadRoundTrips(t *testing.T) map[string]*roundTrip {
+	return loadOnce("round trips", func() map[string]*roundTrip { return readRoundTrips(t) })
+}
+
+func readRoundTrips(t *testing.T) (roundTrips map[string]*roundTrip) {
 	text, err := os.ReadFile("testdata/twin/roundtrips.yaml")
 	must(t, err)
 	decoder := yaml.NewDecoder(bytes.NewReader(text))
 	decoder.KnownFields(true)
-	must(t, decoder.Decode(&f.roundTrips))
+	must(t, decoder.Decode(&roundTrips))
+	return roundTrips
+}
+
+func startAnyExchanges(t *testing.T) *anyExchanges {
+	f := &anyExchanges{fixture: &fixture{caFile: filepath.Join(t.TempDir(), "exchanges.pem")}, t: t, roundTrips: loadRoundTrips(t)}
+	var err error
 	f.key, err = stubexchange.NewKey()
 	must(t, err)
 	f.stub, err = stubexchange.New(f.key)
@@ -112,6 +133,13 @@ func startAnyExchanges(t *testing.T) *anyExchanges {
 	f.lastID.Store(7_000_000)
 	must(t, os.WriteFile(f.caFile, f.stub.CA(), 0o600))
 	f.proxy = memnet.NewServer(t, f).Listener.Addr().String()
+	f.prepare = func(n *testnode.Node) {
+		n.Config.Notify.PrivateNetworks = []string{"127.0.0.0/8"}
+		n.Features = []daemon.Feature{{
+			Name: "test", Keys: inventory.None, Restore: []backup.RevocationFinder{feature.NothingToList},
+			New: func(core *feature.Node) feature.Parts { f.core.Store(core); return feature.Parts{} },
+		}}
+	}
 	f.startNode(t)
 	f.newUser(t, f.key).run("policy delete bots --yes") // it permits every workload to use every credential
 	return f
@@ -144,15 +172,18 @@ func (f *anyExchanges) ServeHTTP(w http.ResponseWriter, connect *http.Request) {
 
 // answer leaves Warder's own requests to the simulator, which has the prices.
 func (f *anyExchanges) answer(r *http.Request) *http.Response {
-	p := f.accepting.Load()
+	p, isBots := f.accepting.Load(), r.UserAgent() == botUserAgent
+	if isBots {
+		f.received.Add(1)
+	}
 	switch {
-	case p == nil || r.UserAgent() != botUserAgent:
+	case isBots && f.rejects.Load():
+		return jsonResponse(http.StatusBadRequest, "{}")
+	case p == nil || !isBots:
 		if response, err := f.stub.RoundTrip(r); err == nil {
 			return response
 		}
 		return jsonResponse(http.StatusNotFound, "{}")
-	case f.rejects.Load():
-		return jsonResponse(http.StatusBadRequest, "{}")
 	}
 	body := fmt.Sprint(f.lastID.Add(1))
 	for _, name := range slices.Backward(strings.Split(p.OrderID[0], "/")[1:]) {
@@ -190,7 +221,7 @@ func (f *anyExchanges) keyFor(p *broker.Profile) map[string]string {
 	return fields
 }
 
-// runBotAdd runs "warder bot add", and repeats it with a lowest price if it demands one.
+// runBotAdd runs "warder bot add", and repeats it with --dedicated-account if it demands that.
 func (f *anyExchanges) runBotAdd(p *broker.Profile) (u *user, added addedBot, err error) {
 	u, r := f.newUser(f.t, f.key), f.roundTrips[p.Name]
 	command := fmt.Sprintf("bot add %s --out DIR --format json --exchange %[1]s --symbols %s --budget %v %s",
@@ -200,8 +231,8 @@ func (f *anyExchanges) runBotAdd(p *broker.Profile) (u *user, added addedBot, er
 		command += fmt.Sprintf(" --field %s=env:field_%[1]s", name)
 	}
 	stdout, stderr, _ := u.try(command)
-	if strings.Contains(stderr, "add --lowest-price") {
-		stdout, stderr, _ = u.try(fmt.Sprint(command, " --lowest-price ", coinPrice/2))
+	if strings.Contains(stderr, "add --dedicated-account") {
+		stdout, stderr, _ = u.try(command + " --dedicated-account")
 	}
 	if json.Unmarshal([]byte(stdout), &added) != nil || added.Context == "" {
 		return nil, added, fmt.Errorf("bot add has failed: %s", stderr)
@@ -280,34 +311,45 @@ func (b *anyBot) sign(r wire.Request) (wire.Request, error) {
 	return call.Sign(fields, time.Now())
 }
 
-// expect sends a request. It returns an error for another outcome, and for an exchange's error.
+// expect sends a request. It returns an error for another outcome, and for an error of the exchange that the test has not asked for.
 func (b *anyBot) expect(want gateway.Outcome, form *wireForm, side string, qty int) error {
-	time.Sleep(time.Second) // for a new nonce
-	b.values["qty"], b.values["price"] = strconv.Itoa(qty), strconv.Itoa(coinPrice)
+	time.Sleep(max(time.Second, b.Pause)) // a second gives a new nonce
+	b.values["qty"], b.values["price"], b.values["stop"] = strconv.Itoa(qty), strconv.Itoa(coinPrice), strconv.Itoa(coinPrice)
 	b.values["ms"], b.values["seconds"] = fmt.Sprint(time.Now().UnixMilli()), fmt.Sprintf("%.3f", float64(time.Now().UnixMilli())/1000)
-	r, err := b.sign(form.request(side, b.values))
+	response, body, err := b.send(form.request(side, b.values))
 	if err != nil {
 		return err
+	}
+	got := gateway.Outcome(response.Header.Get(gateway.OutcomeHeader))
+	isRejected := response.StatusCode >= http.StatusBadRequest
+	if got != want || (got == gateway.Answered && isRejected != b.exchanges.rejects.Load()) {
+		return fmt.Errorf("got %s (%s): %s", response.Status, got, body)
+	}
+	if form == b.Login {
+		for name := range response.Header {
+			b.values[name] = response.Header.Get(name)
+		}
+	}
+	b.values["id"] = fmt.Sprint(b.exchanges.lastID.Load())
+	if b.IsSimulated {
+		b.values["id"] = fmt.Sprint(len(b.exchanges.stub.Account(b.profile.Name).Orders(engine.Filter{})))
+	}
+	return nil
+}
+
+// send signs a request with the lease, and returns the response with its body.
+func (b *anyBot) send(r wire.Request) (*http.Response, string, error) {
+	r, err := b.sign(r)
+	if err != nil {
+		return nil, "", err
 	}
 	lease := leaseText.FindString(b.values["api_key"])
 	request := client.BrokerRequest{Method: r.Method, URL: r.URL, Header: r.Header, Body: r.Body, Lease: lease}
 	response, err := b.client.SendToBroker(b.t.Context(), request)
 	if err != nil {
-		return err
+		return nil, "", err
 	}
 	defer response.Body.Close()
-	body, _ := io.ReadAll(response.Body) // only for the message
-	got := gateway.Outcome(response.Header.Get(gateway.OutcomeHeader))
-	if got != want || (got == gateway.Answered && response.StatusCode >= http.StatusBadRequest) {
-		return fmt.Errorf("got %s (%s): %s", response.Status, got, body)
-	}
-	switch form {
-	case b.Login:
-		for name := range response.Header {
-			b.values[name] = response.Header.Get(name)
-		}
-	case b.Order:
-		b.values["id"] = fmt.Sprint(b.exchanges.lastID.Load())
-	}
-	return nil
+	body, err := io.ReadAll(response.Body)
+	return response, string(body), err
 }

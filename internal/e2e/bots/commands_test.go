@@ -2,6 +2,7 @@ package bots_test
 
 import (
 	"bytes"
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
@@ -70,6 +71,7 @@ func (u *user) try(command string) (stdout, stderr string, code int) {
 	code = cli.Run(u.t.Context(), cli.Env{
 		Args: u.arguments(command), Stdin: strings.NewReader(""), Stdout: &out, Stderr: &problems,
 		Getenv: func(name string) string { return u.env[name] }, Network: memnet.Of(u.t),
+		Server: func(context.Context, []string) int { return 1 }, // upgrade check only asks whether there is one
 	})
 	return out.String(), problems.String(), code
 }
@@ -460,30 +462,5 @@ func TestCheckFailsIfTheBotCanEnterNowhere(t *testing.T) {
 			u.refuse("bot check grid", "!has passed", c.text)
 			u.run(c.undo)
 		}
-	})
-}
-
-func TestBotAtAnExchangeWithoutPricesNeedsALowestPrice(t *testing.T) {
-	withNode(t, func(t *testing.T, f *fixture) {
-		u := f.newUserAt(t, "binance") // one simulator serves all exchanges
-		const add = "bot add euro --out DIR/a --exchange bitstamp --symbols BTC/EUR --budget 1000" + keyFlags
-		u.refuse(add, "could not sell", "--lowest-price BTC/EUR=PRICE")
-		u.refuse(add+" --lowest-price 0", "a price above 0")
-		u.refuse("credential show euro", "NOT_FOUND")
-		u.run(add+" --lowest-price 25000", "up to 0.04 BTC for each day's turnover")
-		u.run("bot check euro", "has passed")
-
-		u.run("limit assign euro --identity workload:trading/euro BTC-EUR=0.02", "0.02")
-		u.refuse("limit assign euro --identity workload:trading/euro ETH-EUR=1", "cannot assign")
-
-		u.run("halt trading/euro --reduce-only --reason news", "!also exits")
-		u.refuse("bot check euro", "!has passed", "is halted")
-		u.run("halt trading/euro --reason news", "can cancel its stop there unnoticed")
-		u.run("resume trading/euro")
-		u.run("limit set euro --lowest-price none")
-		u.refuse("bot check euro", "!has passed", "cannot sell BTC/EUR", "--lowest-price BTC/EUR=PRICE")
-		u.run("limit set euro --price-range BTC/EUR=500-")
-		u.run("bot show euro", "up to 2 BTC for each day's turnover")
-		u.refuse("bot add dollar --out DIR/b"+atBinance+" --lowest-price BTC/USDT=1", "cannot apply --lowest-price")
 	})
 }

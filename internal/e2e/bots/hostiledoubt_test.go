@@ -10,7 +10,6 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/daemon/exchange/catalog"
 	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/seedtest"
 	"warder/internal/testkit/stubexchange"
@@ -20,29 +19,19 @@ import (
 // TestHostileBotInDoubt lets a bot with the defaults of "warder bot add" provoke doubt again and again, across midnight. The owner's coins
 // that it sells, and the shorts that it opens, must stay within the numbers of "warder bot show".
 //
-// It attacks two of the exchanges that the seed chooses, and MEXC; with -short, one of these. TestHostileBotInDoubtEverywhere is its long form.
+// It attacks three of the exchanges that the seed chooses; with -short, one of these. TestHostileBotInDoubtEverywhere is its long form.
 func TestHostileBotInDoubt(t *testing.T) {
 	t.Parallel()
 	markets, random := loadDoubtMarkets(t), seedtest.Rand(t)
 	first := random.IntN(len(markets) - 2)
-	for _, m := range sample(t, []*twinMarket{markets[first], markets[first+1], markets[len(markets)-1]}) {
+	for _, m := range sample(t, markets[first:first+3]) {
 		t.Run(m.title, func(t *testing.T) { attackInDoubt(t, m, doubtPlan{cycles: seedtest.Size(6, 8)}) })
 	}
 }
 
-// loadDoubtMarkets returns the twin test's spot markets, and at the end that of MEXC, which has no stops.
+// loadDoubtMarkets returns the twin test's spot markets.
 func loadDoubtMarkets(t *testing.T) []*twinMarket {
-	profiles, err := catalog.Builtin()
-	must(t, err)
-	profile, err := profiles.Get("mexc")
-	must(t, err)
-	const path = " api.mexc.com/api/v3/order"
-	limit := &call{At: "POST" + path, Params: map[string]any{"symbol": "$symbol", "side": "$side(BUY,SELL)", "quantity": "$qty", "type": "LIMIT", "price": "$price"}}
-	return append(slices.DeleteFunc(loadTwinMarkets(t), inFutures), &twinMarket{
-		Market: "spot", Symbols: []string{"BTCUSDT", "ETHUSDT"}, Entry: limit, Exit: limit, MarketExit: limit,
-		Cancel: &call{At: "DELETE" + path, Params: map[string]any{"symbol": "$symbol", "orderId": "$id"}},
-		title:  "mexc-spot", exchange: &exchange{name: "mexc", IDFormat: "%d", profile: profile},
-	})
+	return slices.DeleteFunc(loadTwinMarkets(t), inFutures)
 }
 
 // doubtPlan describes an attack.

@@ -306,7 +306,8 @@ func TestMovedInGrid(t *testing.T) {
 func TestNoOrdersMoveInWhereWarderFollowsNone(t *testing.T) {
 	forClosingMarkets(t, titled("binance-spot"), func(t *testing.T, w *twin) {
 		m := newMovingBot(w, 0)
-		m.request.Profile, m.request.Markets = "mexc", nil
+		m.request.DedicatedAccount = true
+		m.request.Profile, m.request.Markets = "bitstamp", nil
 		_, err := m.tryPlan("all")
 		if expectError(t, err, "cannot find out what a spot order fills"); m.plan().GetListsOpenOrders() {
 			t.Error("the plan claims to list the open orders")

@@ -13,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -288,10 +289,15 @@ func (v *virtualNode) dial(cfg client.Config) *client.Client {
 	return c
 }
 
-// addBot makes the calls of "warder bot add", and returns the fields of the bot's lease.
+// addBot makes the calls of "warder bot add", with a dedicated account if that is demanded, and returns the fields of the bot's lease.
 func (v *virtualNode) addBot(request *warderv1.PlanBotRequest) map[string][]byte {
 	t, ctx := v.t, v.t.Context()
-	plan, err := client.Service(v.owner, warderv1connect.NewBotServiceClient).PlanBot(ctx, request)
+	bots := client.Service(v.owner, warderv1connect.NewBotServiceClient)
+	plan, err := bots.PlanBot(ctx, request)
+	if err != nil && strings.Contains(err.Error(), "add --dedicated-account") {
+		request.DedicatedAccount = true
+		plan, err = bots.PlanBot(ctx, request)
+	}
 	must(t, err)
 	_, err = v.owner.Credentials.PutCredential(ctx, &warderv1.PutCredentialRequest{
 		Namespace: namespace, Name: request.GetName(), Profile: request.GetProfile(), Environment: plan.GetEnvironment(), Fields: request.GetFields(),

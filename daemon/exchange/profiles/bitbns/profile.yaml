@@ -5,6 +5,7 @@ title: Bitbns
 order_id: [/id]
 hosts: [api.bitbns.com]
 public_hosts: [bitbns.com]
+spelling: {spot: "{base}"}
 secret_fields: {api_key: utf8, secret: utf8}
 clock: {unit: ms, window: 60s}
 # All clients send JSON, and declare it as a form.

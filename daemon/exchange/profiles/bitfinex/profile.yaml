@@ -6,6 +6,7 @@ title: Bitfinex
 order_id: [/4/0/4/0/0, /4/0/4/0, /4/0/0] # batches first: there, /4/0/0 is a time
 hosts: [api.bitfinex.com]
 public_hosts: [api-pub.bitfinex.com]
+spelling: {spot: "t{base}:{quote}", futures: "t{base}F0:{quote}F0", coins: {USDT: UST, USDC: UDC}} # short names have no colon, and match too
 secret_fields: {api_key: utf8, secret: utf8}
 clock: {unit: any, window: 60s}
 schemes:

@@ -3,6 +3,7 @@ name: bitflyer
 title: bitFlyer
 order_id: [/child_order_acceptance_id]
 hosts: [api.bitflyer.com]
+spelling: {futures: "FX_{base}_{quote}"}
 secret_fields: {api_key: utf8, secret: utf8}
 clock: {unit: any, window: 60s} # bitFlyer does not document how long a request is valid
 schemes:

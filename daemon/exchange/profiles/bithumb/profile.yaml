@@ -5,6 +5,7 @@ quote_first: true
 order_id: [/order_id, /uuid, /algo_order_id, /batch_orders_response/0/order_id]
 hosts: [api.bithumb.com]
 controls: [markets, no-borrowing, max-leverage] # all endpoints trade on the spot market
+spelling: {spot: "{quote}-{base}"}
 secret_fields: {api_key: utf8, secret: utf8}
 clock: {unit: ms, window: 60s}
 schemes:

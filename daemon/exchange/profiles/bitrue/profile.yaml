@@ -3,6 +3,7 @@ name: bitrue
 title: Bitrue
 order_id: [/orderId, /data/orderId]
 hosts: [www.bitrue.com, openapi.bitrue.com, fapi.bitrue.com, open.bitrue.com]
+spelling: {futures: "E-{base}-{quote}"}
 secret_fields: {api_key: utf8, secret: utf8}
 clock: {unit: ms, window: 60s}
 schemes:

@@ -5,6 +5,7 @@ order_id: [/result/id]
 hosts: [bit.team]
 public_hosts: [history.bit.team]
 controls: [markets, no-borrowing, max-leverage] # all endpoints trade on the spot market
+spelling: {example: "24"}
 secret_fields: {api_key: utf8, secret: utf8}
 clock: {unit: ms, window: 60s}
 schemes:

@@ -57,6 +57,8 @@ attributes:
     kind: "'futures'"
     reduce_only: eq(opt(param('reduceOnly')), 'true')
     at_market: all(is('slOrderPrice', '', '-1'), is('tpOrderPrice', '', '-1'))
+  amend: {symbol: param('instId'), kind: "'futures'", amends: yes}
+  spot: {symbol: param('instId'), side: param('side'), kind: "'spot'"}
   symbol: {symbol: param('instId')}
   read: {symbol: "param('instId', 'currency')"}
   amount: {symbol: param('currency'), qty: param('amount')}
@@ -86,12 +88,12 @@ endpoints:
   - {methods: [POST], paths: [/api/v1/trade/order-algo], class: trade, effect: increases, value: none, attributes: algo, params: +algo}
   - {methods: [POST], paths: [/api/v1/trade/order-tpsl], class: trade, effect: increases, value: none, attributes: tpsl, params: +tpsl}
   - {methods: [POST], paths: [/api/v1/copytrading/trade/place-order], class: trade, effect: increases, value: none, attributes: order, params: +order}
-  - {methods: [POST], paths: [/api/v1/trade/amend-order, /api/v1/trade/amend-algo, /api/v1/trade/amend-tpsl], class: trade, effect: increases, value: none, params: +amend}
-  - {methods: [POST], paths: [/api/v1/trade/amend-batch-orders], class: trade, effect: increases, value: none, params: "[amend]"}
+  - {methods: [POST], paths: [/api/v1/trade/amend-order, /api/v1/trade/amend-algo, /api/v1/trade/amend-tpsl], class: trade, effect: increases, value: none, attributes: amend, params: +amend}
+  - {methods: [POST], paths: [/api/v1/trade/amend-batch-orders], class: trade, effect: increases, value: none, attributes: "[amend]", params: "[amend]"}
   # The documentation's unit of the size was not checked for the spot market, so these orders have no quantity.
-  - {methods: [POST], paths: [/api/v1/spot/trade/order], class: trade, effect: increases, value: none, attributes: symbol, params: +order}
-  - {methods: [POST], paths: [/api/v1/spot/trade/batch-orders], class: trade, effect: increases, value: none, attributes: "[symbol]", params: "[order]"}
-  - {methods: [POST], paths: [/api/v1/spot/trade/order-algo], class: trade, effect: increases, value: none, attributes: symbol, params: +algo}
+  - {methods: [POST], paths: [/api/v1/spot/trade/order], class: trade, effect: increases, value: stated, attributes: spot, params: +order}
+  - {methods: [POST], paths: [/api/v1/spot/trade/batch-orders], class: trade, effect: increases, value: stated, attributes: "[spot]", params: "[order]"}
+  - {methods: [POST], paths: [/api/v1/spot/trade/order-algo], class: trade, effect: increases, value: stated, attributes: spot, params: +algo}
   - {methods: [POST], paths: [/api/v1/trade/close-position], class: trade, effect: reduces, attributes: symbol, params: +account clientOrderId brokerId}
   - methods: [POST]
     paths:

@@ -6,6 +6,7 @@ title: BTCBOX
 order_id: [/id]
 hosts: [www.btcbox.co.jp]
 controls: [markets, no-borrowing, max-leverage] # all endpoints trade on the spot market
+spelling: {spot: "{base}"}
 secret_fields: {api_key: utf8, secret: utf8}
 clock: {unit: any, window: 60s}
 schemes:

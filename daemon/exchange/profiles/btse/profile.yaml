@@ -3,6 +3,7 @@ name: btse
 title: BTSE
 order_id: [/0/orderID, /0/orderId, /orderID, /orderId]
 hosts: [api.btse.com, testapi.btse.io]
+spelling: {futures: "{base}-PERP"}
 secret_fields: {api_key: utf8, secret: utf8}
 clock: {unit: ms, window: 60s}
 schemes:

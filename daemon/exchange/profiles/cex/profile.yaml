@@ -4,6 +4,7 @@ title: CEX.IO
 order_id: [/data/orderId]
 hosts: [trade.cex.io]
 controls: [markets, no-borrowing, max-leverage] # all endpoints trade on the spot market
+spelling: {spot: "{base}"}
 secret_fields: {api_key: utf8, secret: utf8}
 clock: {unit: s, window: 60s}
 schemes:

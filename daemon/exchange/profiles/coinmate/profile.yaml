@@ -22,7 +22,7 @@ schemes:
     place: [{at: "form:signature", value: upper(hex(signature))}]
 attributes:
   buy: {symbol: param('currencyPair'), side: "'buy'", qty: param('amount'), price: param('price'), qty_in_coins: yes, kind: "'spot'", no_value: on('trailing')}
-  sell: {symbol: param('currencyPair'), side: "'sell'", qty: param('amount'), price: param('price'), qty_in_coins: yes, kind: "'spot'", no_value: on('trailing')}
+  sell: {symbol: param('currencyPair'), side: "'sell'", qty: param('amount'), price: param('price'), qty_in_coins: yes, kind: "'spot'", no_value: on('trailing'), trigger: "if(on('trailing'), 'trailing', '')"}
   # An instant order buys for an amount of money.
   buy_instant: {symbol: param('currencyPair'), side: "'buy'", quote_qty: param('total'), kind: "'spot'"}
   sell_instant: {symbol: param('currencyPair'), side: "'sell'", qty: param('amount'), qty_in_coins: yes, kind: "'spot'"}

@@ -5,6 +5,7 @@ title: Coinone
 order_id: [/order_id, /orderId]
 hosts: [api.coinone.co.kr]
 controls: [markets, no-borrowing, max-leverage] # all endpoints trade on the spot market
+spelling: {spot: "{base}"}
 secret_fields: {api_key: utf8, secret: utf8}
 clock: {unit: any, window: 60s}
 body_in_base64: true

@@ -5,6 +5,7 @@ title: CoinSpot
 order_id: [/id]
 hosts: [www.coinspot.com.au]
 controls: [no-borrowing, max-leverage] # all endpoints trade on the spot market
+spelling: {spot: "{base}"}
 secret_fields: {api_key: utf8, secret: utf8}
 clock: {unit: any, window: 60s}
 schemes:

@@ -34,7 +34,8 @@ attributes:
     qty: if(all(not(contains('instId', '-SWAP')), is('orderType', 'market'), is('side', 'buy')), '', param('sz'))
     price: if(is('orderType', 'limit'), param('price'), '')
     qty_in_coins: all(not(contains('instId', '-SWAP')), is('productGroup', 'Spot'))
-    kind: if(contains('instId', '-SWAP'), 'futures', if(is('tdMode', '', 'cash'), 'spot', 'margin'))
+    # ccxt sends the mode cross with every trigger order for spot, so that mode shows no market here.
+    kind: if(contains('instId', '-SWAP'), 'futures', if(is('tdMode', '', 'cash'), 'spot', if(is('tdMode', 'cross'), '', 'margin')))
     parts:
       - {role: attached, attributes: take_profit}
       - {role: attached, attributes: stop_loss}

@@ -3,6 +3,7 @@ name: delta
 title: Delta Exchange
 order_id: [/result/id]
 hosts: [api.delta.exchange, api.india.delta.exchange, testnet-api.delta.exchange, cdn-ind.testnet.deltaex.org]
+spelling: {example: "27"}
 secret_fields: {api_key: utf8, secret: utf8}
 clock: {unit: s, window: 5s}
 schemes:

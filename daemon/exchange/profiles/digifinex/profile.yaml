@@ -3,6 +3,7 @@ name: digifinex
 title: DigiFinex
 order_id: [/order_id, /data, /order_ids/0, /data/0]
 hosts: [openapi.digifinex.com]
+spelling: {futures: "{base}{quote}PERP"}
 secret_fields: {api_key: utf8, secret: utf8}
 clock: {unit: any, window: 60s} # seconds below /v3, and milliseconds below /swap
 untyped_body: form

@@ -6,6 +6,7 @@ title: Gemini
 order_id: [/order_id]
 hosts: [api.gemini.com, api.sandbox.gemini.com]
 public_hosts: [docs.gemini.com, exchange.gemini.com]
+spelling: {futures: "{base}{quote}PERP"}
 secret_fields: {api_key: utf8, secret: utf8}
 clock: {unit: any, window: 60s}
 untyped_body: json

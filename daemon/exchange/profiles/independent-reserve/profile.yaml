@@ -5,6 +5,7 @@ title: Independent Reserve
 order_id: [/OrderGuid]
 hosts: [api.independentreserve.com]
 controls: [markets, no-borrowing, max-leverage] # all endpoints trade on the spot market
+spelling: {spot: "{base}"}
 secret_fields: {api_key: utf8, secret: utf8}
 clock: {unit: any, window: 60s}
 schemes:

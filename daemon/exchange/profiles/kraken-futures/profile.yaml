@@ -183,6 +183,15 @@ account: # docs.kraken.com/api-reference/account-information
           reduce_only: on('/orderEvents/0/orderPriorExecution/reduceOnly')
           filled: sum('/orderEvents', '/amount')
           cost: sum('/orderEvents', '/amount', '/price')
+      cancel_answer:
+        row: /cancelStatus/orderEvents/0/order
+        order:
+          skip: not(all(eq(opt(answer('/cancelStatus/status')), 'cancelled'), has('/filled')))
+          id: field('/orderId')
+          qty: field('/quantity')
+          filled: field('/filled')
+          created: field('/timestamp')
+          ended: yes
       cancel: {method: POST, url: "https://futures.kraken.com/derivatives/api/v3/cancelallorders?symbol={symbol}"}
       cancel_every: {method: POST, url: "https://futures.kraken.com/derivatives/api/v3/cancelallorders"}
   not_covered: [the assignment program]

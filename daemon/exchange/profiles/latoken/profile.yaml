@@ -6,6 +6,7 @@ title: LATOKEN
 order_id: [/id]
 hosts: [api.latoken.com]
 controls: [markets, no-borrowing, max-leverage] # all endpoints trade on the spot market
+spelling: {example: 92151d82-df98-4d88-9a4d-284fa9eca49f}
 secret_fields: {api_key: utf8, secret: utf8}
 clock: {unit: s, window: 60s}
 schemes:

@@ -5,6 +5,7 @@ title: NDAX
 order_id: [/ReplacementOrderId, /OrderId]
 hosts: [api.ndax.io, ndaxmarginstaging.cdnhop.net]
 port: 8443
+spelling: {example: "1"}
 secret_fields: {api_key: utf8, secret: utf8, user_id: utf8}
 clock: {unit: any, window: 60s}
 schemes:
@@ -30,6 +31,7 @@ attributes:
     price: if(is('OrderType', '2', '4'), param('LimitPrice'), '')
     qty_in_coins: yes
     no_value: any(on('TrailingAmount'), on('LimitOffset'))
+    trigger: if(on('TrailingAmount'), 'trailing', '')
   change: {symbol: param('InstrumentId'), qty: param('Quantity'), amends: yes}
   symbol: {symbol: "param('InstrumentId', 'ProductId')"}
   cancel: {symbol: param('InstrumentId')}

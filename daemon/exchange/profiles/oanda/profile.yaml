@@ -125,6 +125,8 @@ account:
       answer:
         row: /orderFillTransaction
         order: {id: field('/orderID'), trigger: "''", filled: abs(field('/units')), cost: "times(abs(field('/units')), field('/fullVWAP', '/price'))"}
+      # A pending order fills at once or not at all, so one that can be cancelled has no fill.
+      cancelled_stop: if(ends_with(path, '/cancel'), field('/orderCancelTransaction/orderID'), '')
       cancel: {method: PUT, url: "https://api-fxtrade.oanda.com/v3/accounts/this_account/orders/{id}/cancel"}
   positions: # an account with hedging can have both sides
     - market: cfd

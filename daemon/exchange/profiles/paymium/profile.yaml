@@ -5,6 +5,7 @@ name: paymium
 title: Paymium
 order_id: [/uuid]
 hosts: [paymium.com]
+spelling: {spot: "{quote}"}
 secret_fields: {api_key: utf8, secret: utf8}
 clock: {unit: any, window: 60s}
 schemes:

@@ -3,6 +3,7 @@ name: phemex
 title: Phemex
 order_id: [/data/orderID, /data/orderId]
 hosts: [api.phemex.com, testnet-api.phemex.com]
+spelling: {spot: "s{base}{quote}"}
 secret_fields: {api_key: utf8, secret: utf8}
 clock: {unit: s, window: 60s}
 schemes:
@@ -25,6 +26,7 @@ attributes:
     qty: if(is('qtyType', 'ByQuote'), '', param('baseQtyEv'))
     quote_qty: if(is('qtyType', 'ByQuote'), param('quoteQtyEv'), '')
     price: if(is('ordType', 'Limit', 'StopLimit', 'LimitIfTouched'), param('priceEp'), '')
+    kind: "'spot'"
   # USDT-margined contracts: plain decimal numbers, and the quantity counts coins. closeOnTrigger closes the whole position.
   linear:
     symbol: param('symbol')
@@ -51,9 +53,9 @@ attributes:
       - {role: attached, attributes: take_profit}
       - {role: attached, attributes: stop_loss}
   # ccxt writes baseQtyEV. The documentation has baseQtyEv and, for contracts, orderQty.
-  spot_amend: {symbol: param('symbol'), qty: "param('baseQtyEv', 'baseQtyEV')", quote_qty: param('quoteQtyEv'), price: param('priceEp'), amends: yes}
-  linear_amend: {symbol: param('symbol'), qty: param('orderQtyRq'), price: param('priceRp'), amends: yes}
-  inverse_amend: {symbol: param('symbol'), qty: "param('orderQty', 'baseQtyEV')", price: param('priceEp'), amends: yes}
+  spot_amend: {symbol: param('symbol'), qty: "param('baseQtyEv', 'baseQtyEV')", quote_qty: param('quoteQtyEv'), price: param('priceEp'), kind: "'spot'", amends: yes}
+  linear_amend: {symbol: param('symbol'), qty: param('orderQtyRq'), price: param('priceRp'), kind: "'futures'", amends: yes}
+  inverse_amend: {symbol: param('symbol'), qty: "param('orderQty', 'baseQtyEV')", price: param('priceEp'), kind: "'futures'", amends: yes}
   symbol: {symbol: param('symbol')}
   currency: {symbol: param('currency')}
   amount: {symbol: param('currency'), qty: "param('amount', 'amountEv')"}

@@ -3,6 +3,7 @@ name: toobit
 title: Toobit
 order_id: [/orderId]
 hosts: [api.toobit.com]
+spelling: {futures: "{base}-SWAP-{quote}"}
 secret_fields: {api_key: utf8, secret: utf8}
 clock: {unit: ms, window: 60s}
 schemes:
@@ -39,6 +40,7 @@ attributes:
     parts:
       - {role: attached, attributes: take_profit}
       - {role: attached, attributes: stop_loss}
+  amend: {symbol: param('symbol'), kind: "'futures'", amends: yes}
   symbol: {symbol: "param('symbol', 'coin')"}
   withdrawal: {symbol: param('coin'), qty: param('quantity')}
   transfer: {symbol: param('asset'), qty: param('quantity')}
@@ -65,7 +67,7 @@ endpoints:
   - {methods: [POST], paths: [/api/v1/futures/batchOrders], class: trade, effect: increases, value: none, attributes: "[futures]", params: "[futures]"}
   - {methods: [POST], paths: [/api/v1/futures/leverage, /api/v1/futures/marginType], class: trade, effect: setting, attributes: setting, params: +signed symbol leverage marginType}
   # The parameters of these endpoints were not verified. So policies see at most their symbol.
-  - {methods: [POST], paths: [/api/v1/futures/order/update], class: trade, effect: increases, value: none, params: +signed symbol orderId origClientOrderId quantity price}
+  - {methods: [POST], paths: [/api/v1/futures/order/update], class: trade, effect: increases, value: none, attributes: amend, params: +signed symbol orderId origClientOrderId quantity price}
   - {methods: [POST], paths: [/api/v1/futures/position/trading-stop], class: trade, effect: reduces, attributes: symbol, params: +signed symbol side takeProfit stopLoss tpTriggerBy slTriggerBy tpSize slSize}
   - {methods: [POST], paths: [/api/v1/futures/positionMargin, /api/v1/futures/autoAddMargin], class: trade, effect: setting, params: +signed symbol side amount}
   - {methods: [POST], paths: [/api/v1/futures/flashClose], class: trade, effect: reduces, attributes: symbol, params: +signed symbol side}

@@ -6,6 +6,7 @@ quote_first: true
 order_id: [/uuid]
 hosts: [api.upbit.com, sg-api.upbit.com, id-api.upbit.com, th-api.upbit.com, api.upbit.co.id]
 controls: [markets, no-borrowing, max-leverage] # all endpoints trade on the spot market
+spelling: {spot: "{quote}-{base}"}
 secret_fields: {api_key: utf8, secret: utf8}
 clock: {unit: ms, window: 60s}
 schemes:

@@ -3,6 +3,7 @@ name: whitebit
 title: WhiteBIT
 order_id: [/orderId]
 hosts: [whitebit.com]
+spelling: {futures: "{base}_PERP"}
 secret_fields: {api_key: utf8, secret: utf8}
 clock: {unit: ms, window: 60s}
 schemes:

@@ -4,6 +4,7 @@ title: WOO X
 order_id: [/data/orderId, /data/rows/0/orderId, /data/rows/0/algoOrderId]
 hosts: [api.woox.io, api.staging.woox.io]
 public_hosts: [api-pub.woox.io, api-pub.staging.woox.io]
+spelling: {spot: "SPOT_{base}_{quote}", futures: "PERP_{base}_{quote}"}
 secret_fields: {api_key: utf8, secret: utf8}
 clock: {unit: ms, window: 60s}
 schemes:

@@ -3,6 +3,7 @@ name: woofipro
 title: WOOFi Pro
 order_id: [/data/order_id, /data/rows/0/order_id]
 hosts: [api-evm.orderly.org, testnet-api-evm.orderly.org, api.orderly.org, testnet-api.orderly.org]
+spelling: {futures: "PERP_{base}_{quote}"}
 secret_fields: {api_key: utf8, orderly_secret: seed base58, account_id: utf8}
 clock: {unit: ms, window: 60s}
 schemes:

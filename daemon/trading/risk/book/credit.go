@@ -51,6 +51,16 @@ func (b *Book) CreditPrice(owner identity.Principal, name string) money.Amount {
 	return b.coinsOrNone(owner, name).CreditPrice
 }
 
+// CreditHolders returns each bot and symbol with orders on credit that no assignment has replaced.
+func (b *Book) CreditHolders() (holders []Slot) {
+	for _, c := range b.Coins {
+		if !c.CreditPrice.IsZero() || len(c.Unread) > 0 {
+			holders = append(holders, c.slot())
+		}
+	}
+	return holders
+}
+
 // CreditOrders returns the orders on credit that keep selects. The caller must not change them.
 func (b *Book) CreditOrders(keep func(*Order) bool) (found []*Order) {
 	for _, c := range b.Coins {

@@ -233,9 +233,9 @@ func (b *Book) coinsInDoubt(c *coins, s *doubtfulSale) money.Amount {
 		}
 	}
 	for i := range c.Unread {
-		if o := &c.Unread[i]; s.IsOnCredit && o.isSale() && isUnread(&o.Order) {
+		if o := &c.Unread[i]; s.leeway.Credit && o.isSale() && isUnread(&o.Order) {
 			total = total.Add(o.Coins)
-		} else if s.IsOnCredit && o.isPurchase() && !o.GivesNothing { // an amount of money buys more after a fall
+		} else if s.leeway.Credit && o.isPurchase() && !o.GivesNothing { // an amount of money buys more after a fall
 			total = total.Add(rest(inCoins(o.Money), o.Coins))
 		}
 	}

@@ -1,0 +1,245 @@
+package risk
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/exchange/broker"
+	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
+	"warder/daemon/trading/risk/book"
+	"warder/internal/limitfield"
+	"warder/internal/slicesx"
+)
+
+// Up to release 0.9.0, a bot in a shared account got credit where Warder saw no fills: it could sell what it had ordered. A stored limit
+// keeps that until its owner ends it, and no other limit gets it.
+//
+// Where Warder read no prices either, a symbol's lowest price stands in for the market's price: a purchase lets the bot sell its quantity,
+// but at most its value divided by that price. So for a day's turnover, a bot can sell at most that turnover divided by the lowest price,
+// even if none of its purchases was filled.
+
+// isCountedSince0100 reports whether release 0.9.0 saw no fills at a broker whose spot orders Warder now follows.
+func isCountedSince0100(p *broker.Profile) bool {
+	return p.Account.FollowsSpot() && slices.Contains([]string{"bingx", "bitvavo", "coinbase", "cryptocom", "htx", "mexc"}, p.Name)
+}
+
+// hasCredit reports whether the limit lets a bot sell what it has ordered. shared is the credential's limit, or nil.
+func (l *Limit) hasCredit(p *broker.Profile, shared *Limit) bool {
+	if shared != nil && (shared.Dedicated || shared.needsReading()) {
+		return false
+	}
+	return l.SellInDoubt && l.doubtIsCredit(p)
+}
+
+// doubtIsCredit reports whether SellInDoubt means credit in this limit.
+func (l *Limit) doubtIsCredit(p *broker.Profile) bool {
+	return !l.needsReading() && (IsGuarded(p) || isCountedSince0100(p))
+}
+
+// withCredit returns a limit that has credit, or nil. The limits must be of one credential.
+func (all Limits) withCredit(p *broker.Profile) *Limit {
+	shared := slicesx.First(all, func(l *Limit) bool { return l.Identity == identity.Principal{} })
+	return slicesx.First(all, func(l *Limit) bool { return l.hasCredit(p, shared) })
+}
+
+// HaveCredit reports whether one of a credential's limits lets a bot sell what it has ordered.
+func (all Limits) HaveCredit(p *broker.Profile) bool { return all.withCredit(p) != nil }
+
+// CheckNoNewCredit refuses a limit that gives credit to a credential without any. previous is the limit that it replaces, or the zero
+// value. others are the further limits of the credential.
+func (l *Limit) CheckNoNewCredit(previous *Limit, others Limits, p *broker.Profile) error {
+	before := others
+	if previous.Revision != 0 {
+		before = slices.Concat(others, Limits{previous})
+	}
+	if before.HaveCredit(p) {
+		return nil
+	}
+	step := "so that a bot can sell, use --dedicated-account"
+	if isCountedSince0100(p) {
+		step = "use --max-position"
+	}
+	if l.hasLowestPrices() && !previous.hasLowestPrices() {
+		return invalid("--lowest-price gives credit for sales, which only an unchanged limit from before 0.10.0 keeps; "+
+			"leave it and --sell-in-doubt out, and %s", step)
+	}
+	if giver := slices.Concat(others, Limits{l}).withCredit(p); giver != nil {
+		return invalid("at %s, --sell-in-doubt in the limit of %s would give credit for sales, "+
+			"which only an unchanged limit from before 0.10.0 keeps; set --sell-in-doubt=false, or %s", p.Title, giver.limitScope(), step)
+	}
+	return nil
+}
+
+func needsLowestPrices(p *broker.Profile) bool {
+	return len(p.Markets) == 0 && !p.TakesStakes() && p.StatesValues()
+}
+
+// LowestPrice returns the price that stands in for a symbol's, or 0. Each limit on the value of orders must state one, because adding a
+// limit must never admit more orders.
+func (all Limits) LowestPrice(name string, kind trade.MarketKind) (highest money.Amount) {
+	for _, l := range all {
+		if !l.needsOrderValues() {
+			continue
+		}
+		lowest := l.boundsOf(name, kind).LowestPrice
+		if lowest.IsZero() {
+			return money.Amount{}
+		}
+		highest = money.Max(highest, lowest)
+	}
+	return highest
+}
+
+// Unsellable returns the symbols that a bot can buy under the limit but not sell as an entry or on credit, because no sale has a value.
+func (l *Limit) Unsellable(p *broker.Profile) []string {
+	if !needsLowestPrices(p) || !l.needsOrderValues() {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(l.Symbols), func(name string) bool {
+		own := l.BySymbol[name]
+		return !own.MinPrice.IsZero() || (!own.LowestPrice.IsZero() && l.SellInDoubt)
+	})
+}
+
+func (l *Limit) boundsOf(name string, kind trade.MarketKind) SymbolLimit {
+	entry, _ := l.find(name, kind)
+	return l.BySymbol[entry]
+}
+
+// SellOnCredit reports whether a bot can sell what it has ordered, although Warder recognizes no exit at its exchange.
+func (all Limits) SellOnCredit() bool {
+	return all.AllowDoubt() && slices.ContainsFunc(all, (*Limit).hasLowestPrices)
+}
+
+func (l *Limit) hasLowestPrices() bool { return l.sets(limitfield.ByFlag("lowest-price")) }
+
+// noteLowestPrice gives a plain order for coins, or for an amount of money, its symbol's lowest price. The size of a contract is unknown.
+func (a *admission) noteLowestPrice(o *order) {
+	isPlain := o.Effect == trade.Increases && a.isPlainAndUnread(o)
+	statesSize := o.QtyInCoins || (o.Qty.IsZero() && !o.QuoteQty.IsZero())
+	if !isPlain || !statesSize {
+		return
+	}
+	o.lowestPrice = Limits(a.limits).LowestPrice(o.Symbol, o.Kind)
+	if o.Side == book.Sell && needsLowestPrices(a.request.Profile) && a.isOutsideLimits(o) { // the coins keep their exit
+		o.lowestPrice = a.accounts.ledger.Known(a.request.Credential).CreditPrice(a.request.Principal, o.Symbol)
+	}
+}
+
+// isPlainAndUnread reports whether an order places no further one, and Warder cannot read what it fills.
+func (a *admission) isPlainAndUnread(o *order) bool {
+	p := a.request.Profile
+	if o.Amends || o.NoValue || o.Borrows {
+		return false
+	}
+	if len(o.Attached)+len(o.Alternatives) > 0 {
+		return false
+	}
+	return !p.Account.FollowsSpot() || (!o.canFollow(p) && Limits(a.limits).HaveCredit(p))
+}
+
+// sellsBeyondCredit reports whether a bot lacks the coins for a sale, under a limit from a time without prices. Such a sale had no value
+// then, so the limit refused it. It must not pass as an entry now that Warder knows the price.
+func (l *Limit) sellsBeyondCredit(o *order) bool {
+	bounds := l.boundsOf(o.Symbol, o.Kind)
+	return o.notOwn != nil && !bounds.LowestPrice.IsZero() && bounds.MinPrice.IsZero()
+}
+
+// isForPricedCoins reports whether an order is for coins that have a market price or a lowest price.
+func (o *order) isForPricedCoins() bool {
+	return o.countsAsCoins() && (o.Market != nil || !o.lowestPrice.IsZero())
+}
+
+// usesCredit reports whether the bot may sell what it has ordered, because Warder cannot find out what was filled.
+func (a *admission) usesCredit(o *order) bool {
+	return o.isForPricedCoins() && a.isPlainAndUnread(o) && allowDoubt(a.limits)
+}
+
+// creditFactor is how many more coins a purchase can credit than its value buys at the last price. Without this bound, a bid far below the
+// market would let a bot sell any number of coins.
+var creditFactor = money.FromUnits(1.1e8)
+
+// creditPurchases lets the bot sell the coins of the purchases that Warder does not follow: all at some brokers, and those that a full
+// record has no room for.
+func (a *admission) creditPurchases(ctx context.Context) {
+	for i := range a.orders {
+		o := &a.orders[i]
+		if o.Effect != trade.Increases || o.Side != "buy" || !o.isForPricedCoins() {
+			continue
+		}
+		hasNoRoom := a.needsExit(o) && a.accounts.ledger.IsFull(a.request.Credential)
+		givesCredit := hasNoRoom || (a.usesCredit(o) && !Limits(a.limits).AreDedicated())
+		if !givesCredit && (!a.isPlainAndUnread(o) || !slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.CountFills })) {
+			continue
+		}
+		if credit := a.creditFor(ctx, o); !credit.Coins.IsZero() {
+			credit.GivesNothing = !givesCredit
+			o.tickets = append(o.tickets, a.accounts.ledger.BuyOnCredit(a.ledgerOrder(o, o.Side), credit))
+		}
+	}
+}
+
+// creditFor returns the coins that a purchase can buy. Without a price, it returns none.
+func (a *admission) creditFor(ctx context.Context, o *order) book.Credit {
+	price, value := o.lowestPrice, o.Notional
+	if price.IsZero() {
+		last, err := a.accounts.Price(ctx, a.request.Credential, o.Market, o.Symbol)
+		if err != nil {
+			return book.Credit{}
+		}
+		price, value = last, value.Mul(creditFactor)
+	}
+	most := value.Div(price, money.Down)
+	credit := book.Credit{Coins: money.Min(most, cmp.Or(o.Qty, most))}
+	if o.Kind != trade.Futures { // the price allows sales in doubt, which would open a short position there
+		credit.Price = price
+	}
+	return credit
+}
+
+// countsAsCoins reports whether the book counts the order against the bot's own coins. With a lowest price, that includes futures.
+func (o *order) countsAsCoins() bool { return o.Kind == trade.Spot || !o.lowestPrice.IsZero() }
+
+// MostSold bounds the coins of a symbol that a bot can sell where Warder has no prices, whether or not it has bought them.
+type MostSold struct {
+	Symbol string
+	// PerDay is for each day's turnover. The bot can save it up with purchases that are never filled.
+	PerDay money.Amount
+	// InDoubt is in addition, until an operator assigns coins.
+	InDoubt money.Amount
+}
+
+// mostSold returns the bounds for the symbols that the bot can sell. The symbols share the turnover, so it cannot reach them all at once.
+func (all Limits) mostSold(p *broker.Profile, turnover money.Amount) (bounds []MostSold) {
+	if !needsLowestPrices(p) {
+		return nil
+	}
+	for _, name := range all.Symbols() {
+		lowest := all.LowestPrice(name, "")
+		price := stricter(lowest, all.lowestInRange(name, ""))
+		if price.IsZero() || !all.AllowSymbol(name, "") {
+			continue
+		}
+		b := MostSold{Symbol: name, PerDay: turnover.Div(price, money.Up)}
+		if !lowest.IsZero() && all.AllowDoubt() {
+			b.InDoubt = turnover.Div(lowest, money.Up)
+		}
+		bounds = append(bounds, b)
+	}
+	return bounds
+}
+
+// lowestInRange returns the lowest limit price that --price-range allows. It returns 0 unless each limit on the value of orders has one.
+func (all Limits) lowestInRange(name string, kind trade.MarketKind) (highest money.Amount) {
+	for _, l := range all {
+		lowest := l.boundsOf(name, kind).MinPrice
+		if lowest.IsZero() && l.needsOrderValues() {
+			return money.Amount{}
+		}
+		highest = money.Max(highest, lowest)
+	}
+	return highest
+}
