@@ -152,8 +152,8 @@ func (s riskService) SetLimit(ctx context.Context, request *warderv1.SetLimitReq
 	rpc.Release(ctx) // the broker may be slow
 	return &warderv1.SetLimitResponse{
 		Limit: s.describeLimit(ctx, stored), NotLimited: bot.NotLimited(&stored, profile, s.controls.Rules.LimitsOf(stored.Credential)),
-		Warnings: slices.Concat(unchecked, s.selectors.SymbolWarnings(ctx, &stored, &previous, profile), stored.ChangeWarnings(&previous, account),
-			stored.MissingExits(profile, append(others, &stored)),
+		Warnings: slices.Concat(unchecked, s.selectors.SymbolWarnings(ctx, &stored, &previous, profile),
+			stored.ChangeWarnings(&previous, account), stored.MissingExits(profile, append(others, &stored)),
 			stored.DeadManWarnings(&previous, profile), stored.SettingWarnings(profile, s.controls.Rules.LimitsOf(stored.Credential)),
 			bot.IdleSettings(ctx, s.controls, stored.Credential), bot.EquityWarnings(ctx, s.controls, &stored, &previous, profile)),
 	}, nil

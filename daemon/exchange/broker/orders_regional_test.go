@@ -78,3 +78,25 @@ func TestAttributesOfRegionalExchanges(t *testing.T) {
 		})
 	}
 }
+
+// An exchange can ignore the amount of money if the changed order has a quantity. A new price then gives that order any value.
+func TestAmendmentForMoneyHasNoValue(t *testing.T) {
+	for _, c := range []struct{ profile, target, body string }{
+		{"whitebit", "POST whitebit.com/api/v4/order/modify", `{"market":"BTC_USDT","orderId":"7","total":"3","price":"90000"}`},
+		{"poloniex", "PUT api.poloniex.com/orders/7", `{"amount":"3","price":"90000"}`},
+		{"bitso", "PATCH bitso.com/api/v3/orders/7", `{"minor":"3","price":"90000"}`},
+		{"woofipro", "PUT api-evm.orderly.org/v1/order", `{"symbol":"PERP_BTC_USDC","side":"BUY","order_id":7,"order_amount":"3"}`},
+		{"phemex", "PUT api.phemex.com/spot/orders?symbol=sBTCUSDT&orderID=7&quoteQtyEv=3&priceEp=90000", ""},
+	} {
+		method, target, _ := strings.Cut(c.target, " ")
+		r := postRequest(target, "json", c.body)
+		r.Method = method
+		call, err := profile(t, c.profile).Parse(r)
+		if err != nil {
+			t.Fatalf("%s: %v", c.profile, err)
+		}
+		if o := call.Orders()[0]; !o.NoValue || call.PolicyContext()["notional"] != nil {
+			t.Errorf("%s: got %+v", c.profile, o)
+		}
+	}
+}

@@ -36,7 +36,8 @@ func (e *Exposure) isGuarded() bool {
 }
 
 func (e *Exposure) ofGuarded() WorstCase {
-	w := WorstCase{Summary: "all of this account, because Warder counts no fills at " + e.Profile.Title, NextStep: "move money out of the account"}
+	w := WorstCase{NextStep: "move money out of the account"}
+	w.Summary = "all of this account, because Warder counts no fills at " + e.Profile.Title
 	if e.Limits.AllowDebts() {
 		w.Summary += "; and debts, because a sale or a loan can open a position that loses more"
 	}

@@ -172,7 +172,8 @@ func (a *admission) creditPurchases(ctx context.Context) {
 		}
 		hasNoRoom := a.needsExit(o) && a.accounts.ledger.IsFull(a.request.Credential)
 		givesCredit := hasNoRoom || (a.usesCredit(o) && !Limits(a.limits).AreDedicated())
-		if !givesCredit && (!a.isPlainAndUnread(o) || !slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.CountFills })) {
+		returnsTurnover := a.isPlainAndUnread(o) && slices.ContainsFunc(a.limits, func(l *Limit) bool { return l.CountFills })
+		if !givesCredit && !returnsTurnover {
 			continue
 		}
 		if credit := a.creditFor(ctx, o); !credit.Coins.IsZero() {

@@ -61,7 +61,7 @@ func (l *Limit) ChangeWarnings(previous *Limit, account ledger.Status) (warnings
 	for _, c := range account.Coins {
 		if l.needsReading() && !l.Dedicated && c.Credit.Sign() > 0 {
 			warn("%s can no longer sell the %s of %s that it has on credit; if it holds coins, run: %s",
-				c.Owner, c.Credit, c.Symbol, remedy.Assign(l.Credential.String(), c.Owner.String(), c.Symbol, "QUANTITY"))
+				c.Owner, c.Credit, c.Symbol, remedy.Assign(l.Credential.String(), c.Owner.String(), c.Symbol, remedy.Quantity))
 		}
 	}
 	exits := l.LostExits(previous, account)

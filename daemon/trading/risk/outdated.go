@@ -26,7 +26,8 @@ import (
 
 // Outdated returns a condition for each limit that has credit, or the turnover of one budget a day. isShown filters them by credential.
 func (s *LimitStore) Outdated(
-	ctx context.Context, profileIn func(*kv.Tx, credential.Handle) (*broker.Profile, error), isShown func(context.Context, credential.Handle) bool,
+	ctx context.Context, profileIn func(*kv.Tx, credential.Handle) (*broker.Profile, error),
+	isShown func(context.Context, credential.Handle) bool,
 ) (found []attention.Condition, err error) {
 	err = s.db.View(ctx, func(tx *kv.Tx) error {
 		canChange, err := upgrade.Enabled(tx, version.Release0100)
@@ -143,8 +144,9 @@ func (l *Limit) assigningSteps(account *book.Book) (steps string) {
 		if l.Identity != (identity.Principal{}) && l.Identity != at.Owner {
 			continue
 		}
-		steps += fmt.Sprintf("run `%s` with the coins that the bot holds, and again with `--orders IDS` instead if it has open orders; then ",
-			remedy.Assign(l.Credential.String(), at.Owner.String(), at.Symbol, "QUANTITY"))
+		steps += fmt.Sprintf("run `%s` with the coins that the bot holds, and `%s --orders IDS` if it has open orders; then ",
+			remedy.Assign(l.Credential.String(), at.Owner.String(), at.Symbol, remedy.Quantity),
+			fmt.Sprintf("warder limit assign %s --identity %s", l.Credential, at.Owner))
 	}
 	return steps
 }

@@ -354,7 +354,8 @@ func TestLimitNamesTheMarketsWithoutExits(t *testing.T) {
 		{"bitstamp", []trade.MarketKind{trade.Futures}, "in the market futures"},
 	} {
 		l := risk.Limit{MaxValue: money.Int(1), Markets: c.markets}
-		if got := strings.Join(l.MissingExits(profile(c.exchange), risk.Limits{&l}), "\n"); (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
+		got := strings.Join(l.MissingExits(profile(c.exchange), risk.Limits{&l}), "\n")
+		if (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
 			t.Errorf("%s %s: got %q, want %q", c.exchange, c.markets, got, c.want)
 		}
 	}

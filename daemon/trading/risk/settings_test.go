@@ -19,6 +19,7 @@ func TestLimitNamesSettingsWithoutEffect(t *testing.T) {
 	trend.Name = identity.MustName("trend")
 	amount, futures := money.Int(500), []trade.MarketKind{trade.Futures}
 	generous, strict := risk.Limit{MaxValue: amount, WithoutQuorum: time.Hour, SellInDoubt: true}, risk.Limit{Identity: grid, MaxValue: amount}
+	dedicatedFutures := risk.Limit{Dedicated: true, MaxPosition: amount, Markets: futures}
 	const command = "--identity workload:trading/grid --without-quorum 1h --sell-in-doubt"
 	for name, c := range map[string]struct {
 		exchange   string
@@ -36,7 +37,7 @@ func TestLimitNamesSettingsWithoutEffect(t *testing.T) {
 		"doubt without spot":           {"binance", risk.Limit{Identity: grid, SellInDoubt: true}, risk.Limit{Markets: futures}, "spot is not allowed"},
 		"only one bot has no spot":     {"binance", risk.Limit{SellInDoubt: true}, risk.Limit{Identity: grid, Markets: futures}, ""},
 		"fees without spot":            {"binance", risk.Limit{NoFeeExcess: true, Markets: futures}, risk.Limit{}, "spot is not allowed"},
-		"dedicated without spot":       {"binance", risk.Limit{Dedicated: true, MaxPosition: amount, Markets: futures}, risk.Limit{}, "spot is not allowed"},
+		"dedicated without spot":       {"binance", dedicatedFutures, risk.Limit{}, "spot is not allowed"},
 		"fees if dedicated":            {"binance", risk.Limit{Dedicated: true, NoFeeExcess: true}, risk.Limit{}, "dedicated account"},
 		"fees where sales go short":    {"okx", risk.Limit{Dedicated: true, NoFeeExcess: true}, risk.Limit{}, ""},
 	} {

@@ -74,7 +74,8 @@ func (l *Limit) validate() error {
 	if l.CloseOnLoss && !l.limitsLoss() {
 		return invalid("--close-on-loss needs --max-daily-loss or --max-drawdown")
 	}
-	if !l.Dedicated && !slices.ContainsFunc(limitfield.All, func(f *limitfield.Field) bool { return !f.Is(limitfield.Option) && l.sets(f) }) {
+	isBound := func(f *limitfield.Field) bool { return !f.Is(limitfield.Option) && l.sets(f) }
+	if !l.Dedicated && !slices.ContainsFunc(limitfield.All, isBound) { // the limits of single bots can need a dedicated account
 		return invalid("nothing is limited; to remove the limit, delete it")
 	}
 	return nil
@@ -169,9 +170,11 @@ func (l *Limit) checkSupport(p *broker.Profile) error {
 		{!l.MaxPriceDeviation.IsZero(), len(p.Markets) > 0, "read the prices that a price collar needs"},
 		{l.dedicatesCountedSpot(p), p.SpotNeedsCoins || l.needsReading(),
 			"treat an account as dedicated without --max-position or --max-daily-loss, which make it read the balances"},
-		{!l.ApproveAbove.IsZero(), p.RecognizesExits() || p.TakesStakes() || l.Dedicated, "apply --approve-above, because it cannot tell exits from entries"},
+		{!l.ApproveAbove.IsZero(), p.RecognizesExits() || p.TakesStakes() || l.Dedicated,
+			"apply --approve-above, because it cannot tell exits from entries"},
 		{!l.MaxEquity.IsZero(), CanBoundEquity(p, l.Markets), "apply --max-equity, which needs the equity of futures or margin, in these markets"},
-		{l.hasLowestPrices() && !isCountedSince0100(p), len(p.Markets) == 0 && !p.TakesStakes(), "apply --lowest-price, which stands in for prices that it cannot read,"},
+		{l.hasLowestPrices() && !isCountedSince0100(p), len(p.Markets) == 0 && !p.TakesStakes(),
+			"apply --lowest-price, which stands in for prices that it cannot read,"},
 		{l.CloseOnLoss, len(p.Account.Closing.Orders) > 0, "close positions"},
 		{l.AllowSlippage, p.MarketOrdersHavePrices(), "apply --allow-slippage, which is for exchanges whose market orders state a price,"},
 		{l.NoBorrowing, p.Supports(broker.ControlNoBorrowing), "see whether an order borrows"},

@@ -29,6 +29,7 @@ func followedElsewhere() map[string]string {
 		"warder policy protect": "TestAnOlderProtectionStaysUntilItIsUpdated",
 
 		"warder credential logout": "TestBreakIn",
+		"warder upgrade finish":    "TestLimitOfRelease090KeepsItsCreditUntilTheStep",
 
 		"warder exchange show": "TestStoredProfileWithMistakeIsNamed", "warder credential set-profile": "TestStoredProfileWithMistakeIsNamed",
 	}
