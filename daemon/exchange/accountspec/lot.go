@@ -90,20 +90,17 @@ func (l Lot) limitsOf(side string, last money.Amount) (lowest, highest money.Amo
 	return b.lowest.Mul(price), b.highest.Mul(price)
 }
 
-// BandWidth returns by how many per cent a limit price may be worse than the price around which the exchange keeps its band. It returns 0
-// without a band. Unlike the band's edges, its width stays true while the price moves.
-func (l Lot) BandWidth(side string) money.Amount {
+// BandWidth returns by how many per cent the limit price of a purchase may be above the price around which the exchange keeps its band.
+// It returns 0 without a band. Unlike the band's edges, its width stays true while the price moves.
+func (l Lot) BandWidth() money.Amount {
 	one, hundred := money.Int(1), money.Int(100)
 	highest, lowest := l.buyBand.highest, l.sellBand.lowest
 	var width money.Amount
 	switch statesPrices := l.bandPrice == one; {
 	case statesPrices && !highest.IsZero() && !lowest.IsZero():
 		width = highest.Sub(lowest).Div(highest.Add(lowest), money.Down)
-	case statesPrices:
-	case side == "buy" && !highest.IsZero():
+	case !statesPrices && !highest.IsZero():
 		width = highest.Sub(one)
-	case side == "sell" && !lowest.IsZero():
-		width = one.Sub(lowest)
 	}
 	return money.Max(width.Mul(hundred), money.Amount{})
 }

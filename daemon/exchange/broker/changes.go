@@ -28,7 +28,8 @@ func (c *Call) ChangesTo(changed *Call, first int) []string {
 // editedParams returns the names of all parameters that Warder can set in an order, or remove from it.
 func (x *Attributes) editedParams() (names []string) {
 	idParams := strings.ReplaceAll(x.IDInstead, "=", "= ") + "="
-	for param := range strings.FieldsSeq(strings.Join([]string{x.ExitFlag, x.PriceBound, x.InCoins, x.Restate, idParams, x.NewClientID}, " ")) {
+	edits := []string{x.ExitFlag, x.PriceBound, x.InCoins, x.Restate, idParams, x.NewClientID}
+	for param := range strings.FieldsSeq(strings.Join(edits, " ")) {
 		if name, _, isParam := strings.Cut(param, "="); isParam && name != "" && !slices.Contains(names, name) {
 			names = append(names, name)
 		}

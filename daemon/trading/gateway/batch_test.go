@@ -54,7 +54,8 @@ func TestEachPartOfABatchIsCountedAndRecorded(t *testing.T) {
 		n := newTestNode(t, "binance")
 		var observed, sent []string
 		n.cfg.Observe = func(o Observed) {
-			observed = append(observed, fmt.Sprint(o.Purpose, " ", describeOrders(o.Call.Orders(), nil), " ", o.Settlement.BatchIDs, " ", o.Refusal != nil))
+			orders := describeOrders(o.Call.Orders(), nil)
+			observed = append(observed, fmt.Sprint(o.Purpose, " ", orders, " ", o.Settlement.BatchIDs, " ", o.Refusal != nil))
 		}
 		n.limitTurnover(500)
 		result := n.send(placingAll(&sent), n.binanceBatch(bid(3), bid(4), closingOrder, bid(2)))

@@ -23,7 +23,7 @@ func (o *order) boundPrice(ctx context.Context, index int, bound risk.PriceBound
 		return errors.New("the exchange does not state the step of its prices; give the order a limit price")
 	}
 	isAdjusted := facts.Market.AdjustsToBand && facts.Trigger == ""
-	if width := lot.BandWidth(facts.Side); !width.IsZero() && !isAdjusted {
+	if width := lot.BandWidth(); !width.IsZero() && !isAdjusted {
 		bound.Percent = money.Min(bound.Percent, width.Div(money.Int(2), money.Down))
 	}
 	bounded, ok := o.call.WithPriceBound(index, bound.Price(lot.Tick), o.symbols(ctx))

@@ -166,13 +166,9 @@ func pricesWhenPlaced(o *trade.OrderFacts, before lazyRange) (priceRange, error)
 	return priceRange{money.Min(market.low, trigger), money.Max(market.high, trigger)}, nil
 }
 
-// WorstPriceWhenPlaced returns where the market is when the broker places an order, given its last price. If that is uncertain, it
-// returns the price that is worst for the order.
-func WorstPriceWhenPlaced(o *trade.OrderFacts, last money.Amount) (money.Amount, error) {
+// HighestPriceWhenPlaced returns where the market is at most when the broker places an order, given its last price.
+func HighestPriceWhenPlaced(o *trade.OrderFacts, last money.Amount) (money.Amount, error) {
 	placed, err := pricesWhenPlaced(o, func() (priceRange, error) { return priceRange{last, last}, nil })
-	if o.Side == "sell" {
-		return placed.low, err
-	}
 	return placed.high, err
 }
 

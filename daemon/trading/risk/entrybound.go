@@ -98,7 +98,7 @@ func (a *admission) priceBound(ctx context.Context, o *order, l *Limit, freeCash
 	if err != nil {
 		return b, err
 	}
-	if b.Expected, err = market.WorstPriceWhenPlaced(&o.OrderFacts, last); err != nil {
+	if b.Expected, err = market.HighestPriceWhenPlaced(&o.OrderFacts, last); err != nil {
 		return b, err
 	}
 	cost := o.Qty.Mul(b.Expected)

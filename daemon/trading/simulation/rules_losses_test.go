@@ -39,7 +39,7 @@ func (w *world) checkLoss(n *node, o *order) {
 	most, breach := w.promised.EntriesAfterLoss.Float64(), t.certainBreach(lately)
 	if breach == "" || most == 0 {
 		t.pastLimit = 0
-	} else if t.pastLimit += o.estimate; t.pastLimit > most+cent {
+	} else if t.pastLimit += o.expected(); t.pastLimit > most+cent {
 		w.violate("3 stated loss", "entries of %.2f have passed after answers stated %s", t.pastLimit, breach)
 	}
 }

@@ -42,7 +42,7 @@ var mustReach = []string{
 	"excuse: " + string(usedUpDoubt), "excuse: " + string(outdatedLookup), "excuse: " + string(unstoredOrder),
 	"fault: empty balances", "fault: empty flows", "fault: empty positions", "fault: stale balances", "fault: stalled positions",
 	"state: a halt was false", "state: a pair is cancelled by its second ID", "state: a sale for the loss", "state: a start is corrected",
-	"state: funding",
+	"state: funding", "state: a market entry fits only at the last price",
 	"fault: a race between nodes", "fault: crash", "fault: failed write", "fault: failing reads", "fault: hanging reads",
 	"fault: lagging balances", "fault: lagging flows", "fault: lagging history", "fault: lagging lookups", "fault: lagging open",
 	"fault: lagging positions", "fault: liquidation", "fault: no price", "fault: partition", "fault: restore",

@@ -21,6 +21,7 @@ func TestAuditLogHasLimitsReasonsAndTriggers(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestOrdersSearchShowsWhatWarderHasChanged(t *testing.T) {
 	withNode(t, func(t *testing.T, f *fixture) {
 		s, u := f.newSessionAt(t, "bybit")

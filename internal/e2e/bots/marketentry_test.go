@@ -210,6 +210,7 @@ func TestFillWithinTheBoundHaltsNothing(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestBotsOwnBoundWinsIfItIsStricter(t *testing.T) {
 	type ownBound struct {
 		params map[string]any

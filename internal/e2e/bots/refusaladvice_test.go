@@ -70,7 +70,8 @@ func TestRefusalNamesTheValueOfAMarketOrderAtTheLastPrice(t *testing.T) {
 		if value, _ := b.wantRefusal(atMarket, 1120, `at most 1100, and this one has ([\d.]+)`); value != "1120" {
 			b.t.Errorf("the value is %s", value)
 		}
-		if value, refusal := b.wantRefusal(atMarket, 1020, `the request needs ([\d.]+)`); value != "1020" || strings.Contains(refusal, "try again") {
+		value, refusal := b.wantRefusal(atMarket, 1020, `the request needs ([\d.]+)`)
+		if value != "1020" || strings.Contains(refusal, "try again") {
 			b.t.Errorf("an empty account got %s", refusal)
 		}
 		b.bid(470, 1)

@@ -233,8 +233,8 @@ func AuditAttributeKinds() map[string]verify.Kind {
 		verify.NoteAlert: verify.Text, verify.NoteAlertKind: verify.Text, verify.NoteAlertResponse: verify.Text, verify.NoteAlertIdentity: verify.Text,
 		verify.NoteDeletedFrom: verify.Number, verify.NoteDeletedTo: verify.Number, verify.NoteRetention: verify.Text, verify.NoteArchived: verify.Flag,
 	}
-	freeTexts := []string{verify.NoteRejection, verify.NoteBreakGlass, verify.NoteReason, verify.NoteNewLimit, verify.NoteChanged, NoteIssuedFor}
-	for _, note := range append(freeTexts, verify.NoteSignInGroups, verify.NoteLimits) {
+	freeTexts := []string{verify.NoteRejection, verify.NoteBreakGlass, verify.NoteReason, verify.NoteNewLimit, NoteIssuedFor}
+	for _, note := range append(freeTexts, verify.NoteSignInGroups, verify.NoteLimits, verify.NoteChanged) {
 		for _, name := range verify.FreeTextNames(note) {
 			inputs[name] = verify.Text
 		}
