@@ -90,7 +90,8 @@ func (e *Exposure) withoutPositionLimit() WorstCase {
 	w := e.wholeAccount(false, "without a position limit, the bot can go on buying, and can sell your own coins")
 	forbidsLoans := slices.ContainsFunc(e.Limits, func(l *risk.Limit) bool { return l.NoBorrowing })
 	if turnover := e.Bounds.Turnover; !turnover.IsZero() && forbidsLoans {
-		w = e.amount(e.Limits.MostInCoins(turnover, money.Amount{}), "%s a day, until the account is empty: only the turnover bounds its purchases")
+		spent := e.Limits.MostInCoins(turnover, money.Amount{})
+		w = e.amount(spent, "%s a day, until the account is empty: only the turnover bounds its purchases")
 		w.PerDay = true
 	}
 	w.NextStep = e.stepIfSupported(MaxPosition, "AMOUNT")
