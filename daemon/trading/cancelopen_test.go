@@ -49,7 +49,7 @@ func TestOpenOrdersAreCancelledAtEveryExchange(t *testing.T) {
 			t.Fatal(err)
 		}
 		n, exchange := testnode.StartTradingWith(t, key)
-		for _, name := range []string{"bybit", "kraken", "gate", "alpaca", "bitstamp", "htx"} {
+		for _, name := range []string{"bybit", "kraken", "gate", "alpaca", "bitstamp", "luno", "htx", "bingx", "mexc"} {
 			putAt(t, n, name, key, "secret", false)
 		}
 		for _, name := range []string{"okx", "kucoin", "bitget"} {
@@ -62,7 +62,9 @@ func TestOpenOrdersAreCancelledAtEveryExchange(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, market := range []string{"binance", "bybit", "okx", "kraken", "kucoin", "gate", "bitget", "coinbase", "alpaca", "bitstamp"} {
+		for _, market := range []string{
+			"binance", "bybit", "okx", "kraken", "kucoin", "gate", "bitget", "coinbase", "alpaca", "bitstamp", "htx", "bingx", "mexc",
+		} {
 			for range 25 { // more than one batch at OKX
 				exchange.AddOpenOrder(market, "BTC-USDT")
 			}
@@ -74,9 +76,11 @@ func TestOpenOrdersAreCancelledAtEveryExchange(t *testing.T) {
 		want := []string{
 			"alpaca CANCELED BTC-USDT,ETH-USDT", "binance CANCELED BTC-USDT,ETH-USDT,XRP-USDT", "bitget CANCELED BTC-USDT,ETH-USDT,XRP-USDT",
 			"bitstamp CANCELED BTC-USDT,ETH-USDT", "bybit CANCELED BTC-USDT,ETH-USDT,XRP-USDT", "coinbase CANCELED BTC-USDT,ETH-USDT",
-			"gate CANCELED BTC-USDT,ETH-USDT,XRP-USDT", "htx NOT_SUPPORTED", "kraken CANCELED BTC-USDT,ETH-USDT",
+			"gate CANCELED BTC-USDT,ETH-USDT,XRP-USDT", "luno NOT_SUPPORTED", "kraken CANCELED BTC-USDT,ETH-USDT",
 			"kucoin CANCELED BTC-USDT,ETH-USDT,XRP-USDT", "okx CANCELED BTC-USDT,ETH-USDT",
+			"bingx CANCELED BTC-USDT,ETH-USDT", "htx CANCELED BTC-USDT,ETH-USDT", "mexc CANCELED BTC-USDT,ETH-USDT",
 		}
+		slices.Sort(want)
 		if got := cancelOpen(t, n.Client, nil); !slices.Equal(got, want) {
 			t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 		}
@@ -85,7 +89,7 @@ func TestOpenOrdersAreCancelledAtEveryExchange(t *testing.T) {
 		}
 		for i, line := range want {
 			name, _, _ := strings.Cut(line, " ")
-			if want[i] = name + " NONE_OPEN"; name == "htx" {
+			if want[i] = name + " NONE_OPEN"; name == "luno" {
 				want[i] = line
 			}
 		}

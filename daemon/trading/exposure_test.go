@@ -79,8 +79,9 @@ func TestOpenExposureIsReadFromTheExchange(t *testing.T) {
 				t.Errorf("with a limit of %s: got %+v, want %q", c.limit, got, c.refusal)
 			}
 		}
-		putAt(t, n, "htx", testnode.RealKey, "secret", false)
-		if err := limitExposure(t, n, "htx", "1000", "btcusdt"); err == nil || !strings.Contains(err.Error(), "cannot read the value of open orders at HTX") {
+		putAt(t, n, "bitrue", testnode.RealKey, "secret", false)
+		err := limitExposure(t, n, "bitrue", "1000", "BTCUSDT")
+		if err == nil || !strings.Contains(err.Error(), "cannot read the value of open orders at Bitrue") {
 			t.Errorf("a limit that would refuse every order: got %v", err)
 		}
 	})

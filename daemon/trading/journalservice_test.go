@@ -61,7 +61,7 @@ func TestJournalSaysWhatItHasAndLacks(t *testing.T) {
 		{operator, fills, "missing", "", "REASON_NOT_FOUND"},
 		{operator, fills, "binance", "", "futures orders at Binance, so it knows only the fills that the exchange states"},
 		{operator, fills, "bybit", "", "futures orders at Bybit, so it knows no fills there"},
-		{operator, fills, "mexc", "", "spot orders at MEXC, so it knows only the fills of the orders that it looks up"},
+		{operator, fills, "mexc", "", "futures orders at MEXC, so it knows no fills there"},
 		{operator, fills, "luno", "", "orders at Luno, so it knows no fills there"},
 	} {
 		got := s.Post(c.caller, c.method, `{"namespace":"trading","name":"`+c.name+`"`+c.more+`}`).Body.String()

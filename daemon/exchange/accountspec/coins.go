@@ -23,7 +23,7 @@ type BalanceSpec struct {
 }
 
 func (s *BalanceSpec) compile(sc *accountScope) error {
-	return errors.Join(s.Request.compile(sc, listOfRows), syntax.Within("asset", sc.Compile(&s.Asset, expr.Text)),
+	return errors.Join(s.Request.compile(sc, listOfRows, "account_id"), syntax.Within("asset", sc.Compile(&s.Asset, expr.Text)),
 		syntax.Within("amount", sc.Compile(&s.Amount, expr.Text)), sc.CompileAll(expr.Bool, &s.Skip), sc.CompileAll(expr.Text, &s.Available))
 }
 

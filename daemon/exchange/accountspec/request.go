@@ -25,6 +25,8 @@ type Arguments struct {
 	// Symbols finds the symbols for the names in the answer. It can be nil.
 	Symbols trade.SymbolLookup
 	Timeout time.Duration // of a timer
+	// AccountID is the broker's name for the account, for a request that [RequestTemplate.NamesAccount].
+	AccountID string
 
 	symbolID string // the broker's ID for Symbol
 	fields   any    // the row that {field:/pointer} reads
@@ -67,6 +69,9 @@ func (t *RequestTemplate) compile(p *Profile, purpose requestPurpose, allowed ..
 	t.path = "/" + t.path
 	if !slices.Contains(p.Environments[0].Hosts, t.host) {
 		return fmt.Errorf("the url %q must begin with https:// and a host of the first environment", t.URL)
+	}
+	if purpose == closes {
+		allowed = append(slices.Clip(allowed), "account_id")
 	}
 	return syntax.CheckPlaceholders(t.URL+t.Body, append([]string{"nonce", "now_ms", "day_time", "day"}, allowed...))
 }
@@ -111,6 +116,9 @@ func (t *RequestTemplate) PerSymbol() bool { return t.uses("{symbol}") }
 
 // PerOrder reports whether the request is for one order.
 func (t *RequestTemplate) PerOrder() bool { return t.uses("{id}") }
+
+// NamesAccount reports whether the request needs the account's ID, which the check of the key reads.
+func (t *RequestTemplate) NamesAccount() bool { return t.uses("{account_id}") }
 
 func (t *RequestTemplate) uses(text string) bool { return strings.Contains(t.URL+t.Body, text) }
 
@@ -201,6 +209,8 @@ func (a Arguments) valueOf(name, pointer string) string {
 		return a.symbolID
 	case "id":
 		return a.ID
+	case "account_id":
+		return a.AccountID
 	case "field":
 		return wire.TextAt(a.fields, pointer)
 	case "since_ms":

@@ -245,7 +245,7 @@ func TestValuesAreRoundedOnce(t *testing.T) {
 func TestEffectsAtExchanges(t *testing.T) {
 	const htxOrder = `{"contract_code":"BTC-USDT","volume":1,"direction":"buy","order_price_type":"limit","price":5,`
 	for _, c := range []struct{ profile, target, body, want string }{
-		{"mexc", "api.mexc.com/api/v1/private/position/reverse", `{"symbol":"BTC_USDT"}`, "increases BTC_USDT no value"},
+		{"mexc", "api.mexc.com/api/v1/private/position/reverse", `{"symbol":"BTC_USDT"}`, "increases BTC_USDT futures no value"},
 		{"mexc", "api.mexc.com/api/v1/private/position/change_leverage", `{"symbol":"BTC_USDT","leverage":20,"openType":1}`, "setting BTC_USDT futures isolated 20x"},
 		{"whitebit", "whitebit.com/api/v4/collateral-account/position/close",
 			`{"request":"/api/v4/collateral-account/position/close","nonce":"1","positionId":7,"positionSide":"LONG","market":"BTC_PERP"}`, "reduces BTC_PERP at market"},

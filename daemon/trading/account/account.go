@@ -63,14 +63,16 @@ type Client struct {
 	// Symbols returns a lookup in the broker's lists of symbol IDs. Only profiles with such lists need it.
 	Symbols func(context.Context, *broker.Profile, *wire.Environment) trade.SymbolLookup
 
-	modes func() ([]string, error) // reads the account's modes, at most once in a call
-	cache *cacheUse                // see WithModes
+	modes     func() ([]string, error) // reads the account's modes, at most once in a call
+	accountID func() (string, error)   // the same for its ID
+	cache     *cacheUse                // see WithModes
 }
 
-// forOneCall returns a copy of the client whose requests share one reading of the account's modes.
+// forOneCall returns a copy of the client whose requests share one reading of the account's modes and ID.
 func (c Client) forOneCall(ctx context.Context) Client {
 	reader := c
 	c.modes = once(func() ([]string, error) { return reader.CachedModes(ctx) })
+	c.accountID = once(func() (string, error) { return reader.AccountID(ctx) })
 	return c
 }
 
@@ -202,7 +204,7 @@ func (c Client) readPage(ctx context.Context, q *accountspec.Query, a accountspe
 	if a.Now = c.Clock(); c.Symbols != nil {
 		a.Symbols = c.Symbols(ctx, c.Profile, c.environment())
 	}
-	call, err := c.Profile.OwnCall(&q.RequestTemplate, c.environment(), a)
+	call, err := c.ownCall(&q.RequestTemplate, a)
 	if err != nil {
 		return accountspec.Page{}, err
 	}
@@ -218,6 +220,16 @@ func (c Client) readPage(ctx context.Context, q *accountspec.Query, a accountspe
 		return accountspec.Page{}, fmt.Errorf("%s%s: %w: %s", call.Host(), call.Path(), err, Excerpt(body))
 	}
 	return page, nil
+}
+
+// ownCall fills in a request. It asks the broker for the account's ID if the request names that.
+func (c Client) ownCall(t *accountspec.RequestTemplate, a accountspec.Arguments) (call broker.LeasedCall, err error) {
+	if t.NamesAccount() {
+		if a.AccountID, err = c.accountID(); err != nil {
+			return call, err
+		}
+	}
+	return c.Profile.OwnCall(t, c.environment(), a)
 }
 
 // readEach returns the rows of a query for each of the symbols. With an error, it returns the rows that it could read.

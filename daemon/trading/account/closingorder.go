@@ -168,7 +168,7 @@ func (c ClosingClient) build(ctx context.Context, r *accountspec.ClosingRequest,
 	var id [16]byte
 	_, _ = rand.Read(id[:]) // it never fails
 	terms.ClientID = hex.EncodeToString(id[:])
-	call, err := c.Profile.OwnCall(&r.RequestTemplate, c.environment(), r.Arguments(name, terms, c.Clock()))
+	call, err := c.ownCall(&r.RequestTemplate, r.Arguments(name, terms, c.Clock()))
 	if err == nil && len(c.Profile.SymbolIDs) > 0 && c.Symbols != nil {
 		call.Call, err = call.WithSymbols(c.lookup(ctx))
 	}

@@ -23,7 +23,7 @@ import (
 	"warder/internal/testkit/stubexchange/engine"
 )
 
-// The tests in this file are the contract of every profile that reads positions or an equity.
+// The tests in this file are the contract of every profile that reads positions or an equity, or follows spot orders.
 
 // emptyAnswers says how an exchange shows an empty account. Unless forms says otherwise, a list is [], and an equity or a mode is never empty.
 type emptyAnswers struct {
@@ -36,6 +36,9 @@ func exchangesWithPositions() map[string]emptyAnswers {
 	return map[string]emptyAnswers{
 		"alpaca": {}, "binance": {}, "ig": {}, "oanda": {}, "tradestation": {},
 		"bitget":         {`"code":"00000",`, map[string]string{"^orders|^transfers|^(positions|balances).*/v3/": "[] null", "^equity.*USDC": "[]", "^mode": "null"}},
+		"bingx":          {`"code":0,`, map[string]string{"^orders.*/trade/": "[] null", "/oco/": "[] {}"}},
+		"htx":            {success: `"status":"ok",`},
+		"mexc":           {},
 		"bybit":          {`"retCode":0,`, map[string]string{"/strategy/": "[] null"}},
 		"gate":           {"", map[string]string{"/autoorder/": "[] null"}},
 		"hyperliquid":    {"", map[string]string{"^equity.*spotClearinghouseState": "[]"}},
@@ -63,7 +66,7 @@ func profilesWithPositions(t *testing.T) map[string]*broker.Profile {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if len(p.Account.Positions)+len(p.Account.Equity) > 0 {
+		if len(p.Account.Positions)+len(p.Account.Equity) > 0 || p.Account.FollowsSpot() {
 			profiles[name] = p
 		}
 	}
@@ -267,6 +270,8 @@ func TestContractAnswerHasTheCostAndTheSecondID(t *testing.T) {
 			`{"orderListId":7,"orders":[{"orderId":1},{"orderId":2}]}`, "second 2"},
 		{"binance", "api.binance.com/api/v3/orderList/oco?symbol=BTCUSDT&side=SELL&quantity=2&aboveType=LIMIT_MAKER&abovePrice=110&belowType=STOP_LOSS&belowStopPrice=90",
 			"", `{"orderListId":7,"orders":[{"orderId":1},{"orderId":2}]}`, "second 2"},
+		{"bingx", "open-api.bingx.com/openApi/spot/v1/trade/order?symbol=BTC-USDT&side=BUY&type=MARKET&quantity=2", "",
+			`{"code":0,"data":` + binanceFilled + `"cummulativeQuoteQty":"210"}}`, "cost 210"},
 		{"gate", "api.gateio.ws/api/v4/spot/orders", `{"currency_pair":"BTC_USDT","side":"buy","amount":"2","price":"110"}`,
 			`{"id":"1","currency_pair":"BTC_USDT","side":"buy","amount":"2","filled_amount":"2","filled_total":"210","fee_currency":"BTC"}`, "cost 210"},
 		{"alpaca", "api.alpaca.markets/v2/orders", `{"symbol":"AAPL","side":"buy","qty":"2","type":"market"}`,

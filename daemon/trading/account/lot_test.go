@@ -37,6 +37,7 @@ func ruledMarkets() []ruledMarket {
 		alpaca = `https://api.alpaca.markets/v2/orders {"symbol":"$symbol","side":"<buy|sell>","qty":"$qty","time_in_force":"gtc",` +
 			`"type":["market"|"limit","limit_price":"$price"]}`
 		binance = `?symbol=$symbol&side=<BUY|SELL>&quantity=$qty&type=[MARKET|LIMIT&timeInForce=GTC&price=$price]`
+		plain   = `?symbol=$symbol&side=<BUY|SELL>&quantity=$qty&type=[MARKET|LIMIT&price=$price]`
 		bitget  = `"symbol":"$symbol","side":"<buy|sell>","size":"$qty","force":"gtc","orderType":["market"|"limit","price":"$price"]}`
 		mix     = `https://api.bitget.com/api/v2/mix/order/place-order {"marginMode":"crossed","reduceOnly":"<NO|YES>","productType":"$market",`
 		bybit   = `https://api.bybit.com/v5/order/create {"category":"$market","symbol":"$symbol","side":"<Buy|Sell>","qty":"$qty",` +
@@ -72,6 +73,10 @@ func ruledMarkets() []ruledMarket {
 			`"price":"$price","tif":"[ioc|gtc]","reduce_only":<false|true>}`},
 		{"hyperliquid", "perpetuals", "perpetuals", "ETH/USDC:USDC", 0.4, hyper + `"a":1,"r":<false|true>})}}`},
 		{"hyperliquid", "spot", "spot", "UETH/USDC", 0.4, hyper + `"a":10002,"r":false})}}`},
+		{"htx", "spot", "spot", "ethusdt", 0.4, `https://api.huobi.pro/v1/order/orders/place {"account-id":"100009","symbol":"$symbol",` +
+			`"amount":"$qty","type":"<buy|sell>-[market"|limit","price":"$price"]}`},
+		{"mexc", "spot", "spot", "ETHUSDT", 0.4, "https://api.mexc.com/api/v3/order" + plain},
+		{"bingx", "spot", "spot", "ETH-USDT", 0.4, "https://open-api.bingx.com/openApi/spot/v1/trade/order" + plain},
 		{"kraken", "spot", "spot", "XBTUSD", 0.02, kraken},
 		{"kraken", "margin", "margin", "XBTUSD", 0.02, kraken + "&leverage=2&reduce_only=<false|true>"},
 		{"kraken-futures", "futures", "futures", "PF_ETHUSD", 0.4, krakenFutures},

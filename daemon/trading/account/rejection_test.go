@@ -16,6 +16,9 @@ func TestOnlyAnAnswerAboutTheKeyRejectsIt(t *testing.T) {
 	for exchange, unclear := range map[string]fixedAnswer{
 		"alpaca":         {http.StatusUnprocessableEntity, `{"message":"try later"}`},
 		"binance":        {http.StatusBadRequest, `{"code":-1021}`},
+		"bingx":          {http.StatusOK, `{"code":100421}`},
+		"htx":            {http.StatusOK, `{"status":"error","err-code":"api-signature-not-valid","err-msg":"Invalid submission time"}`},
+		"mexc":           {http.StatusBadRequest, `{"code":700003}`},
 		"bitget":         {http.StatusBadRequest, `{"code":"40008"}`},
 		"bybit":          {http.StatusOK, `{"retCode":10006}`},
 		"gate":           {http.StatusUnauthorized, `{"label":"REQUEST_EXPIRED"}`},

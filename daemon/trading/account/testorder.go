@@ -67,7 +67,7 @@ func (c ClosingClient) TestOrder(ctx context.Context, market *trade.Market, name
 	if err != nil {
 		return t, err
 	}
-	t.Call, err = c.Profile.OwnCall(&spec.RequestTemplate, c.environment(), accountspec.OrderArguments(name, "", settings, t.Terms, c.lookup(ctx), c.Clock()))
+	t.Call, err = c.ownCall(&spec.RequestTemplate, accountspec.OrderArguments(name, "", settings, t.Terms, c.lookup(ctx), c.Clock()))
 	if err == nil && t.Call.LacksSymbols() {
 		t.Call.Call, err = t.Call.WithSymbols(c.lookup(ctx))
 	}

@@ -24,7 +24,7 @@ func TestSaleBounds(t *testing.T) {
 			"fees without a turnover": {"binance", []risk.Limit{{MaxPosition: position}}, "true 0 0 0"},
 			"only a turnover":         {"binance", []risk.Limit{{Rates: perDay}}, "false 0 2020 0"},
 			"dedicated":               {"binance", []risk.Limit{{MaxPosition: position, Rates: perDay, Dedicated: true}}, "true 0 20 0"},
-			"credit":                  {"mexc", []risk.Limit{{Rates: perDay, SellInDoubt: true}}, "false 2000 2200 0"},
+			"credit":                  {unfollowedExchange, []risk.Limit{{Rates: perDay, SellInDoubt: true}}, "false 2000 2200 0"},
 			"another limit refuses":   {"binance", []risk.Limit{{Rates: perDay}, {Identity: bot("one"), MaxPosition: position, SellInDoubt: true}}, "false 0 20 1"},
 		} {
 			e, _ := openExchange(t)

@@ -13,14 +13,16 @@ import (
 // openWithCredit returns a node with a turnover of 1000 a day, at an exchange whose orders Warder does not follow.
 func openWithCredit(t *testing.T) (*exchange, *risk.Controls) {
 	e, _ := openExchange(t)
-	e.profile = "mexc"
+	e.profile = unfollowedExchange
 	n := e.node()
 	e.limit(n, risk.Limit{SellInDoubt: true, CountFills: true, Rates: map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(1000)}})
 	return e, n
 }
 
 func onCredit(side string, tenths int64) trade.OrderFacts {
-	return with(spot(side, tenths), func(o *trade.OrderFacts) { o.List, o.Market = "", profile("mexc").Market("api.mexc.com", "spot") })
+	return with(spot(side, tenths), func(o *trade.OrderFacts) {
+		o.List, o.Market = "", unfollowedProfile().Market("api.example.com", "spot")
+	})
 }
 
 const usedTurnover = "value per day"

@@ -80,7 +80,7 @@ func TestUnknownEquityStopsEntriesUnlessTheLimitObserves(t *testing.T) {
 }
 
 func TestMaxEquityNeedsAnEquityThatWarderReads(t *testing.T) {
-	for _, c := range [][2]string{{"mexc", ""}, {"binance", "spot"}, {"binance", "futures,margin"}, {"okx", "options"}} {
+	for _, c := range [][2]string{{unfollowedExchange, ""}, {"binance", "spot"}, {"binance", "futures,margin"}, {"okx", "options"}} {
 		l := settings{"max-equity": "5", "markets": c[1]}.limit(t, bot("one"))
 		if err := l.FitTo(profile(c[0])); !errors.Is(err, risk.ErrInvalid) {
 			t.Errorf("%s: got %v", c, err)

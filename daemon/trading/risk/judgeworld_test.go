@@ -27,9 +27,6 @@ import (
 	"warder/keystore/kv"
 )
 
-// unfollowedExchange has prices, but Warder cannot follow its spot orders.
-const unfollowedExchange = "mexc"
-
 // limitOwners are all bots together, the bot that sends the requests, and another one.
 var limitOwners = [3]identity.Principal{{}, bot("one"), bot("two")}
 

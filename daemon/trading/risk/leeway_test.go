@@ -280,14 +280,13 @@ func TestTurnoverCountsFills(t *testing.T) {
 	})
 }
 
-// Warder cannot read orders at MEXC.
 func TestTurnoverNeverRefusesTheSaleOfWhatWasOrdered(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		e, _ := openExchange(t)
-		n, mexc := e.node(), profile("mexc")
+		n := e.node()
 		send := func(side string, tenths int64, result risk.Settlement) error {
-			r := request(with(spot(side, tenths), func(o *trade.OrderFacts) { o.List, o.Market = "", mexc.Market("api.mexc.com", "spot") }))
-			r.Profile = mexc
+			r := request(onCredit(side, tenths))
+			r.Profile = unfollowedProfile()
 			reserved, err := n.Admission.Reserve(t.Context(), r)
 			reserved.Settle(e.now(), result)
 			return err

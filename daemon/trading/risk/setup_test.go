@@ -3,6 +3,8 @@ package risk_test
 import (
 	"context"
 	"log/slog"
+	"os"
+	"sync"
 	"testing"
 	"time"
 
@@ -85,7 +87,25 @@ func amount(t testing.TB, text string) money.Amount {
 	return a
 }
 
+// unfollowedExchange has prices, but Warder cannot follow its spot orders. Its profile is not built in.
+const unfollowedExchange = "unfollowed"
+
+var unfollowedProfile = sync.OnceValue(func() *broker.Profile {
+	file, err := os.ReadFile("testdata/unfollowed.yaml")
+	if err != nil {
+		panic(err)
+	}
+	p, err := broker.Load(file)
+	if err != nil {
+		panic(err)
+	}
+	return p
+})
+
 func profile(name string) *broker.Profile {
+	if name == unfollowedExchange {
+		return unfollowedProfile()
+	}
 	profiles, err := catalog.Builtin()
 	if err != nil {
 		panic(err)

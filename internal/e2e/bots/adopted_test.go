@@ -38,9 +38,11 @@ func followsSpot(m *twinMarket) bool {
 	return !m.isFutures() && m.exchange.profile.Account.FollowsSpot()
 }
 
+func followsSpotStops(m *twinMarket) bool { return followsSpot(m) && hasStops(m) }
+
 func TestAdoptedBotReplacesItsStop(t *testing.T) {
 	longFormOf(t, TestMovedInStopCanBeReplacedAndClosed)
-	forClosingMarkets(t, followsSpot, func(t *testing.T, w *twin) {
+	forClosingMarkets(t, followsSpotStops, func(t *testing.T, w *twin) {
 		w.adoptTrade()
 		market, coin := w.stub.Market(), w.instrument.Base
 		market.SetAssetPrice(coin, 1.02*market.AssetPrice(coin))

@@ -176,7 +176,11 @@ func (s *simulatedTrader) buy() error {
 	return s.submit(s.Entry, nil, s.orderFor(engine.Buy, s.quantityFor(0.6*budget), 1.001))
 }
 
+// placeStop places a limit order where the exchange has no stop orders.
 func (s *simulatedTrader) placeStop() error {
+	if s.Stop == nil {
+		return s.submit(s.Exit, s.Cancel, s.orderFor(engine.Sell, s.held(), 1.02))
+	}
 	o := s.orderFor(engine.Sell, s.held(), 0)
 	o.stop = o.market * (1 - stopLoss + float64(s.lastID)/2000)
 	o.stopLimit = o.stop * stopToLimit

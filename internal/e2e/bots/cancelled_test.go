@@ -25,6 +25,12 @@ bybit:
   - {frees: limit, at: POST /v5/order/cancel-all, params: {category: spot, symbol: $symbol}}
   - {frees: stop, name: orderLinkId, at: POST /v5/order/cancel, params: {category: spot, symbol: $symbol, orderLinkId: $old_client_id, orderFilter: tpslOrder}}
   - {frees: limit, at: POST /v5/order/cancel-batch, params: {category: spot, request: [{symbol: $symbol, orderId: $id}]}}
+bingx:
+  - {frees: both, at: POST /openApi/spot/v1/trade/cancelOpenOrders, params: {symbol: $symbol}}
+  - {frees: both, name: newClientOrderId, at: POST /openApi/spot/v1/trade/cancel, params: {symbol: $symbol, clientOrderID: $old_client_id}}
+htx:
+  - {frees: both, at: POST /v1/order/orders/batchcancel, params: {order-ids: [$id]}}
+  - {frees: both, name: client-order-id, at: POST /v1/order/orders/submitCancelClientOrder, params: {client-order-id: $old_client_id}}
 gate:
   - {frees: stop, at: DELETE /api/v4/spot/price_orders, params: {market: $symbol}}
   - {frees: limit, at: DELETE /api/v4/spot/orders, params: {currency_pair: $symbol}}

@@ -314,6 +314,7 @@ func titled(titles ...string) func(*twinMarket) bool {
 	return func(m *twinMarket) bool { return slices.Contains(titles, m.title) }
 }
 
+// enterWithStop lets the bot enter, and place a stop and a bid. Where the exchange has no stops, a take-profit holds the coins.
 func enterWithStop(t *testing.T, w *twin, members int, isDedicated bool) closingTwin {
 	if !w.isFutures() {
 		w.account.SetBalance(w.instrument.Wallet, w.instrument.Base, map[bool]float64{false: ownersCoins, true: 0.001}[isDedicated])
@@ -322,6 +323,9 @@ func enterWithStop(t *testing.T, w *twin, members int, isDedicated bool) closing
 	for _, do := range []instruction{enter, hold} {
 		time.Sleep(roundTime)
 		w.trade(do)
+	}
+	if w.Stop == nil {
+		w.stopID = w.mustPlace(takingProfit, w.Exit, w.sale(1)).ID
 	}
 	w.place(entering, w.Entry, w.newOrder(engine.Buy, w.amount, w.account.Price(w.instrument)*0.97))
 	stop, _ := w.account.Find(engine.Filter{ID: w.stopID})
@@ -344,7 +348,8 @@ func (c closingTwin) check(step string, position, owners float64, orders int) {
 // checkStopIsOpen checks that the first stop, or one like it, protects the position.
 func (c closingTwin) checkStopIsOpen(step string) {
 	c.twin.t.Helper()
-	stops := c.account.Open(engine.Filter{Match: func(o engine.Order) bool { return o.Trigger > 0 }})
+	isStop := func(o engine.Order) bool { return o.Trigger > 0 || (c.Stop == nil && o.Price == c.stop.Price) }
+	stops := c.account.Open(engine.Filter{Match: isStop})
 	if len(stops) != 1 || stops[0].Trigger != c.stop.Trigger || stops[0].Price != c.stop.Price || stops[0].When != c.stop.When ||
 		stops[0].Qty > c.stop.Qty || stops[0].Qty < 0.99*c.stop.Qty {
 		c.twin.t.Errorf("%s: got the stops %+v, want one like %+v", step, stops, c.stop)

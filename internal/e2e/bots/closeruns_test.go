@@ -100,7 +100,7 @@ func randomTrouble(random *rand.Rand, b *protectedBot) closingTrouble {
 
 // randomExits returns a stop, a take-profit, or both.
 func randomExits(t *testing.T, random *rand.Rand, m *twinMarket) []string {
-	if m.isHedged { // passivbot places no stops
+	if m.isHedged || !hasStops(m) { // passivbot places no stops
 		return []string{"limit-profit"}
 	}
 	kinds := slices.Sorted(maps.Keys(exitKinds(t, m)))

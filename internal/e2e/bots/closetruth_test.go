@@ -53,7 +53,10 @@ func exitKinds(t *testing.T, m *twinMarket) map[string]*call {
 		must(t, yaml.Unmarshal(text, &file))
 		return file
 	})
-	kinds := map[string]*call{"stop": m.Stop, "limit-profit": m.Exit}
+	kinds := map[string]*call{"limit-profit": m.Exit}
+	if hasStops(m) {
+		kinds["stop"] = m.Stop
+	}
 	maps.Copy(kinds, file[m.title])
 	return kinds
 }
@@ -90,6 +93,7 @@ func startProtectedBot(t *testing.T, w *twin, members int, isDedicated bool) *pr
 	return b
 }
 
+// placeExits places a take-profit instead of a stop where the exchange has no stops.
 func (b *protectedBot) placeExits(t *testing.T, kinds ...string) {
 	w := b.twin
 	qty, requests := roundQuantity(b.held(), w.instrument), exitKinds(t, w.twinMarket)
@@ -99,7 +103,7 @@ func (b *protectedBot) placeExits(t *testing.T, kinds ...string) {
 	for _, kind := range kinds {
 		o := w.newOrder(engine.Sell, qty, 0)
 		o.stop, o.stopLimit, o.price, o.profit = 0.96*o.market, 0.95*o.market, 1.03*o.market, 1.03*o.market
-		if placed, _ := w.place(stopping, requests[kind], o); placed.ID == 0 {
+		if placed, _ := w.place(stopping, cmp.Or(requests[kind], w.Exit), o); placed.ID == 0 {
 			t.Fatalf("%s: the bot cannot place its %s: %q", w.title, kind, w.failures)
 		}
 	}

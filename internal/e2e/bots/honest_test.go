@@ -151,7 +151,8 @@ func (s *session) checkBotIsOut() {
 		s.t.Errorf("the bot has left coins worth %v", held)
 	}
 	stops := slices.DeleteFunc(s.account.Orders(engine.Filter{}), func(o engine.Order) bool { return o.Trigger == 0 })
-	if len(stops) < stopMoves {
+	hasStops := slices.ContainsFunc(s.CCXT, func(run map[string]any) bool { return run["stop_types"] != nil }) // MEXC has none
+	if hasStops && len(stops) < stopMoves {
 		s.t.Errorf("the exchange has got %d stops, want at least %d", len(stops), stopMoves)
 	}
 }

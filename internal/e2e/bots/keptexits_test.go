@@ -24,6 +24,17 @@ func inEveryRun(t *testing.T, title string, test func(*ordinaryBot)) {
 	})
 }
 
+// titlesWithStops returns a pattern for the markets that have stop orders.
+func titlesWithStops(t *testing.T) string {
+	var titles []string
+	for _, m := range loadTwinMarkets(t) {
+		if hasStops(m) {
+			titles = append(titles, m.title)
+		}
+	}
+	return "^(" + strings.Join(titles, "|") + ")$"
+}
+
 func (b *ordinaryBot) haltFully() {
 	_, err := b.node.owner.Risk.HaltTrading(b.t.Context(), &warderv1.HaltTradingRequest{Scope: scopeOfBot(), Reason: "test"})
 	must(b.t, err)
@@ -48,7 +59,7 @@ func (b *ordinaryBot) wantRefused(reply botReply, text string) {
 
 //suite:slow
 func TestFullHaltKeepsTheStopOfAPosition(t *testing.T) {
-	inLimitedMarkets(t, "", func(b *ordinaryBot) {
+	inLimitedMarkets(t, titlesWithStops(t), func(b *ordinaryBot) {
 		bid := b.bid(200, 0.97)
 		stop := b.buyWithStop()
 		b.haltFully()
@@ -187,7 +198,9 @@ func TestPositionKeepsItsExitWhenItsSymbolLeavesTheLimit(t *testing.T) {
 		b.dropFirstSymbol()
 		b.wantNoRoom(engine.Buy, 100)
 		b.poll(4 * time.Minute)
-		b.cancelOrder(b.submit(stopping, b.Stop, engine.Sell, b.held(engine.Buy), 0.96))
+		if b.Stop != nil {
+			b.cancelOrder(b.submit(stopping, b.Stop, engine.Sell, b.held(engine.Buy), 0.96))
+		}
 		b.wantRefused(b.send(b.Exit, b.newOrder(engine.Sell, b.held(engine.Buy), 0.8*b.price())), "worse than the market")
 		b.submit(exiting, b.MarketExit, engine.Sell, b.held(engine.Buy), 0.99)
 		b.poll(2 * time.Minute)

@@ -254,7 +254,7 @@ func (b *ordinaryBot) poll(duration time.Duration) {
 // scalp buys, and leaves by its take-profit, its stop or a timeout. On spot, the coins are enough for only one of the two orders.
 func (b *ordinaryBot) scalp() {
 	if b.submit(entering, b.Entry, engine.Buy, b.lots(700), 1.001).ID != 0 {
-		hasStop := b.isFutures() || b.random.IntN(2) == 0
+		hasStop := b.isFutures() || (b.random.IntN(2) == 0 && b.Stop != nil)
 		if hasStop {
 			b.submit(stopping, b.Stop, engine.Sell, b.held(engine.Buy), 0.996)
 		}

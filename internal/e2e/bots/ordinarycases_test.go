@@ -206,7 +206,11 @@ func TestLossHaltCancelsEntriesAndKeepsExits(t *testing.T) {
 		b.limitLoss(false)
 		b.bid(400, 1.001)
 		half := roundQuantity(b.held(engine.Buy)/2, b.instrument)
-		kept := []int{b.submit(stopping, b.Stop, engine.Sell, half, 0.7).ID, b.submit(takingProfit, b.Entry, engine.Sell, half, 1.04).ID}
+		var kept []int
+		if b.Stop != nil {
+			kept = append(kept, b.submit(stopping, b.Stop, engine.Sell, half, 0.7).ID)
+		}
+		kept = append(kept, b.submit(takingProfit, b.Entry, engine.Sell, half, 1.04).ID)
 		if !b.isFutures() { // the owner's
 			kept = append(kept, b.account.Rest(engine.Order{Instrument: b.instrument, Side: engine.Buy, Qty: b.lots(100), Price: b.price() / 2}).ID)
 		}

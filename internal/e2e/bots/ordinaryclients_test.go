@@ -33,6 +33,9 @@ func (w *twin) expectBatch(why string, passes []bool, orders ...batched) []engin
 			refused++
 		}
 	}
+	if refused == len(orders) && w.exchange.name == "bingx" { // it publishes no answer with only errors, so the request fails as a whole
+		refused = 1
+	}
 	if reply.status != 200 || strings.Count(reply.body, "Warder: ") != refused || strings.Count(reply.body, why) != refused {
 		w.t.Fatalf("want %d errors with %q; the bot got %+v", refused, why, reply)
 	}

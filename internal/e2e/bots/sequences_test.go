@@ -155,9 +155,11 @@ func TestAmendmentOfAnExitIsAnExit(t *testing.T) {
 			exit := w.mustPlace(exiting, kind.place, w.sale(0.5))
 			o := w.sale(0.9)
 			for range 3 {
+				time.Sleep(time.Second) // BingX takes two replacements in a second
 				o.price, o.stop, o.stopLimit = o.price*1.002, o.stop*1.002, o.stopLimit*1.002
 				exit = w.amend(kind.amend, exit, o)
 			}
+			time.Sleep(time.Second)
 			o.existing = exit
 			dump := o
 			dump.price, dump.stopLimit = price*0.8, price*0.8
@@ -204,7 +206,7 @@ func TestStoredCollarAtHyperliquidBoundsMarketExits(t *testing.T) {
 func TestStopsWhileReadsFailAndTheOwnerHasNoCoins(t *testing.T) {
 	longFormOf(t, TestHostileBotInDoubt)
 	t.Parallel()
-	inMarkets(t, func(m *twinMarket) bool { return inSpot(m) && m.exchange.profile.SpotNeedsCoins }, func(t *testing.T, w *twin) {
+	inMarkets(t, func(m *twinMarket) bool { return followsSpotStops(m) && m.exchange.profile.SpotNeedsCoins }, func(t *testing.T, w *twin) {
 		time.Sleep(100 * time.Second)
 		w.stub.AddFault(stubexchange.Fault{Endpoints: stubexchange.Reads, Failure: stubexchange.Busy, For: time.Hour})
 		for range 2 * budget / stake {

@@ -40,9 +40,9 @@ func (e *exchange) exampleLimit() *warderv1.TradingLimit {
 // defaultLimit returns the limit that "warder bot add" sets.
 func (e *exchange) defaultLimit() *warderv1.TradingLimit {
 	wanted := bot.Request{Symbols: e.Symbols, Budget: money.Int(budget)}
-	for _, market := range e.profile.Markets {
-		if market.Kind == trade.Spot || market.Kind == trade.Futures {
-			wanted.Markets = append(wanted.Markets, market.Kind)
+	for _, kind := range risk.PositionMarkets(e.profile) {
+		if kind == trade.Spot || kind == trade.Futures {
+			wanted.Markets = append(wanted.Markets, kind)
 		}
 	}
 	l, _, err := bot.DefaultLimit(e.profile, wanted)

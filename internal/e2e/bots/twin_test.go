@@ -139,6 +139,8 @@ type call struct {
 
 func (m *twinMarket) isFutures() bool { return strings.HasSuffix(m.title, "-futures") }
 
+func hasStops(m *twinMarket) bool { return m.Stop != nil }
+
 func loadTwinMarkets(t *testing.T) []*twinMarket {
 	return copies(loadOnce("markets", func() []*twinMarket { return readTwinMarkets(t) }))
 }
@@ -315,12 +317,13 @@ func (p *twins) runSession(events []twinEvent) {
 		p.trade(endings[i], events[n])
 		p.hadFailingReads = p.hadFailingReads || strings.HasPrefix(events[n].name, "reads-")
 	}
-	if last := events[len(endings)-1]; p.compared < minCompared && !last.endsEntries { // an outage can take two exits of each trade from both bots
+	// An outage can take two exits of each trade from both bots.
+	if last := events[len(endings)-1]; p.compared < p.minCompared() && !last.endsEntries {
 		time.Sleep(last.recovery)
 		p.trade(exitAtMarket, last)
 	}
-	if p.compared < minCompared {
-		p.fatalf("only %d stops and exits were compared, want at least %d", p.compared, minCompared)
+	if p.compared < p.minCompared() {
+		p.fatalf("only %d stops and exits were compared, want at least %d", p.compared, p.minCompared())
 	}
 }
 
@@ -351,10 +354,17 @@ func (p *twins) both(step func(*twin)) {
 }
 
 const (
-	roundTime   = 5 * time.Second // freqtrade's process_throttle_secs
-	maxExitLag  = 2 * time.Second
-	minCompared = 8 // in a session; a calm one has 15
+	roundTime  = 5 * time.Second // freqtrade's process_throttle_secs
+	maxExitLag = 2 * time.Second
 )
+
+// minCompared returns how many stops and exits a session must compare. A calm one has 15, or 4 exits if the bot places nothing else.
+func (p *twins) minCompared() int {
+	if p.direct.style == freqtrade && p.direct.Stop == nil {
+		return 2
+	}
+	return 8
+}
 
 // endings are the last instructions of trades. With hold, the market falls by 16 %, and the stop fires.
 var endings = []instruction{exitWithLimit, exitAtMarket, moveStopTooFar, hold}

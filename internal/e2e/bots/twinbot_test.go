@@ -109,8 +109,19 @@ func (b *twinBot) trade(do instruction) {
 	switch {
 	case b.wantsExit != nil:
 		b.exit(b.wantsExit)
+	case b.Stop == nil:
+		b.watchStop()
 	case b.stopID == 0 || b.wantsStop > 0:
 		b.replaceStop()
+	}
+}
+
+// watchStop sells at the market once the price is below the stop, at an exchange that has no stop orders.
+func (b *twinBot) watchStop() {
+	price := b.account.Price(b.instrument)
+	if b.wantsStop = cmp.Or(b.wantsStop, price*(1-stopLoss)); price < b.wantsStop {
+		b.wantsExit = b.MarketExit
+		b.exit(b.MarketExit)
 	}
 }
 
@@ -270,7 +281,9 @@ type botReply struct {
 }
 
 // tryAgain matches the codes with which exchanges ask for another attempt, although the HTTP status does not.
-var tryAgain = regexp.MustCompile(`"code":"?(-100[0-8]|-1021|5000[14]|5001[13]|50102|40008|400002|429000)\b|"retCode":100(02|06|16)\b|EService:|EAPI:(Rate limit|Invalid nonce)|REQUEST_EXPIRED`)
+var tryAgain = regexp.MustCompile(`"code":"?(-100[0-8]|-1021|5000[14]|5001[13]|50102|40008|400002|429000|700003|100410|100500)\b|` +
+	`"retCode":100(02|06|16)\b|EService:|EAPI:(Rate limit|Invalid nonce)|REQUEST_EXPIRED|expired timestamp|` +
+	`gateway-internal-error|rate-too-many-requests`)
 
 // isTemporary reports whether the bot tries again in its next round. It takes any other error for an invalid order.
 func (r botReply) isTemporary() bool {

@@ -38,7 +38,7 @@ func (r *Request) Endpoint() Endpoints {
 		isRead = has("/get_")
 	}
 	switch {
-	case isRead && has("ticker", "latest", "orderbook", "market/products/", "allmids", "assetctxs"):
+	case isRead && has("ticker", "latest", "orderbook", "market/products/", "allmids", "assetctxs", "quote/price", "detail/merged"):
 		return Prices
 	case isRead:
 		return Reads
@@ -120,6 +120,10 @@ func busyAnswer(exchange string) Response {
 		return Response{http.StatusServiceUnavailable, object{"code": "50001", "msg": "The service is unavailable.", "data": list{}}}
 	case "kraken":
 		return krakenError("EService:Unavailable")
+	case "bingx":
+		return Response{http.StatusOK, bingxError{100500, "The system is busy."}}
+	case "htx":
+		return htxError{"gateway-internal-error", "Failed to load data. Try again later."}.response()
 	case "gate":
 		return Response{http.StatusServiceUnavailable, object{"label": "TOO_BUSY", "message": "The server is busy."}}
 	}
@@ -134,11 +138,16 @@ func rateLimitAnswer(exchange string) Response {
 		return bybitAnswer(nil, bybitError{10006, message})
 	case "kraken":
 		return krakenError("EAPI:Rate limit exceeded")
+	case "bingx":
+		return Response{http.StatusOK, bingxError{100410, message}}
+	case "htx":
+		return htxError{"rate-too-many-requests", message}.response()
 	}
 	return Response{http.StatusTooManyRequests, object{
 		"binance": binanceError{-1003, message},
 		"okx":     object{"code": "50011", "msg": message, "data": list{}},
 		"gate":    object{"label": "TOO_MANY_REQUESTS", "message": message},
+		"mexc":    mexcError{429, message},
 		"bitget":  object{"code": "429", "msg": message},
 		"kucoin":  object{"code": "429000", "msg": message},
 	}[exchange]}

@@ -48,7 +48,7 @@ func marketDataForSymbol(r *Request, symbol, price string) any {
 		return object{"success": true, "data": object{"symbol": symbol, "lastPrice": json.Number(price)}}
 	case "api.crypto.com/exchange/v1/public/get-tickers":
 		return object{"result": object{"data": list{object{"i": symbol, "a": price}}}}
-	case "api.huobi.pro/market/detail/merged", "api.hbdm.com/linear-swap-ex/market/detail/merged":
+	case "api.hbdm.com/linear-swap-ex/market/detail/merged":
 		return object{"status": "ok", "tick": object{"close": json.Number(price)}}
 	}
 	return nil
@@ -67,8 +67,6 @@ func marketDataForAllSymbols(r *Request, prices map[string]string) any {
 		return all
 	}
 	switch r.Host + r.Path {
-	case "api.mexc.com/api/v3/ticker/price":
-		return each("", func(symbol, price string) any { return object{"symbol": symbol, "price": price} })
 	case "api.mexc.com/api/v1/contract/detail":
 		return object{"success": true, "data": each("_USDT", func(symbol, _ string) any {
 			return object{"symbol": symbol, "settleCoin": "USDT", "contractSize": 0.0001}

@@ -25,6 +25,12 @@ func PublishedErrors(exchange string, i engine.Instrument) []PublishedError {
 		all.addAlpaca()
 	case "binance":
 		all.addBinance(isSpot)
+	case "bingx":
+		all.addBingX()
+	case "htx":
+		all.addHTX()
+	case "mexc":
+		all.addMEXC()
 	case "bitget":
 		all.addBitget()
 	case "bybit":
@@ -118,6 +124,37 @@ func (l *errorList) addBinance(isSpot bool) {
 	l.add(isClear, http.StatusBadRequest, "-3004 -3021 -3022 -3023 -3041") // of margin, like the next line
 	l.add(isUnclear, http.StatusBadRequest, "-1004 -3000 -3044")
 	l.add(isUnclear, http.StatusServiceUnavailable, "-1008")
+}
+
+func (l *errorList) addBingX() {
+	l.body = func(code string) any {
+		n, message := numberIn(code)
+		return bingxError{n, message}
+	}
+	l.add(isClear, http.StatusOK, "100001 100004 100202 100400 100410 100412 100413 100414 100419 100421 100440 100441 100490 101402")
+	l.add(isUnclear, http.StatusOK, "100500 100503")
+}
+
+func (l *errorList) addHTX() {
+	l.body = func(code string) any { return htxError{code, failed}.response().Body }
+	l.add(isClear, http.StatusOK, `account-frozen-balance-insufficient-error account-get-accounts-inexistent-error api-signature-not-valid
+		base-argument-unsupported base-operation-forbidden base-symbol-trade-disabled invalid-amount invalid-client-order-id
+		order-accountbalance-error order-amount-over-limit order-disabled order-etp-nav-price-max-error order-holding-limit-failed
+		order-invalid-price order-limitorder-price-max-error order-marketorder-amount-buy-max-error order-orderamount-precision-error
+		order-price-greater-than-limit order-source-invalid order-stop-order-hit-trigger order-type-invalid order-value-min-error
+		rate-too-many-requests`)
+	l.add(isUnclear, http.StatusOK, "base-system-error base-record-invalid gateway-internal-error order-update-error timeout")
+}
+
+func (l *errorList) addMEXC() {
+	l.body = func(code string) any {
+		n, message := numberIn(code)
+		return mexcError{n, message}
+	}
+	l.add(isClear, http.StatusBadRequest, `602 10007 10072 10096 30000 30001 30002 30003 30004 30005 30010 30014 30016 30018 30019 30020
+		30027 30028 30029 30032 30041 30087 33333 44444 70011 700002 700003 700006 700007`)
+	l.add(isClear, http.StatusTooManyRequests, "429")
+	l.add(isUnclear, http.StatusBadRequest, "500 503 504 20002 730000")
 }
 
 func (l *errorList) addBitget() {

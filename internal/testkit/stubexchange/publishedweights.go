@@ -15,7 +15,7 @@ var (
 	BinanceFutures = Pool{Name: "binance futures", Limit: 2400, Window: time.Minute} // USD-M and COIN-M together
 )
 
-// Charges returns the published weights of a request. It knows those of the nine exchanges with position limits, for a new account unless
+// Charges returns the published weights of a request. It knows those of the exchanges with position limits, for a new account unless
 // a pool says otherwise.
 func (r *Request) Charges() []Charge {
 	is := func(exchange string) bool { return strings.Contains(r.Host, exchange) }
@@ -37,6 +37,13 @@ func (r *Request) Charges() []Charge {
 		return endpointCharges(r, 200, 10*time.Second)
 	case is("kucoin"):
 		return kucoinCharges(r)
+	case r.Host == "api.mexc.com": // each endpoint has a limit of its own
+		pool := Pool{Name: r.route(), Limit: 500, Window: 10 * time.Second}
+		return []Charge{{pool, cmp.Or(mexcWeights[r.route()], 1)}}
+	case is("bingx"):
+		return endpointCharges(r, bingxLimits[strings.TrimPrefix(r.Path, "/openApi/spot/v1/")], time.Second)
+	case is("huobi"):
+		return htxCharges(r)
 	case is("alpaca"): // alpaca.markets/support/usage-limit-api-calls, and the plan Basic for market data
 		return []Charge{{Pool{Name: r.Host, Limit: 200, Window: time.Minute, PerAccount: true}, 1}}
 	}
@@ -61,6 +68,36 @@ var bybitLimits = map[string]int{
 	"/v5/order/create": 10, "/v5/order/amend": 10, "/v5/order/cancel": 10, "/v5/order/cancel-all": 10, "/v5/order/realtime": 50, "/v5/order/history": 50,
 	"/v5/execution/list": 50, "/v5/position/list": 50, "/v5/position/set-leverage": 10, "/v5/account/wallet-balance": 50,
 	"/v5/account/transaction-log": 25, "/v5/asset/withdraw/query-record": 5, "/v5/user/query-api": 10,
+}
+
+// mexcWeights are the weights other than 1, from the branch spot_v3_en of github.com/mexcdevelop/apidocs.
+var mexcWeights = map[string]int{
+	"GET /api/v3/account": 10, "GET /api/v3/allOrders": 10, "GET /api/v3/myTrades": 10, "GET /api/v3/exchangeInfo": 10,
+	"GET /api/v3/openOrders": 3, "GET /api/v3/order": 2, "GET /api/v3/ticker/price": 2,
+}
+
+// bingxLimits are requests in a second, from github.com/BingX-API/api-ai-skills.
+var bingxLimits = map[string]int{
+	"account/balance": 5, "trade/order": 10, "trade/batchOrders": 2, "trade/order/cancelReplace": 2, "trade/cancel": 5,
+	"trade/cancelOrders": 2, "trade/cancelOpenOrders": 2, "trade/query": 10, "trade/openOrders": 10, "trade/historyOrders": 10,
+	"oco/order": 2, "oco/cancel": 2, "oco/openOrderList": 5,
+}
+
+// numberInPath matches the ID of an order or an account.
+var numberInPath = regexp.MustCompile(`/[0-9]+`)
+
+// htxCharges has the requests in two seconds, from the branch v1_en of github.com/huobiapi/docs.
+func htxCharges(r *Request) []Charge {
+	path, limit := numberInPath.ReplaceAllString(r.Path, "/ID"), 50
+	switch {
+	case r.Endpoint() == Prices:
+		return nil
+	case strings.HasPrefix(path, "/v1/account/"), strings.HasSuffix(path, "/place"), strings.HasSuffix(path, "/submitcancel"):
+		limit = 100
+	case strings.HasPrefix(path, "/v2/algo-orders"), path == "/v1/order/history", path == "/v1/query/deposit-withdraw":
+		limit = 20
+	}
+	return []Charge{{Pool{Name: "htx " + path, Limit: limit, Window: 2 * time.Second, PerAccount: true}, 1}}
 }
 
 // okxLimits are requests in two seconds, as github.com/JKorf/OKX.Net and, for tradingBot, ccxt have them from OKX's documents.

@@ -35,6 +35,12 @@ func ruleKindsAt(exchange string, i engine.Instrument) ruleKinds {
 		k.listed, k.isBandOneSided, k.minValue, k.maxValue, k.sharesMaxValue = statuses{limit, cancel, halted}, false, true, true, true
 	case exchange == "binance":
 		k.listed, k.minValue = statuses{reduce, halted}, isLinear
+	case exchange == "bingx":
+		k = ruleKinds{listed: statuses{reduce, halted}, minValue: true, maxValue: true}
+	case exchange == "htx":
+		k.hasBand, k.minValue = false, true
+	case exchange == "mexc":
+		k = ruleKinds{listed: statuses{reduce, limit, halted}, minQty: true, minValue: true, maxValue: true}
 	case exchange == "bitget" && isSpot:
 		k.minQty, k.maxQty, k.minValue, k.maxValue = false, false, inDollars, inDollars
 	case exchange == "bitget":

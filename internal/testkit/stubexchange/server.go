@@ -369,7 +369,10 @@ func (s *Server) exchangeForHost(host string) *exchange {
 
 // exchanges returns all exchanges that the stub imitates.
 func exchanges() []exchange {
-	return []exchange{binance(), okx(), kraken(), krakenFutures(), kucoin(), bybit(), gate(), bitget(), coinbase(), coinbaseExchange(), deribit(), bitstamp(), htx(), mexc(), alpaca(), hyperliquid(), deriv(), marketDataOnlyExchanges()}
+	return []exchange{
+		binance(), okx(), kraken(), krakenFutures(), kucoin(), bybit(), gate(), bitget(), coinbase(), coinbaseExchange(), deribit(),
+		bitstamp(), htx(), mexc(), bingx(), alpaca(), hyperliquid(), deriv(), marketDataOnlyExchanges(),
+	}
 }
 
 // unknownRequest is the body of notFound.

@@ -90,7 +90,9 @@ func (w *Weights) charge(account *Server, r *Request, header http.Header) (allow
 		if !allowed {
 			c.Weight = 0
 		}
-		if used := w.add(account, c.Pool, c.Weight); c.Pool == BinanceSpot || c.Pool == BinanceFutures {
+		used := w.add(account, c.Pool, c.Weight)
+		stateRemaining(r.Host, c.Pool, used, header)
+		if c.Pool == BinanceSpot || c.Pool == BinanceFutures {
 			header.Set("X-Mbx-Used-Weight-1m", strconv.Itoa(used))
 			if !allowed {
 				header.Set("Retry-After", strconv.Itoa(60-time.Now().Second()))
@@ -98,4 +100,17 @@ func (w *Weights) charge(account *Server, r *Request, header http.Header) (allow
 		}
 	}
 	return allowed
+}
+
+// stateRemaining adds the headers with which BingX and HTX say what a pool has left, and when its window ends.
+func stateRemaining(host string, p Pool, used int, header http.Header) {
+	left, ends := strconv.Itoa(p.Limit-used), time.Now().Truncate(p.Window).Add(p.Window)
+	switch host {
+	case "open-api.bingx.com":
+		header.Set("X-Ratelimit-Requests-Remain", left)
+		header.Set("X-Ratelimit-Requests-Expire", strconv.FormatInt(time.Until(ends).Milliseconds(), 10))
+	case "api.huobi.pro":
+		header.Set("X-Hb-Ratelimit-Requests-Remain", left)
+		header.Set("X-Hb-Ratelimit-Requests-Expire", strconv.FormatInt(ends.UnixMilli(), 10))
+	}
 }

@@ -4,6 +4,9 @@ title: HTX
 order_id: [/data/order_id_str, /data, /data/order_id, /data/0/order-id, /data/0/order_id, /data/0/algo_id, /data/success/0/order_id_str, /data/tp_order/order_id_str, /data/sl_order/order_id_str]
 hosts: [api.huobi.pro, api-aws.huobi.pro, api.hbdm.com, api.hbdm.vn, api-cloud.bittrade.co.jp]
 secret_fields: {api_key: utf8, secret: utf8}
+controls: [markets, no-borrowing]
+spot_needs_coins: true
+entry_forms: {spot: a conditional order at /v2/algo-orders}
 rate_limits: # HTX's spot API reference, "New Version Rate limit Rule"
   - hosts: [api.huobi.pro, api-aws.huobi.pro]
     per: endpoint
@@ -25,7 +28,11 @@ schemes:
     sign: hmac('sha256', cred('secret'), join('\n', method, host, path, query_sorted))
     place: [{at: "query:Signature", value: pctenc(b64(signature))}]
 markets:
-  spot: {kind: spot, symbol: "{base}{quote}", lower_case: true, ticker: {url: "https://{host}/market/detail/merged?symbol={symbol}", price: /tick/close}}
+  spot:
+    kind: spot
+    bounds_purchases: true
+    <<: &pairs {symbol: "{base}{quote}", lower_case: true, ticker: {url: "https://{host}/market/detail/merged?symbol={symbol}", price: /tick/close}}
+  margin: {<<: *pairs, kind: margin}
   linear:
     kind: futures
     symbol: "{base}-{quote}"
@@ -40,12 +47,16 @@ attributes:
     qty_in_quote: is('type', 'buy-market')
     price: if(is('type', 'buy-market', 'sell-market'), '', param('price'))
     qty_in_coins: yes
-    market: "'spot'"
+    # HTX refuses the ID of a margin account unless the source names that kind of account.
+    market: if(all(is('source', '', 'spot-api', 'api'), not(ends_with(path, '/auto/place'))), 'spot', 'margin')
     at_market: "is('type', 'buy-market', 'sell-market')"
-    kind: if(any(contains('source', 'margin'), ends_with(path, '/auto/place')), 'margin', '')
+    client_id: param('client-order-id')
+    new_client_id: client-order-id="{client_id}"
+    listed_in: "'spot'"
     borrows: ends_with(path, '/auto/place')
     trigger: if(contains('type', 'stop-limit'), param('stop-price'), '')
     trigger_when: lookup(param('operator'), 'unknown', 'gte', 'rises', 'lte', 'falls')
+  # Warder follows no conditional order, because the request does not show whether its account is one for margin.
   spot_algo:
     symbol: param('symbol')
     side: param('orderSide')
@@ -54,7 +65,9 @@ attributes:
     price: if(is('orderType', 'limit'), param('orderPrice'), '')
     qty_in_coins: yes
     market: "'spot'"
-    trigger: param('stopPrice')
+    at_market: is('orderType', 'market')
+    listed_in: "'conditional'"
+    trigger: if(all(on('trailingRate'), is('orderSide', 'sell')), 'trailing', param('stopPrice'))
     trigger_when: "'unknown'"
     no_value: all(on('trailingRate'), is('orderValue', ''))
   futures:
@@ -107,7 +120,11 @@ attributes:
       - {role: alternative, if: "not(any(is('sl_order_price', ''), is('tp_order_price', '')))", attributes: closing_take_profit}
       - {role: alternative, if: "not(any(is('sl_order_price', ''), is('tp_order_price', '')))", attributes: closing_stop_loss}
   symbol: {symbol: "param('symbol', 'contract_code', 'contract', 'currency')"}
-  amount: {symbol: param('currency'), qty: param('amount')}
+  cancel: {cancelled: {row_id: field('/data')}}
+  cancel_by_client_id: {cancelled: {if: "is('/data', '7', '10')", client_id: param('client-order-id')}} # cancelled, or being cancelled
+  cancel_batch: {cancelled: {if: "not(has('/data/failed/0'))", id: only('order-ids'), client_id: only('client-order-ids')}}
+  position: {symbol: "param('symbol', 'contract_code')", kind: "'futures'"}
+  amount: {symbol: param('currency'), qty: param('amount'), borrows: "ends_with(path, 'margin/orders')"}
   take_profit:
     price: param('tp_order_price')
     trigger: if(is('tp_order_price', ''), '', param('tp_trigger_price'))
@@ -179,7 +196,7 @@ endpoints:
     params: +swap
   - {methods: [POST], paths: [/swap-api/v1/swap_batchorder, /linear-swap-api/v1/swap_batchorder, /linear-swap-api/v1/swap_cross_batchorder, /api/v1/contract_batchorder], class: trade, effect: increases, value: market, attributes: "orders_data[swap]", params: "orders_data[swap]"}
   - {methods: [POST], paths: [/swap-api/v1/swap_tpsl_order, /linear-swap-api/v1/swap_tpsl_order, /linear-swap-api/v1/swap_cross_tpsl_order, /api/v1/contract_tpsl_order], class: trade, effect: reduces, attributes: swap_stop, params: +swap}
-  - {methods: [POST], paths: [/v5/trade/position, /v5/trade/position_all], class: trade, effect: reduces, attributes: symbol, params: +position}
+  - {methods: [POST], paths: [/v5/trade/position, /v5/trade/position_all], class: trade, effect: reduces, attributes: position, params: +position}
   - methods: [POST]
     paths:
       - /v5/account/asset_mode
@@ -204,7 +221,10 @@ endpoints:
     effect: setting
     attributes: setting
     params: +position
-  - {methods: [POST], paths: [/v1/order/orders/*/submitcancel, /v1/order/orders/submitCancelClientOrder, /v1/order/orders/batchcancel, /v2/algo-orders/cancellation, /v2/algo-orders/cancel-all-after, /v1/dw/withdraw-virtual/*/cancel, /v5/trade/cancel-after, /swap-api/v1/swap-cancel-after, /linear-swap-api/v1/linear-cancel-after, /api/v1/contract-cancel-after], class: cancel}
+  - {methods: [POST], paths: [/v1/order/orders/*/submitcancel], class: cancel, attributes: cancel}
+  - {methods: [POST], paths: [/v1/order/orders/submitCancelClientOrder], class: cancel, attributes: cancel_by_client_id}
+  - {methods: [POST], paths: [/v1/order/orders/batchcancel], class: cancel, attributes: cancel_batch}
+  - {methods: [POST], paths: [/v2/algo-orders/cancellation, /v2/algo-orders/cancel-all-after, /v1/dw/withdraw-virtual/*/cancel, /v5/trade/cancel-after, /swap-api/v1/swap-cancel-after, /linear-swap-api/v1/linear-cancel-after, /api/v1/contract-cancel-after], class: cancel}
   - methods: [POST]
     paths:
       - /v1/order/orders/batchCancelOpenOrders
@@ -511,6 +531,127 @@ endpoints:
       - /api/v6/copyTrading/trader/**
     class: read
     attributes: symbol
+environments:
+  - {name: production, hosts: [api.hbdm.com, api.hbdm.vn, api.huobi.pro, api-aws.huobi.pro]} # Warder finds contracts at the first
+  - {name: bittrade, hosts: [api-cloud.bittrade.co.jp], replace: {api.huobi.pro: api-cloud.bittrade.co.jp}, without_paths: [/v2/**]}
+account: # the branch v1_en of github.com/huobiapi/docs
+  empty: "[]"
+  selectors: account-id symbol side types direct size start-time AccessKeyId SignatureMethod SignatureVersion Timestamp Signature
+  ok: all(not(is('/status', 'error')), is('/code', '', '200'))
+  rejected: >-
+    any(single(field('/err-code', '/data/0/err-code'), '^(account-|api-signature-|base-symbol-|invalid-|validation-|order-(limit|market|value|order|etp|stop|price|holding|amount|account))'),
+      is('/err-code', 'bad-request', 'base-argument-unsupported', 'base-operation-forbidden', 'base-request-exceed-frequency-limit', 'rate-too-many-requests',
+        'order-disabled', 'order-invalid-price', 'order-source-invalid', 'order-type-invalid'))
+  key_rejected: all(is('/err-code', 'api-signature-not-valid'), not(contains('/err-msg', 'time')))
+  key: # only a request of the main user says whether a key may withdraw
+    - request: {url: "https://api.huobi.pro/v1/account/accounts", row: ""}
+      account_id: find('/data', '/type', 'spot', '/id')
+  quotas:
+    - {for: [/order/history, /algo-orders, /deposit-withdraw], limit: 20, window: 2s, per_path: true}
+    - {for: [/order/openOrders, /order/orders/], limit: 50, window: 2s, per_path: true}
+    - {for: /account/accounts, limit: 100, window: 2s, per_path: true}
+  test_orders:
+    - markets: [spot]
+      <<: &place {method: POST, url: "https://api.huobi.pro/v1/order/orders/place"}
+      body: '{"account-id":"{account_id}","symbol":"{symbol}","type":"buy-limit-maker","amount":"{qty}","price":"{price}","client-order-id":"{client_id}"}'
+      cancel: {method: POST, url: "https://api.huobi.pro/v1/order/orders/{id}/submitcancel", body: "{}"}
+  closing:
+    orders:
+      - markets: [spot]
+        <<: *place
+        body: '{"account-id":"{account_id}","symbol":"{symbol}","type":"sell-market","amount":"{qty}","client-order-id":"{client_id}"}'
+      - markets: [spot]
+        <<: *place
+        body: '{"account-id":"{account_id}","symbol":"{symbol}","type":"sell-ioc","amount":"{qty}","price":"{price}","client-order-id":"{client_id}"}'
+    stops:
+      - list: spot
+        if: contains('/type', 'stop-limit')
+        <<: *place
+        body: >-
+          {"account-id":"{field:/account-id}","symbol":"{symbol}","type":"{field:/type}","amount":"{qty}","price":"{price}",
+          "stop-price":"{trigger}","operator":"{field:/operator}","client-order-id":"{client_id}"}
+      - list: spot
+        <<: *place
+        body: '{"account-id":"{field:/account-id}","symbol":"{symbol}","type":"sell-limit","amount":"{qty}","price":"{price}","client-order-id":"{client_id}"}'
+    lots:
+      - markets: [spot, margin]
+        request: {url: "https://api.huobi.pro/v1/common/symbols", rows: /data}
+        skip: not(eq(field('/symbol'), symbol))
+        status: if(all(is('/state', 'online'), not(is('/api-trading', 'disabled'))), '', 'halted')
+        decimals: field('/amount-precision')
+        min_qty: max(number('/sell-market-min-order-amt'), number('/limit-order-min-order-amt'), number('/min-order-amt'))
+        min_value: number('/min-order-value')
+        max_qty: number('/sell-market-max-order-amt')
+        max_limit_qty: number('/limit-order-max-order-amt')
+        tick_decimals: field('/price-precision')
+        base: upper(field('/base-currency'))
+        quote: upper(field('/quote-currency'))
+  orders:
+    - name: conditional
+      read_first: true
+      market: spot
+      open: {url: "https://api.huobi.pro/v2/algo-orders/opening?limit=500", rows: /data, next_page: {cursor: field('/nextId'), param: fromId}}
+      order:
+        id: field('/clientOrderId')
+        symbol: field('/symbol')
+        side: field('/orderSide')
+        qty: field('/orderSize')
+        quote_qty: field('/orderValue')
+        price: if(is('/orderType', 'limit'), field('/orderPrice'), '')
+        trigger: field('/stopPrice')
+        created: field('/orderOrigTime')
+      cancel: {method: POST, url: "https://api.huobi.pro/v2/algo-orders/cancellation", body: '{"clientOrderIds":[{orders}]}', order: '"{id}"', batch: 50}
+    - name: spot # with the orders of the margin accounts
+      market: spot
+      open: {url: "https://api.huobi.pro/v1/order/openOrders?size=500&direct=next", rows: /data, limit: 500, next_page: {cursor: last('/id'), param: from}}
+      order: # only the list of open orders spells "filled" right
+        id: field('/id')
+        client_id: field('/client-order-id')
+        symbol: field('/symbol')
+        market: if(contains('/source', 'margin'), 'margin', 'spot')
+        side: part(field('/type'), '-', '0')
+        qty: if(is('/type', 'buy-market'), '', field('/amount'))
+        quote_qty: if(is('/type', 'buy-market'), field('/amount'), '')
+        price: if(contains('/type', 'market'), '', field('/price'))
+        trigger: field('/stop-price')
+        trigger_when: lookup(field('/operator'), 'unknown', 'gte', 'rises', 'lte', 'falls')
+        filled: field('/filled-amount', '/field-amount')
+        cost: field('/filled-cash-amount', '/field-cash-amount')
+        created: field('/created-at')
+        ended: is('/state', 'filled', 'canceled', 'partial-canceled')
+        skip: contains('/type', 'grid') # the API cannot cancel the orders of HTX's own grids
+      lookup: {url: "https://api.huobi.pro/v1/order/orders/{id}", row: /data, not_found: &not_found "is('/err-code', 'base-record-invalid', 'base-not-found', 'not-found')"}
+      recent: &history # of 48 hours; HTX refuses an earlier start-time
+        url: https://api.huobi.pro/v1/order/history?symbol={symbol}&size=100
+        rows: /data
+        next_page: {cursor: "if(has('/next-time'), field('/next-time'), last('/next-time'))", param: end-time}
+      history: {<<: *history, url: "https://api.huobi.pro/v1/order/history?size=100"}
+      fees: # a negative fee is a rebate, which HTX pays later; a point pays a fee of one USDT
+        request: {url: "https://api.huobi.pro/v1/order/orders/{id}/matchresults", rows: /data, not_found: *not_found}
+        qty: number('/filled-amount')
+        fee: if(eq(upper(field('/fee-currency')), base_of(symbol)), max(number('/filled-fees'), '0'), '0')
+        quote_fee: if(eq(upper(field('/fee-currency')), quote_of(symbol)), max(number('/filled-fees'), '0'), '0')
+        other_fee: number('/filled-points')
+        other_fee_asset: if(is('/fee-deduct-currency', 'hbpoint'), 'USDT', field('/fee-deduct-currency'))
+      cancel: {method: POST, url: "https://api.huobi.pro/v1/order/orders/batchcancel", body: '{"order-ids":[{orders}]}', order: '"{id}"', batch: 50}
+  not_covered: [futures, grid bots]
+  balances: # each coin has a row for its free part, and one for its locked part
+    - request: {url: "https://api.huobi.pro/v1/account/accounts/{account_id}/balance", rows: /data/list}
+      asset: field('/currency')
+      amount: field('/balance')
+      available: if(is('/type', 'trade'), field('/balance'), '0')
+      skip: not(is('/type', 'trade', 'frozen'))
+  withdrawals:
+    - request:
+        url: https://api.huobi.pro/v1/query/deposit-withdraw?type=withdraw&direct=next&size=100
+        rows: /data
+        limit: 100
+        next_page: {cursor: last('/id'), param: from}
+        no_access: is('/err-code', 'base-operation-forbidden') # a sub-user cannot list withdrawals
+      id: field('/id')
+      asset: upper(field('/currency'))
+      amount: neg(number('/amount'))
+      time: field('/created-at')
 batches:
   - paths: [/v1/order/batch-orders]
     errors: {/data: '{"client-order-id":"{param:client-order-id}","err-code":"api-signature-not-valid","err-msg":"API key has no permission: {message}"}'}
@@ -537,3 +678,5 @@ test_fields:
 
 notes:
   rate_limits: only for spot
+  review_fills: spot, margin
+  review_outflows: withdrawals

@@ -4,6 +4,7 @@ title: MEXC
 order_id: [/orderId, /data/orderId, /data, /0/orderId]
 hosts: [api.mexc.com, www.mexc.com, contract.mexc.com]
 secret_fields: {api_key: utf8, secret: utf8}
+controls: [markets, no-borrowing]
 rate_limits: # mexcdevelop.github.io/apidocs/spot_v3_en, "Limits"
   - {paths: [/api/v3/**], per: endpoint, limit: 500, window: 10s}
 spot_needs_coins: true
@@ -41,7 +42,11 @@ schemes:
       - {at: "header:ApiKey", value: cred('api_key')}
       - {at: "header:Signature", value: hex(signature)}
 markets:
-  spot: {kind: spot, symbol: "{base}{quote}", ticker: {url: "https://{host}/api/v3/ticker/price", symbol: /symbol, price: /price}}
+  spot:
+    kind: spot
+    bounds_purchases: true
+    symbol: "{base}{quote}"
+    ticker: {url: "https://{host}/api/v3/ticker/price", symbol: /symbol, price: /price}
   futures:
     kind: futures
     symbol: "{base}_{quote}"
@@ -59,6 +64,10 @@ attributes:
     qty_in_coins: yes
     market: "'spot'"
     at_market: "is('type', 'MARKET')"
+    price_bound: type="IMMEDIATE_OR_CANCEL" price="{price}"
+    client_id: param('newClientOrderId')
+    new_client_id: newClientOrderId="{client_id}"
+    listed_in: if(eq(path, '/api/v3/order/test'), '', 'spot')
   # Side: 1 opens a long position, 2 closes a short one, 3 opens a short one, 4 closes a long one. Types 5 and 6 are market orders.
   contract:
     symbol: param('symbol')
@@ -101,7 +110,9 @@ attributes:
     kind: "'spot'"
   symbol: {symbol: "param('symbol', 'coin', 'asset', 'currency')"}
   old_amount: {symbol: param('currency'), qty: param('amount')}
-  cancel: {symbol: param('symbol')}
+  futures: {symbol: param('symbol'), kind: "'futures'"}
+  cancel_spot: {symbol: param('symbol'), kind: "'spot'", cancelled: {row_id: field('/orderId')}}
+  cancel_symbol: {symbol: param('symbol'), kind: "'spot'", cancelled: {rows: "", row_id: field('/orderId')}}
   amount: {symbol: "param('asset', 'coin')", qty: param('amount')}
   setting:
     symbol: if(ends_with(path, '/change_position_mode'), '', param('symbol'))
@@ -135,7 +146,7 @@ endpoints:
   - {methods: [POST], paths: [/api/v1/private/planorder/place, /api/v1/private/planorder/place/v2], class: trade, effect: increases, value: market, attributes: plan, params: +plan}
   # This closes the positions of all symbols, whichever one the request states.
   - {methods: [POST], paths: [/api/v1/private/position/close_all], class: trade, effect: reduces, params: +position}
-  - {methods: [POST], paths: [/api/v1/private/position/reverse], class: trade, effect: increases, value: none, attributes: symbol, params: +position}
+  - {methods: [POST], paths: [/api/v1/private/position/reverse], class: trade, effect: increases, value: none, attributes: futures, params: +position}
   - methods: [POST]
     paths:
       - /api/v1/private/position/change_leverage
@@ -147,15 +158,17 @@ endpoints:
     effect: setting
     attributes: setting
     params: +position
-  - {methods: [POST], paths: [/api/v1/private/order/chase_limit_order, /api/v1/private/order/change_limit_order], class: trade, effect: increases, value: none, params: orderId price vol}
-  - {methods: [POST], paths: [/api/v1/private/stoporder/place, /api/v1/private/stoporder/change_price, /api/v1/private/stoporder/change_plan_price, /api/v1/private/planorder/change_stop_order], class: trade, effect: increases, value: none, attributes: cancel, params: +stop}
+  - {methods: [POST], paths: [/api/v1/private/order/chase_limit_order, /api/v1/private/order/change_limit_order], class: trade, effect: increases, value: none, attributes: futures, params: orderId price vol}
+  - {methods: [POST], paths: [/api/v1/private/stoporder/place, /api/v1/private/stoporder/change_price, /api/v1/private/stoporder/change_plan_price, /api/v1/private/planorder/change_stop_order], class: trade, effect: increases, value: none, attributes: futures, params: +stop}
   - {methods: [POST], paths: [/api/v1/private/trackorder/place], class: trade, effect: increases, value: none, attributes: trailing, params: +trailing}
-  - {methods: [POST], paths: [/api/v1/private/trackorder/change_order], class: trade, effect: increases, value: none, attributes: cancel, params: +trailing}
+  - {methods: [POST], paths: [/api/v1/private/trackorder/change_order], class: trade, effect: increases, value: none, attributes: futures, params: +trailing}
   - {methods: [POST], paths: [/open/api/v2/order/place], class: trade, effect: increases, value: stated, attributes: old_order, params: +old_order}
   - {methods: [POST], paths: [/open/api/v2/order/place_batch, /open/api/v2/order/advanced/place_batch], class: trade, effect: increases, value: stated, attributes: "[old_order]", params: "[old_order]"}
   - {methods: [POST], paths: [/api/v3/capital/convert], class: trade, effect: increases, value: none, params: asset recvWindow timestamp}
   - {methods: [POST], paths: [/api/v3/mxDeduct/enable], class: trade, effect: setting, scope: account, params: mxDeductEnable recvWindow timestamp}
-  - {methods: [DELETE], paths: [/api/v3/order, /api/v3/openOrders, /api/v3/order/all, /api/v3/capital/withdraw, /open/api/v2/order/cancel, /open/api/v2/order/cancel_by_symbol, /open/api/v2/asset/withdraw, /api/v3/margin/order, /api/v3/margin/openOrders], class: cancel, attributes: symbol}
+  - {methods: [DELETE], paths: [/api/v3/order], class: cancel, attributes: cancel_spot}
+  - {methods: [DELETE], paths: [/api/v3/openOrders], class: cancel, attributes: cancel_symbol}
+  - {methods: [DELETE], paths: [/api/v3/order/all, /api/v3/capital/withdraw, /open/api/v2/order/cancel, /open/api/v2/order/cancel_by_symbol, /open/api/v2/asset/withdraw, /api/v3/margin/order, /api/v3/margin/openOrders], class: cancel, attributes: symbol}
   - {methods: [POST], paths: [/api/v1/private/planorder/cancel], class: cancel, attributes: "[symbol]"}
   - {methods: [POST], paths: [/api/v1/private/order/cancel, /api/v1/private/order/batch_cancel_with_external, /api/v1/private/stoporder/cancel, /api/v1/private/stoporder/cancel_all, /api/v1/private/trackorder/cancel], class: cancel}
   - {methods: [POST], paths: [/api/v1/private/order/cancel_all, /api/v1/private/order/cancel_with_external, /api/v1/private/planorder/cancel_all], class: cancel, attributes: symbol}
@@ -188,21 +201,97 @@ endpoints:
       - /api/v1/private/account/asset/analysis/calendar/monthly/v3
     class: read
   - {methods: [GET], paths: [/api/v3/account, /api/v3/order, /api/v3/openOrders, /api/v3/allOrders, /api/v3/myTrades, /api/v3/tradeFee, /api/v3/capital/**, /api/v3/uid, /api/v3/selfSymbols, /api/v3/asset/internal/transfer/record, /api/v3/broker/**, /api/v3/kyc/status, /api/v3/margin/**, /api/v3/mxDeduct/enable, /api/v3/rebate/**, /api/v3/strategy/group, /api/v3/strategy/group/uid, /api/v3/sub-account/list, /api/v3/sub-account/asset, /api/v1/private/**, /open/api/v2/**], class: read, attributes: symbol}
-account:
-  rejected: all(eq(path, '/api/v3/order'), eq(status, '400'), has('/code'), not(has('/orderId')))
-  unfilled: # mexc.com/api-docs/spot-v3/spot-account-trade
-    market: spot
-    order:
-      id: field('/orderId')
-      symbol: field('/symbol')
-      side: field('/side')
-      qty: number('/origQty')
-      filled: field('/executedQty')
-      created: field('/time')
-      ended: is('/status', 'FILLED', 'CANCELED', 'PARTIALLY_CANCELED')
-    lookup: {url: "https://api.mexc.com/api/v3/order?symbol={symbol}&orderId={id}", not_found: "is('/code', '-2013', '-2011')"}
-    recent: {url: "https://api.mexc.com/api/v3/allOrders?symbol={symbol}&startTime={since_ms}&endTime={now_ms}&limit=1000", limit: 1000}
-    cancel_answer: {order: {skip: "not(all(any(eq(path, '/api/v3/order'), eq(path, '/api/v3/openOrders')), has('/executedQty')))"}}
+account: # mexc.com/api-docs/spot-v3/spot-account-trade
+  empty: "[]"
+  selectors: symbol orderId origClientOrderId startTime endTime limit recvWindow timestamp signature
+  ok: is('/code', '', '0', '200')
+  # The excepted codes are internal errors and timeouts. A batch has a code for each order.
+  rejected: >-
+    all(starts_with(path, '/api/v3/'), not(is('/code', '0', '200')), any(has('/code'), has('/0/code')), not(has('/orderId')),
+      not(single(field('/code', '/0/code'), '^(500|503|504|20002|730000)$')))
+  key_rejected: is('/code', '602', '10072', '700001', '700002', '700006')
+  key: # no request says whether the key may withdraw
+    - {request: {url: "https://api.mexc.com/api/v3/uid", no_access: &no_right "is('/code', '700007')"}, account_id: field('/uid')}
+    - request: {url: "https://api.mexc.com/api/v3/account"}
+  quotas: [{limit: 500, window: 10s, per_path: true, weights: {/account: 10, /allOrders: 10, /myTrades: 10, /openOrders: 3, "/order?": 2}}]
+  test_orders:
+    - markets: [spot]
+      method: POST
+      url: https://api.mexc.com/api/v3/order?symbol={symbol}&side=BUY&type=LIMIT_MAKER&quantity={qty}&price={price}&newClientOrderId={client_id}
+      cancel: &cancel_one {method: DELETE, url: "https://api.mexc.com/api/v3/order?symbol={symbol}&orderId={id}"}
+  closing:
+    orders:
+      - markets: [spot]
+        method: POST
+        url: https://api.mexc.com/api/v3/order?symbol={symbol}&side=SELL&type=MARKET&quantity={qty}&newClientOrderId={client_id}
+      - markets: [spot]
+        method: POST
+        url: https://api.mexc.com/api/v3/order?symbol={symbol}&side=SELL&type=IMMEDIATE_OR_CANCEL&quantity={qty}&price={price}&newClientOrderId={client_id}
+    cancel: [*cancel_one]
+    stops: # MEXC has no spot stops, so this is a take-profit
+      - list: spot
+        method: POST
+        url: https://api.mexc.com/api/v3/order?symbol={symbol}&side=SELL&type=LIMIT&quantity={qty}&price={price}&newClientOrderId={client_id}
+    lots:
+      - markets: [spot]
+        request: {url: "https://api.mexc.com/api/v3/exchangeInfo?symbol={symbol}", rows: /symbols}
+        status: >-
+          if(any(is('/status', '2', '3'), is('/tradeSideType', '4')), 'halted',
+            if(not(contains('/orderTypes', 'MARKET')), 'limit_only', if(is('/tradeSideType', '3'), 'reduce_only', '')))
+        decimals: field('/baseAssetPrecision')
+        min_qty: field('/baseSizePrecision')
+        min_value: field('/quoteAmountPrecision')
+        max_value: field('/maxQuoteAmountMarket', '/maxQuoteAmount')
+        max_limit_value: field('/maxQuoteAmount')
+        tick_decimals: field('/quoteAssetPrecision')
+        base: field('/baseAsset')
+        quote: field('/quoteAsset')
+  orders:
+    - name: spot
+      market: spot
+      open: {url: "https://api.mexc.com/api/v3/openOrders", no_access: *no_right}
+      # The documents still require a symbol, although ccxt and Mexc.Net leave it out.
+      open_in_symbol: {url: "https://api.mexc.com/api/v3/openOrders?symbol={symbol}", no_access: *no_right, not_found: &no_symbol "is('/code', '-1121', '30014', '30021')"}
+      most_symbols: 5
+      order:
+        id: field('/orderId')
+        client_id: field('/clientOrderId')
+        symbol: field('/symbol')
+        side: field('/side')
+        qty: number('/origQty')
+        quote_qty: if(positive(number('/origQty')), '', field('/origQuoteOrderQty')) # a limit order has both
+        price: if(is('/type', 'MARKET'), '', field('/price'))
+        filled: field('/executedQty')
+        cost: field('/cummulativeQuoteQty')
+        created: field('/time')
+        ended: is('/status', 'FILLED', 'CANCELED', 'PARTIALLY_CANCELED')
+      lookup: {url: "https://api.mexc.com/api/v3/order?symbol={symbol}&orderId={id}", row: "", not_found: "is('/code', '-2013', '-2011')"}
+      recent: &all_orders {url: "https://api.mexc.com/api/v3/allOrders?symbol={symbol}&startTime={since_ms}&limit=1000", limit: 1000}
+      history: {<<: *all_orders, no_access: *no_right, not_found: *no_symbol}
+      fees: # MEXC lists only 100 fills, so the fees of an order with more stay unknown
+        request: {url: "https://api.mexc.com/api/v3/myTrades?symbol={symbol}&orderId={id}&limit=100"}
+        qty: number('/qty')
+        fee: if(eq(base_of(symbol), field('/commissionAsset')), number('/commission'), '0')
+        quote_fee: if(eq(quote_of(symbol), field('/commissionAsset')), number('/commission'), '0')
+        other_fee: if(any(eq(base_of(symbol), field('/commissionAsset')), eq(quote_of(symbol), field('/commissionAsset'))), '0', number('/commission'))
+        other_fee_asset: field('/commissionAsset')
+      cancel_answer:
+        order:
+          client_id: field('/origClientOrderId')
+          skip: not(all(any(eq(path, '/api/v3/order'), eq(path, '/api/v3/openOrders')), has('/executedQty')))
+      cancel: {method: DELETE, url: "https://api.mexc.com/api/v3/openOrders?symbol={symbol}"}
+  not_covered: [futures]
+  balances:
+    - request: {url: "https://api.mexc.com/api/v3/account", rows: /balances, no_access: *no_right}
+      asset: field('/asset')
+      amount: plus(field('/free'), field('/locked'))
+      available: field('/free')
+  withdrawals:
+    - request: {url: "https://api.mexc.com/api/v3/capital/withdraw/history?limit=1000", limit: 1000, no_access: *no_right} # of seven days
+      id: field('/id')
+      asset: part(field('/coin'), '-', '0') # the network can follow the coin
+      amount: neg(field('/amount'))
+      time: field('/applyTime')
 batches:
   - paths: [/api/v3/batchOrders]
     errors: {"": '{"newClientOrderId":"{param:newClientOrderId}","msg":"{message}","code":70011}'}
@@ -219,4 +308,6 @@ test_fields: {mexc: {api_key: apiKey, secret: secret}}
 
 notes:
   rate_limits: only for spot
+  review_fills: spot
+  review_outflows: withdrawals
   signature_lifetime: 'in `/api/v1/private` and `/open/api/v2`: as long as the exchange allows, because the header that asks for more time is not signed'

@@ -22,6 +22,13 @@ kraken-spot:
   market-stop: {at: POST /0/private/AddOrder, params: {<<: &kraken {pair: $symbol, type: sell, volume: $qty}, ordertype: stop-loss, price: $stop}}
   trigger-profit: {at: POST /0/private/AddOrder, params: {<<: *kraken, ordertype: take-profit, price: $profit}}
   trailing: {at: POST /0/private/AddOrder, params: {<<: *kraken, ordertype: trailing-stop, price: "+4%"}}
+bingx-spot:
+  market-stop: {at: &bingx_order POST /openApi/spot/v1/trade/order, params: &bingx {symbol: $symbol, side: SELL, quantity: $qty, type: TRIGGER_MARKET, stopPrice: $stop}}
+  trigger-profit: {at: *bingx_order, params: {<<: *bingx, type: TAKE_STOP_MARKET, stopPrice: $profit}}
+htx-spot:
+  trigger-profit:
+    at: POST /v1/order/orders/place
+    params: {account-id: "100009", symbol: $symbol, amount: $qty, type: sell-stop-limit, stop-price: $profit, price: $profit, operator: gte}
 gate-spot:
   trigger-profit:
     at: POST /api/v4/spot/price_orders

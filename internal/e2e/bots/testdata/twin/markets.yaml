@@ -135,6 +135,54 @@ kraken:
     batch: {at: POST /0/private/AddOrderBatch, params: {pair: $symbol, orders: $orders}}
     balance: {at: POST /0/private/BalanceEx}
 
+mexc:
+  spot:
+    market: spot
+    symbols: [BTCUSDT, ETHUSDT]
+    fee_coin: MX
+    entry: &mexc_limit {at: POST /api/v3/order, params: {<<: &mexc {symbol: $symbol, side: "$side(BUY,SELL)", quantity: $qty}, type: LIMIT, price: $price}}
+    exit: *mexc_limit
+    market_exit: {at: POST /api/v3/order, params: {<<: *mexc, type: MARKET}}
+    money_exit: {at: POST /api/v3/order, params: {symbol: $symbol, side: SELL, type: MARKET, quoteOrderQty: $money}}
+    find: {at: GET /api/v3/order, params: &mexc_id {symbol: $symbol, orderId: $id}}
+    cancel: {at: DELETE /api/v3/order, params: *mexc_id}
+    batch: {at: POST /api/v3/batchOrders, params: {batchOrders: $orders}}
+    balance: {at: GET /api/v3/account}
+
+bingx:
+  spot:
+    market: spot
+    symbols: [BTC-USDT, ETH-USDT]
+    entry: &bingx_limit
+      at: &bingx_order POST /openApi/spot/v1/trade/order
+      params: &bingx_priced {<<: &bingx {symbol: $symbol, side: "$side(BUY,SELL)", quantity: $qty}, type: LIMIT, price: $price}
+    exit: *bingx_limit
+    market_exit: {at: *bingx_order, params: {<<: *bingx, type: MARKET}}
+    money_exit: {at: *bingx_order, params: {symbol: $symbol, side: SELL, type: MARKET, quoteOrderQty: $money}}
+    stop: {at: *bingx_order, params: &bingx_stop {<<: *bingx, type: TAKE_STOP_LIMIT, stopPrice: $stop, price: $stop_limit}}
+    find: {at: GET /openApi/spot/v1/trade/query, params: &bingx_id {symbol: $symbol, orderId: $id}}
+    cancel: {at: POST /openApi/spot/v1/trade/cancel, params: *bingx_id}
+    amend: {at: &bingx_replace POST /openApi/spot/v1/trade/order/cancelReplace, params: {<<: *bingx_priced, cancelOrderId: $id, cancelReplaceMode: STOP_ON_FAILURE}}
+    amend_stop: {at: *bingx_replace, params: {<<: *bingx_stop, cancelOrderId: $id, cancelReplaceMode: STOP_ON_FAILURE}}
+    batch: {at: POST /openApi/spot/v1/trade/batchOrders, params: {data: $orders, sync: "true"}}
+    balance: {at: GET /openApi/spot/v1/account/balance}
+
+htx:
+  spot:
+    market: spot
+    symbols: [btcusdt, ethusdt]
+    fee_coin: HTX
+    entry: &htx_limit
+      at: &htx_order POST /v1/order/orders/place
+      params: {<<: &htx {account-id: "100009", symbol: $symbol, amount: $qty}, type: "$side(buy,sell)-limit", price: $price}
+    exit: *htx_limit
+    market_exit: {at: *htx_order, params: {<<: *htx, type: sell-market}}
+    stop: {at: *htx_order, params: {<<: *htx, type: "$side(buy,sell)-stop-limit", stop-price: $stop, price: $stop_limit, operator: "$side(gte,lte)"}}
+    find: {at: GET /v1/order/orders/$id}
+    cancel: {at: POST /v1/order/orders/$id/submitcancel}
+    batch: {at: POST /v1/order/batch-orders, params: $orders}
+    balance: {at: GET /v1/account/accounts/100009/balance}
+
 gate:
   spot:
     market: spot

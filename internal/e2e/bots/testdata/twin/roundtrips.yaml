@@ -1,4 +1,5 @@
 # The requests of a bot at each exchange that is not in markets.yaml. ../README.md describes the fields.
+# Where only spot is in markets.yaml, the entries EXCHANGE-spot and EXCHANGE-futures are for spotonly_test.go.
 # The forms market, stop, amend and cancel are those of ccxt 4.5.92, where it has the exchange.
 apex:
   symbol: ETH-USDT
@@ -36,12 +37,25 @@ bigone:
   cancel:
     at: POST https://big.one/api/v3/viewer/orders/$id/cancel
     body: '{}'
-bingx:
-  symbol: SOL/USDT
+bingx-spot:
+  simulated: true
+  ticker: ETH-USDT
+  symbol: ETH/USDT
   order:
-    at: POST https://open-api.bingx.com/openApi/spot/v1/trade/order?symbol=SOL-USDT&side=$side(BUY,SELL)&type=LIMIT&quantity=$qty&price=$price&timestamp=$ms
+    at: POST https://open-api.bingx.com/openApi/spot/v1/trade/order?symbol=ETH-USDT&side=$side(BUY,SELL)&type=LIMIT&quantity=$qty&price=$side(101,99)&timestamp=$ms
+bingx-futures:
+  ticker: BTC-USDT
+  symbol: BTC/USDT:USDT
+  order:
+    at: POST https://open-api.bingx.com/openApi/swap/v2/trade/order?symbol=BTC-USDT&side=BUY&positionSide=LONG&type=LIMIT&quantity=$qty&price=$price&timestamp=$ms
+  market:
+    at: POST https://open-api.bingx.com/openApi/swap/v2/trade/order?symbol=BTC-USDT&side=BUY&positionSide=LONG&type=MARKET&quantity=$qty&timestamp=$ms
+  exit:
+    at: POST https://open-api.bingx.com/openApi/swap/v2/trade/order?symbol=BTC-USDT&side=SELL&positionSide=LONG&type=MARKET&quantity=$qty&timestamp=$ms
+  stop:
+    at: POST https://open-api.bingx.com/openApi/swap/v2/trade/order?symbol=BTC-USDT&side=SELL&positionSide=LONG&type=STOP_MARKET&quantity=$qty&stopPrice=90&timestamp=$ms
   cancel:
-    at: POST https://open-api.bingx.com/openApi/spot/v1/trade/cancel?symbol=SOL-USDT&orderId=$id&timestamp=$ms
+    at: DELETE https://open-api.bingx.com/openApi/swap/v2/trade/order?symbol=BTC-USDT&orderId=$id&timestamp=$ms
 bit2c:
   symbol: BTC/NIS
   order:
@@ -471,15 +485,28 @@ hollaex:
     body: '{"symbol":"sol-usdt","side":"sell","size":"$qty","type":"limit","price":"$price","stop":"$stop"}'
   cancel:
     at: DELETE https://api.hollaex.com/v2/order?order_id=$id
-htx:
-  ticker: solusdt
-  symbol: SOL/USDT
+htx-spot:
+  simulated: true
+  ticker: ethusdt
+  symbol: ETH/USDT
   order:
     at: POST https://api.huobi.pro/v1/order/orders/place
-    body: '{"account-id":5550001,"symbol":"solusdt","type":"$side(buy,sell)-limit","amount":"$qty","price":"$price"}'
+    body: '{"account-id":100009,"symbol":"ethusdt","type":"$side(buy,sell)-limit","amount":"$qty","price":"$side(101,99)"}'
+htx-futures:
+  ticker: BTC-USDT
+  symbol: BTC/USDT:USDT
+  order:
+    at: POST https://api.hbdm.com/linear-swap-api/v1/swap_cross_order
+    body: '{"contract_code":"BTC-USDT","volume":$qty,"direction":"buy","offset":"open","lever_rate":1,"price":$price,"order_price_type":"limit"}'
+  exit:
+    at: POST https://api.hbdm.com/linear-swap-api/v1/swap_cross_order
+    body: '{"contract_code":"BTC-USDT","volume":$qty,"direction":"sell","offset":"close","lever_rate":1,"price":$price,"order_price_type":"limit"}'
+  stop:
+    at: POST https://api.hbdm.com/linear-swap-api/v1/swap_cross_tpsl_order
+    body: '{"contract_code":"BTC-USDT","volume":$qty,"direction":"sell","sl_trigger_price":90,"sl_order_price_type":"optimal_5"}'
   cancel:
-    at: POST https://api.huobi.pro/v1/order/orders/$id/submitcancel
-    body: '{}'
+    at: POST https://api.hbdm.com/linear-swap-api/v1/swap_cross_cancel
+    body: '{"contract_code":"BTC-USDT","order_id":"$id"}'
 independent-reserve:
   symbol: SOL/AUD
   order:
@@ -535,13 +562,27 @@ mercado-bitcoin:
   cancel:
     at: POST https://www.mercadobitcoin.net/tapi/v3/
     body: 'tapi_method=cancel_order&tapi_nonce=$ms&coin_pair=SOL-BRL&order_id=$id'
-mexc:
+mexc-spot:
+  simulated: true
   ticker: ETHUSDT
-  symbol: ETHUSDT
+  symbol: ETH/USDT
   order:
-    at: POST https://api.mexc.com/api/v3/order?symbol=ETHUSDT&side=$side(BUY,SELL)&type=LIMIT&quantity=$qty&price=$price&timestamp=$ms&recvWindow=5000
+    at: POST https://api.mexc.com/api/v3/order?symbol=ETHUSDT&side=$side(BUY,SELL)&type=LIMIT&quantity=$qty&price=$side(101,99)&timestamp=$ms&recvWindow=5000
+mexc-futures:
+  ticker: BTC_USDT
+  symbol: BTC/USDT:USDT
+  order:
+    at: POST https://api.mexc.com/api/v1/private/order/create
+    headers: {Request-Time: $ms}
+    body: '{"symbol":"BTC_USDT","price":$price,"vol":$qty,"side":$side(1,4),"type":1,"openType":2,"positionMode":1}'
+  stop:
+    at: POST https://api.mexc.com/api/v1/private/order/create
+    headers: {Request-Time: $ms}
+    body: '{"symbol":"BTC_USDT","price":103,"vol":$qty,"side":4,"type":1,"openType":2,"positionMode":1}'
   cancel:
-    at: DELETE https://api.mexc.com/api/v3/order?symbol=ETHUSDT&orderId=$id&timestamp=$ms&recvWindow=5000
+    at: POST https://api.mexc.com/api/v1/private/order/cancel
+    headers: {Request-Time: $ms}
+    body: '[$id]'
 mudrex:
   symbol: ETHUSDT
   order:
