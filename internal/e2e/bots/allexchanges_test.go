@@ -37,7 +37,7 @@ var noRoundTrips = []noRoundTrip{{
 	isTrue:    func(p *broker.Profile) bool { return len(p.Endpoints) == 0 },
 }, {
 	exchanges: []string{"ig"},
-	reason:    "no response says whether a cancelled order was filled, so it counts until the next readings; see TestBotAtIG",
+	reason:    "no response says whether a cancelled order was filled, so it counts for a while; see TestStopAtIGCountsUntilReadings",
 	isTrue: func(p *broker.Profile) bool {
 		orders := &p.Account.Orders[0]
 		return len(orders.Lookup) == 0 && orders.CancelAnswer == nil && orders.CancelledStop.Source == ""
@@ -45,7 +45,7 @@ var noRoundTrips = []noRoundTrip{{
 }}
 
 //suite:slow
-func TestBotAtIG(t *testing.T) {
+func TestStopAtIGCountsUntilReadings(t *testing.T) {
 	t.Parallel()
 	withBotAt(t, "ig", func(t *testing.T, b *anyBot) {
 		must(t, b.buy())
