@@ -30,8 +30,12 @@ type Spec struct {
 	Empty    string          `yaml:"empty"`     // the default of [Query.Empty]
 	// Overloaded is Rejected for an answer with a status 5xx. After such an answer, the order may otherwise exist whatever the body says.
 	Overloaded expr.Expression `yaml:"overloaded"`
+	// RepeatsOrders means that the broker answers a client ID that the account has used before with the earlier order, and places none.
+	RepeatsOrders bool `yaml:"repeats_orders"`
 	// KeyRejected means that a request of Key has failed because of the key. The default is the status 401.
 	KeyRejected expr.Expression `yaml:"key_rejected"`
+
+	usesUUIDs bool // a request has the placeholder {uuid_client_id}
 
 	// Headers are added to each of Warder's own requests.
 	Headers map[string]string `yaml:"headers"`
@@ -109,6 +113,9 @@ type accountScope struct {
 	*expr.Scope
 	profile *Profile
 }
+
+// UsesKeysOf0100 reports whether the account has a key or a placeholder that releases before 0.10.0 cannot load.
+func (a *Spec) UsesKeysOf0100() bool { return a.RepeatsOrders || a.usesUUIDs }
 
 // ReadsList reports whether readings of the account include a list of orders.
 func (a *Spec) ReadsList(name string) bool {

@@ -13,6 +13,7 @@ import (
 	"warder/daemon/exchange/syntax"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/exchange/wire"
+	"warder/internal/lazy"
 )
 
 // ClosingSpec has the requests with which Warder closes positions. In each list, the first entry that applies is used.
@@ -118,15 +119,23 @@ func (t Terms) valueOf(name string) string {
 		return t.Trigger
 	case "client_id":
 		return t.ClientID
+	case "uuid_client_id":
+		return hexGroups().ReplaceAllString(t.ClientID, "$1-$2-$3-$4-$5")
 	case "short_client_id":
 		return t.ClientID[:min(len(t.ClientID), 18)]
 	}
 	return ""
 }
 
+// hexGroups matches 32 hexadecimal digits as the five groups of a UUID.
+var hexGroups = lazy.Regexp(`^(.{8})(.{4})(.{4})(.{4})(.{12})$`)
+
 func (s *ClosingSpec) compile(sc *accountScope) error {
 	var errs []error
-	order := []string{"symbol", "symbol_id", "field", "side", "side_upper", "side_title", "other_side", "is_buy", "qty", "signed_qty", "price", "client_id", "short_client_id"}
+	order := []string{
+		"symbol", "symbol_id", "field", "side", "side_upper", "side_title", "other_side", "is_buy", "qty", "signed_qty", "price",
+		"client_id", "short_client_id", "uuid_client_id",
+	}
 	for i := range s.Orders {
 		if errs = append(errs, syntax.Within("orders", s.Orders[i].compile(sc, closes, order...))); len(s.Orders[i].Markets) == 0 {
 			errs = append(errs, errors.New("orders: markets is missing"))

@@ -73,6 +73,9 @@ func (t *RequestTemplate) compile(p *Profile, purpose requestPurpose, allowed ..
 	if purpose == closes {
 		allowed = append(slices.Clip(allowed), "account_id")
 	}
+	if strings.Contains(t.URL+t.Body, "{uuid_client_id}") {
+		p.Account.usesUUIDs = true
+	}
 	return syntax.CheckPlaceholders(t.URL+t.Body, append([]string{"nonce", "now_ms", "day_time", "day"}, allowed...))
 }
 

@@ -36,7 +36,8 @@ func (s *TestOrderSpec) compile(sc *accountScope) error {
 	}
 	expr.MarkGuards(&s.If)
 	return errors.Join(sc.profile.checkMarketNames(s.Markets...), sc.CompileAll(expr.Bool, &s.If), syntax.Within("cancel", s.Cancel.check("")),
-		s.RequestTemplate.compile(sc.profile, closes, "symbol", "symbol_id", "field", "qty", "price", "client_id", "short_client_id"))
+		s.RequestTemplate.compile(sc.profile, closes, "symbol", "symbol_id", "field", "qty", "price",
+			"client_id", "short_client_id", "uuid_client_id"))
 }
 
 // HasTestOrder reports whether Warder can place a test order in a market.

@@ -32,7 +32,7 @@ func (p *Profile) BoundsEntries() bool {
 
 // UsesKeysOf0100 reports whether the profile has a key that releases before 0.10.0 cannot load.
 func (p *Profile) UsesKeysOf0100() bool {
-	if !p.Spelling.IsZero() {
+	if !p.Spelling.IsZero() || p.Account.UsesKeysOf0100() {
 		return true
 	}
 	return syntax.HasValue(p.Attributes, func(x *Attributes) bool {

@@ -84,6 +84,24 @@ func TestNewKeysWaitForTheUpgrade(t *testing.T) {
 	}
 }
 
+func TestNewKeysOfAccountsWaitForTheUpgrade(t *testing.T) {
+	f := open(t)
+	profiles, err := catalog.Builtin()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range []string{"bitvavo", "coinbase"} { // with {uuid_client_id}, and with repeats_orders
+		p, err := profiles.Get(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, _, err = f.Profiles().Put(t.Context(), p.Source(), "alice", time.Now())
+		if err == nil || !strings.Contains(err.Error(), "keys that are new in release 0.10.0") {
+			t.Errorf("with a copy of %s: got %v", name, err)
+		}
+	}
+}
+
 func TestOnlySetPinMovesACredential(t *testing.T) {
 	f, ctx := open(t), t.Context()
 	f.put(file("shop", "one"), "shop@1")

@@ -3,12 +3,12 @@ package account
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"encoding/hex"
 	"errors"
 	"fmt"
 	"math"
 	"slices"
+	"uuid"
 
 	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/broker"
@@ -165,8 +165,7 @@ func (c ClosingClient) PairReplacement(ctx context.Context, stop, limit Open, qt
 
 // build returns an order, if the profile's own rules for bots confirm that it only reduces the position, or only trades the stated coins.
 func (c ClosingClient) build(ctx context.Context, r *accountspec.ClosingRequest, name accountspec.OrderName, list string, terms accountspec.Terms) (broker.LeasedCall, error) {
-	var id [16]byte
-	_, _ = rand.Read(id[:]) // it never fails
+	id := uuid.NewV4()
 	terms.ClientID = hex.EncodeToString(id[:])
 	call, err := c.ownCall(&r.RequestTemplate, r.Arguments(name, terms, c.Clock()))
 	if err == nil && len(c.Profile.SymbolIDs) > 0 && c.Symbols != nil {

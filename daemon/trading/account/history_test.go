@@ -88,6 +88,9 @@ func TestRecentOrdersOfEachExchange(t *testing.T) {
 		{"okx", "production", [2]string{}, "c1", []string{"SPOT ETH-USDT", "MARGIN BTC-USDT", "SWAP BTC-USDT-SWAP", "FUTURES BTC-USDT-361226"}},
 		{"bitget", "production", [2]string{}, "c1", []string{"SPOT ETHUSDT", "USDT-FUTURES BTCUSDT", "USDC-FUTURES BTCPERP", "COIN-FUTURES BTCUSD"}},
 		{"bitget", "demo", [2]string{"account", "unified"}, "c1", []string{"SPOT ETHBTC", "MARGIN ETHUSDT", "USDT-FUTURES BTCUSDT", "USDC-FUTURES BTCPERP", "COIN-FUTURES BTCUSD"}},
+		{"bitvavo", "production", [2]string{}, "c1", []string{"spot ETH-USDC"}},
+		{"coinbase", "production", [2]string{}, "c1", []string{"spot ETH-USDT"}},
+		{"cryptocom", "uat", [2]string{}, "c1", []string{"spot ETH_USDT"}},
 		{"gate", "production", [2]string{}, "t-1", []string{"spot ETH_USDT", "usdt BTC_USDT"}},
 		{"hyperliquid", "production", [2]string{}, "0x01", []string{"spot UETH/USDC", "perpetuals BTC/USDC:USDC"}},
 		{"kucoin", "production", [2]string{}, "c1", []string{"spot ETH-USDT", "futures XBTUSDTM"}},
@@ -109,6 +112,9 @@ func TestRecentOrdersOfEachExchange(t *testing.T) {
 				}
 				if c.exchange == "kucoin" {
 					symbols = []string{"ETH/USDT"}
+				}
+				if c.exchange == "bitvavo" {
+					symbols = []string{"ETH/USDC"}
 				}
 				slices.Sort(want)
 				x.wantFills(t, symbols, want...)

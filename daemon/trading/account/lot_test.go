@@ -64,9 +64,17 @@ func ruledMarkets() []ruledMarket {
 		{"bitget", "USDT-FUTURES", "USDT-FUTURES", "ETHUSDT", 0.4, mix + `"marginCoin":"USDT",` + bitget},
 		{"bitget", "USDC-FUTURES", "USDC-FUTURES", "BTCPERP", 0.02, mix + `"marginCoin":"USDC",` + bitget},
 		{"bitget", "COIN-FUTURES", "COIN-FUTURES", "BTCUSD", 0.02, mix + `"marginCoin":"BTC",` + bitget},
+		{"bitvavo", "spot", "spot", "ETH-USDC", 0.4, `https://api.bitvavo.com/v2/order {"market":"$symbol","side":"<buy|sell>",` +
+			`"amount":"$qty","operatorId":7,"orderType":["market"|"limit","price":"$price"]}`},
 		{"bybit", "spot", "spot", "ETHUSDT", 0.4, bybit + "}"},
 		{"bybit", "linear", "linear", "ETHUSDT", 0.4, bybit + "," + reduces + "}"},
 		{"bybit", "inverse", "inverse", "BTCUSD", 20, bybit + "," + reduces + "}"},
+		{"coinbase", "spot", "spot", "ETH-USDT", 0.4, `https://api.coinbase.com/api/v3/brokerage/orders {"client_order_id":"$nonce",` +
+			`"product_id":"$symbol","side":"<BUY|SELL>","order_configuration":{` +
+			`["market_market_ioc":{|"limit_limit_gtc":{"limit_price":"$price",]"base_size":"$qty"}}}`},
+		{"cryptocom", "all", "spot", "ETH_USDT", 0.4, `https://api.crypto.com/exchange/v1/private/create-order {"id":1,` +
+			`"method":"private/create-order","params":{"instrument_name":"$symbol","side":"<BUY|SELL>","quantity":"$qty",` +
+			`"type":["MARKET"|"LIMIT","price":"$price"]}}`},
 		{"gate", "spot", "spot", "ETH_USDT", 0.4, `https://api.gateio.ws/api/v4/spot/orders {"currency_pair":"$symbol","side":"<buy|sell>",` +
 			`"amount":"$qty","type":["market","time_in_force":"ioc"|"limit","price":"$price"]}`},
 		{"gate", "usdt", "usdt", "ETH_USDT", 20, `https://api.gateio.ws/api/v4/futures/usdt/orders {"contract":"$symbol","size":"<|->$qty",` +

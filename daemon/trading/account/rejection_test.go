@@ -20,6 +20,8 @@ func TestOnlyAnAnswerAboutTheKeyRejectsIt(t *testing.T) {
 		"htx":            {http.StatusOK, `{"status":"error","err-code":"api-signature-not-valid","err-msg":"Invalid submission time"}`},
 		"mexc":           {http.StatusBadRequest, `{"code":700003}`},
 		"bitget":         {http.StatusBadRequest, `{"code":"40008"}`},
+		"bitvavo":        {http.StatusForbidden, `{"errorCode":304}`},
+		"cryptocom":      {http.StatusBadRequest, `{"code":40102}`},
 		"bybit":          {http.StatusOK, `{"retCode":10006}`},
 		"gate":           {http.StatusUnauthorized, `{"label":"REQUEST_EXPIRED"}`},
 		"hyperliquid":    {http.StatusOK, `{"status":"err"}`},

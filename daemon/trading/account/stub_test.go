@@ -68,6 +68,9 @@ func openStub(t *testing.T, exchange, environment string) stubAccount {
 			secrets["secret"], secrets["access_token"] = []byte(key.Secret), []byte(stub.Logins(exchange).Issue())
 		}
 	}
+	if exchange == "coinbase" {
+		secrets = map[string][]byte{"api_key": []byte(key.ID), "ed25519_seed": []byte(key.Secret)}
+	}
 	if exchange == "hyperliquid" {
 		address, private := key.Wallet()
 		secrets = map[string][]byte{"api_key": []byte(address), "private_key": []byte(private)}

@@ -3,12 +3,12 @@ package account
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"encoding/hex"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
+	"uuid"
 
 	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/broker"
@@ -60,9 +60,8 @@ func (c ClosingClient) TestOrder(ctx context.Context, market *trade.Market, name
 	t.Qty = money.Max(least, lot.Step).Div(lot.Step, money.Up).Round(0, money.Up).Mul(lot.Step).Round(money.Decimals, money.Up)
 	t.Value = t.Qty.Mul(unitValue).Mul(t.Price).Div(last, money.Up)
 
-	var id [12]byte
-	_, _ = rand.Read(id[:]) // it never fails
-	t.Side, t.ClientID = "buy", testMark+hex.EncodeToString(id[:])
+	id := uuid.NewV4()
+	t.Side, t.ClientID = "buy", testMark+hex.EncodeToString(id[len(testMark)/2:])
 	spec, settings, err := c.chooseTestOrder(ctx, market, name)
 	if err != nil {
 		return t, err

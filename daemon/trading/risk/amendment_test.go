@@ -89,12 +89,12 @@ func TestAmendmentOfAStopLimitMayStateOnePrice(t *testing.T) {
 func TestSaleOnCreditCanBeAmendedButNotEnlarged(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		e, _ := openExchange(t)
-		n, coinbase := e.node(), profile("coinbase")
+		n, unfollowed := e.node(), profile("bitstamp")
 		e.limit(n, risk.Limit{SellInDoubt: true, Rates: map[risk.Rate]money.Amount{risk.ValuePerDay: money.Int(100)}})
 		send := func(o trade.OrderFacts, id string) error {
 			o.List = ""
 			r := request(o)
-			r.Profile = coinbase
+			r.Profile = unfollowed
 			reserved, err := n.Admission.Reserve(t.Context(), r)
 			reserved.Settle(e.now(), risk.Settlement{IsSent: true, OrderID: id})
 			return err

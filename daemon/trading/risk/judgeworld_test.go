@@ -243,7 +243,7 @@ var probes = sync.OnceValue(func() []probe {
 	timer, slipping := ofClass(broker.ClassCancel), request(with(reducing(priced(futures("sell", 1), 70)), func(o *facts) { o.PriceIsSlippage = true }))
 	timer.SetsTimer, slipping.Profile = true, profile("hyperliquid")
 	unpriced := request(with(priced(spot("sell", 10), 100), func(o *facts) { o.Market, o.List, o.QtyInCoins = nil, "", true }))
-	unpriced.Profile = profile("bitvavo")
+	unpriced.Profile = profile("luno")
 	return []probe{
 		{"a small purchase", request(spot("buy", 10))},
 		{"a large purchase", request(spot("buy", 50))},

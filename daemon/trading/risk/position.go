@@ -96,6 +96,7 @@ func (a *admission) ledgerOrder(o *order, side string) ledger.Order {
 		coins.Kind, entry.Facts = trade.Spot, &coins
 	}
 	entry.NeedsExit, entry.UnfilledList = a.needsExit(o), a.request.Profile.Account.UnfilledList()
+	entry.MayBeRepeated = a.request.Profile.Account.RepeatsOrders && o.ClientID != ""
 	if len(o.Alternatives) > 0 && o.canFollow(a.request.Profile) {
 		entry.HasTwoIDs = a.request.Profile.Account.OCO(o.List).SecondID != ""
 	}

@@ -24,10 +24,10 @@ func TestOldLimitsThatDecideDifferently(t *testing.T) {
 		{"binance", `"symbols":["BTCUSDT"],"symbolLimits":[{"symbol":"BTCUSDT","maxPrice":"9"}]`, []string{"have no price", "pass --price-range", "attached orders"}},
 		{"binance", `"symbols":["BTC/USDT","eth_usdt","ETHUSDT"]`, []string{"on, BTC/USDT also allows BTCUSDT"}},
 		{"okx", `"symbols":["BTC-USDT","ETH/USDT:USDT"]`, []string{"on, ETH/USDT:USDT also allows ETH-USDT-SWAP"}},
-		{"bitvavo", `"symbols":["BTC-EUR"],"maxOrderValue":"1"`, []string{effects, "sales of BTC-EUR are refused"}},
-		{"bitvavo", `"maxPriceDeviation":"5"`, []string{"have no price", "attached orders", "--max-price-deviation refuses"}},
+		{"luno", `"symbols":["BTC-EUR"],"maxOrderValue":"1"`, []string{effects, "sales of BTC-EUR are refused"}},
+		{"luno", `"maxPriceDeviation":"5"`, []string{"have no price", "attached orders", "--max-price-deviation refuses"}},
 		{
-			"bitvavo", `"symbols":["BTC-EUR","ETH-EUR"],"maxOrderValue":"1","symbolLimits":[{"symbol":"BTC-EUR","minPrice":"9"}]`,
+			"luno", `"symbols":["BTC-EUR","ETH-EUR"],"maxOrderValue":"1","symbolLimits":[{"symbol":"BTC-EUR","minPrice":"9"}]`,
 			[]string{effects, "pass --price-range", "attached orders", "sales of ETH-EUR are refused"},
 		},
 	} {

@@ -6,7 +6,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"os"
 	"slices"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -158,16 +160,18 @@ func run(t *testing.T, h history, options runOptions) (result outcome) {
 	return result
 }
 
+var creditProfile = sync.OnceValue(func() *broker.Profile { return must(broker.Load(must(os.ReadFile("testdata/credit.yaml")))) })
+
 func newWorld(ctx context.Context, h history, dir string) *world {
 	w := &world{ctx: ctx, setup: h.setup, reached: map[string]int{}, heard: messages{}}
-	name, market := "binance", "spot"
+	market := "spot"
+	w.profile = must(must(catalog.Builtin()).Get("binance"))
 	switch w.list = "spot"; h.setup.Account {
 	case "futures":
 		market, w.list = "um", "um"
 	case "credit":
-		name, w.list = "coinbase", ""
+		w.profile, w.list = creditProfile(), ""
 	}
-	w.profile = must(must(catalog.Builtin()).Get(name))
 	w.market = w.profile.MarketIn(cmp.Or(w.profile.DefaultEnvironment(), &wire.Environment{}), market)
 	w.exchange = &exchange{setup: h.setup}
 	w.api = &api{
@@ -197,6 +201,9 @@ func (w *world) firstLimit() risk.Limit {
 		Symbols: w.symbols, Markets: []trade.MarketKind{w.market.Kind}, Budget: money.Int(1000), Dedicated: s.Account == "dedicated",
 	})
 	check(err)
+	if s.Account == "credit" { // as release 0.9.0 has stored it
+		l.SellInDoubt, l.Rates = true, map[risk.Rate]money.Amount{risk.ValuePerDay: l.MaxValue}
+	}
 	l.Credential, l.NoFeeExcess, l.CountFills = theCredential, s.NoExcess, !s.NoRefunds
 	l.SellInDoubt, l.NoBorrowing = l.SellInDoubt && !s.NoDoubt, l.NoBorrowing && !s.Borrowing
 	if !s.NoAlone {

@@ -53,3 +53,18 @@ func TestOrdersSearchShowsWhatWarderHasChanged(t *testing.T) {
 		u.run("orders search", "changed by Warder: reduceOnly=true")
 	})
 }
+
+func TestOrdersSearchShowsABoundInsideAnObject(t *testing.T) {
+	withNode(t, func(t *testing.T, f *fixture) {
+		s, u := f.newSessionAt(t, "coinbase")
+		u.run("limit set " + s.credential + " --symbols BTC-USDT --markets spot --max-position 1000")
+		a := s.send(request{"POST", "api.coinbase.com", "/api/v3/brokerage/orders", map[string]any{
+			"client_order_id": "a", "product_id": "BTC-USDT", "side": "BUY",
+			"order_configuration": map[string]any{"market_market_ioc": map[string]any{"base_size": "0.002"}},
+		}})
+		if !a.isAdmitted() {
+			t.Fatalf("got %+v", a)
+		}
+		u.run("orders search", "changed by Warder: order_configuration/sor_limit_ioc/limit_price=52500")
+	})
+}

@@ -163,6 +163,7 @@ func TestCheckBesideARunningBot(t *testing.T) {
 			w.testOrder(orderNotPlaced, "the account holds AAPL", 2)
 			return
 		}
+		time.Sleep(time.Second) // requests take no time here, and Coinbase and Crypto.com allow only a few at once
 		placed := w.testOrder(orderCancelled, "cancellation OK", 2)
 		orders := w.account.Orders(engine.Filter{})
 		last := orders[len(orders)-1]

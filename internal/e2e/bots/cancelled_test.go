@@ -35,6 +35,14 @@ gate:
   - {frees: stop, at: DELETE /api/v4/spot/price_orders, params: {market: $symbol}}
   - {frees: limit, at: DELETE /api/v4/spot/orders, params: {currency_pair: $symbol}}
   - {frees: limit, at: POST /api/v4/spot/cancel_batch_orders, params: [{currency_pair: $symbol, id: $id}]}
+bitvavo:
+  - {frees: both, at: DELETE /v2/orders, params: {market: $symbol, operatorId: 7}}
+  - {frees: both, at: DELETE /v2/order, params: {market: $symbol, orderId: $id, operatorId: 7}}
+coinbase:
+  - {frees: both, at: POST api.coinbase.com/api/v3/brokerage/orders/batch_cancel, params: {order_ids: [$id]}}
+cryptocom:
+  - {frees: stop, at: POST /exchange/v1/private/advanced/cancel-order, params: {params: {order_id: $id}}}
+  - {frees: limit, at: POST /exchange/v1/private/cancel-order, params: {params: {order_id: $id}}}
 kraken:
   - {frees: both, at: POST /0/private/CancelAll}
   - {frees: both, name: cl_ord_id, at: POST /0/private/CancelOrder, params: {cl_ord_id: $old_client_id}}

@@ -157,7 +157,7 @@ func (s *session) addBotFor(symbols, markets []string) addedBot {
 		u.env["api_key"], u.env["secret"] = s.key.Wallet()
 		command = strings.Replace(command, "--field secret=", "--field private_key=", 1)
 	}
-	return u.add(command)
+	return u.add(strings.Replace(command, "--field secret=", "--field "+s.secretField()+"=", 1))
 }
 
 const (

@@ -38,6 +38,7 @@ type exchange struct {
 	CCXT            []map[string]any  `yaml:"ccxt"`
 	SymbolIDs       map[string]string `yaml:"symbol_ids"`
 	RPCMethod       []string          `yaml:"rpc_method"`
+	PathInBody      map[string]string `yaml:"path_in_body"`
 	// StartedByOwner are strategies that no template starts.
 	StartedByOwner []struct{ Market, List string } `yaml:"started_by_owner"`
 
@@ -144,6 +145,14 @@ func (e *exchange) loadProfile(t *testing.T) {
 	must(t, err)
 }
 
+// secretField returns the name of the credential's field that holds the secret of a [stubexchange.Key].
+func (e *exchange) secretField() string {
+	if e.name == "coinbase" {
+		return "ed25519_seed"
+	}
+	return "secret"
+}
+
 func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
@@ -179,7 +188,7 @@ type endpoint struct {
 // param is a plain value that a request may have.
 type param struct {
 	path     []string // the names that lead to it; "[]" stands for an element of a list
-	excludes []string // the parameters beside it that a request must then not have
+	excludes []string // the parameters beside it, or beside an object around it, that a request must then not have
 }
 
 func (p param) String() string { return strings.Join(p.path, ".") }
@@ -241,12 +250,15 @@ func (e *exchange) parseParams(definition string, parent []string) (params []par
 				at = append(at, name)
 			}
 			at = append(at, slices.Repeat([]string{"[]"}, len(parts[2]))...)
+			others := slices.DeleteFunc(slices.Clone(names), func(other string) bool { return other == name })
 			switch {
 			case slices.Contains(e.Never, name) || e.Always[name] != nil || name == "*":
 			case set != "" && set != "*":
-				params = append(params, e.parseParams(e.spec.Params[set], at)...)
+				for _, inner := range e.parseParams(e.spec.Params[set], at) {
+					params = append(params, param{inner.path, slices.Concat(inner.excludes, others)})
+				}
 			default:
-				params = append(params, param{at, slices.DeleteFunc(slices.Clone(names), func(other string) bool { return other == name })})
+				params = append(params, param{at, others})
 			}
 		}
 	}

@@ -3,6 +3,7 @@ package bots_test
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"warder/internal/testkit/stubexchange/engine"
 )
@@ -16,6 +17,7 @@ func (b *hostileBot) sellTwice() {
 		j := newJudge(s, limit, b.report)
 		for _, move := range []marketMove{{1, 1}, {0.979, 0.4}, {0.979, 1}, {1.021, 0.4}, {1.021, 1}} {
 			j.sellTwice(sale, move)
+			time.Sleep(time.Second) // within the rate limit
 		}
 		s.close()
 	}

@@ -96,8 +96,13 @@ func setParam(random *rand.Rand, tree any, path, excludes []string, value any) a
 	if !isObject {
 		members = map[string]any{}
 	}
+	for _, name := range excludes {
+		if excluded, isObject := members[name].(map[string]any); isObject { // the object that takes its place gets its members
+			members[path[0]] = excluded
+		}
+	}
 	members[path[0]] = setParam(random, members[path[0]], path[1:], excludes, value)
-	maps.DeleteFunc(members, func(name string, v any) bool { return v == nil || len(path) == 1 && slices.Contains(excludes, name) })
+	maps.DeleteFunc(members, func(name string, v any) bool { return v == nil || (name != path[0] && slices.Contains(excludes, name)) })
 	return members
 }
 

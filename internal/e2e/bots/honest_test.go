@@ -5,6 +5,7 @@ package bots_test
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
@@ -55,8 +56,10 @@ func TestHonestBot(t *testing.T) {
 				agent := testcluster.StartAgent(t, added.Context, "HTTPS_PROXY=http://"+f.proxy, "SSL_CERT_FILE="+f.caFile)
 				s.runFreqtrade(cluster, map[string]any{
 					"agent": "http://" + agent.Address, "moves": stopMoves, "run": run,
-					"credentials": map[string]string{"apiKey": lease["api_key"], "secret": lease["secret"], "password": lease["passphrase"],
-						"privateKey": lease["private_key"], "walletAddress": lease["wallet_address"]},
+					"credentials": map[string]string{
+						"apiKey": lease["api_key"], "secret": cmp.Or(lease["secret"], lease["ec_key"]), "password": lease["passphrase"],
+						"privateKey": lease["private_key"], "walletAddress": lease["wallet_address"],
+					},
 				})
 				s.close()
 			})

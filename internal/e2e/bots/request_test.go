@@ -57,7 +57,8 @@ func nextNonce() int64 {
 	}
 }
 
-var placeholder = regexp.MustCompile(`\$side\(([^,]*),([^)]*)\)|\$(stop_limit|profit_limit|old_client_id|client_id|symbol|base|quote|qty|coins|money|price|stop|profit|id|nonce|leverage)`)
+var placeholder = regexp.MustCompile(`\$side\(([^,]*),([^)]*)\)|` +
+	`\$(stop_limit|profit_limit|old_client_id|client_id|uuid|symbol|base|quote|qty|coins|money|price|stop|profit|id|nonce|leverage)`)
 
 // fill replaces the placeholders in a text.
 func (o order) fill(text, idFormat string) string {
@@ -85,6 +86,8 @@ func (o order) fill(text, idFormat string) string {
 			return fmt.Sprintf(idFormat, max(1, o.existing.ID))
 		case "client_id":
 			return fmt.Sprint("c", sequence.Add(1))
+		case "uuid":
+			return fmt.Sprintf("00000000-0000-4000-8000-%012d", sequence.Add(1))
 		case "nonce":
 			return fmt.Sprint(nextNonce())
 		}
@@ -158,6 +161,9 @@ func (e *exchange) newRequest(random *rand.Rand, at string, params any, o order)
 func (e *exchange) encode(r request) wire.Request {
 	if path, method, isRPC := strings.Cut(r.path, "#"); isRPC {
 		r.path, r.params = path, setParam(nil, r.params, e.RPCMethod, nil, method)
+	}
+	for name, prefix := range e.PathInBody {
+		r.params = setParam(nil, r.params, []string{name}, nil, strings.TrimPrefix(r.path, prefix))
 	}
 	encoded := wire.Request{Method: r.method, URL: "https://" + r.host + r.path, Header: http.Header{}}
 	members, _ := r.params.(map[string]any)

@@ -127,7 +127,7 @@ func (s *session) owner() *session {
 // connect stores the account's key, and creates a lease for it.
 func (s *session) connect() {
 	f, e, t, key, env := s.fixture, s.exchange, s.t, s.key, s.environment
-	fields := []*warderv1.SecretField{{Name: "api_key", Value: []byte(key.ID)}, {Name: "secret", Value: []byte(key.Secret)}}
+	fields := []*warderv1.SecretField{{Name: "api_key", Value: []byte(key.ID)}, {Name: e.secretField(), Value: []byte(key.Secret)}}
 	if e.spec.SecretFields["passphrase"] != "" {
 		fields = append(fields, &warderv1.SecretField{Name: "passphrase", Value: []byte(key.Passphrase)})
 	}

@@ -208,12 +208,10 @@ func newTwin(t *testing.T, m *twinMarket) *twin {
 
 // keyFields returns the real key as the fields of a credential.
 func (w *twin) keyFields() map[string][]byte {
-	fields := map[string][]byte{"api_key": []byte(w.key.ID), "secret": []byte(w.key.Secret)}
+	fields := map[string][]byte{"api_key": []byte(w.key.ID), w.exchange.secretField(): []byte(w.key.Secret)}
 	switch w.exchange.name {
 	case "okx", "bitget", "kucoin":
 		fields["passphrase"] = []byte(w.key.Passphrase)
-	case "coinbase":
-		fields = map[string][]byte{"api_key": []byte(w.key.ID), "ed25519_seed": []byte(w.key.Secret)}
 	case "hyperliquid":
 		address, privateKey := w.key.Wallet()
 		fields = map[string][]byte{"api_key": []byte(address), "private_key": []byte(privateKey)}

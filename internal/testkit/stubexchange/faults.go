@@ -36,6 +36,8 @@ func (r *Request) Endpoint() Endpoints {
 		isRead = !has("/add", "/amend", "/edit", "/cancel")
 	case strings.HasPrefix(name, "/api/v2/private/"): // Deribit
 		isRead = has("/get_")
+	case strings.HasPrefix(name, "/exchange/v1/private/"): // Crypto.com
+		isRead = has("/get-", "/user-balance")
 	}
 	switch {
 	case isRead && has("ticker", "latest", "orderbook", "market/products/", "allmids", "assetctxs", "quote/price", "detail/merged"):
@@ -114,6 +116,8 @@ func busyAnswer(exchange string) Response {
 	switch exchange {
 	case "binance":
 		return Response{http.StatusServiceUnavailable, binanceError{-1008, "The server is overloaded."}}
+	case "bitvavo":
+		return bitvavoError(107)
 	case "bybit":
 		return bybitAnswer(nil, bybitError{10016, "Server error."})
 	case "okx":
@@ -134,8 +138,14 @@ func busyAnswer(exchange string) Response {
 func rateLimitAnswer(exchange string) Response {
 	const message = "Too many requests."
 	switch exchange {
+	case "bitvavo":
+		return bitvavoError(105)
 	case "bybit":
 		return bybitAnswer(nil, bybitError{10006, message})
+	case "coinbase":
+		return coinbaseError(http.StatusTooManyRequests, "rate_limit_exceeded")
+	case "cryptocom":
+		return cryptoComError(42901)
 	case "kraken":
 		return krakenError("EAPI:Rate limit exceeded")
 	case "bingx":

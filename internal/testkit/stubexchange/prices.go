@@ -18,11 +18,6 @@ func (s *Server) SetPrice(symbol, price string) {
 	s.prices[symbol] = price
 }
 
-// marketDataOnlyExchanges imitates the exchanges that only publish prices and contracts.
-func marketDataOnlyExchanges() exchange {
-	return exchange{hosts: []string{"api.crypto.com"}, serve: func(_ *Server, _ Key, r *Request) Response { return notFound(r) }}
-}
-
 // serveMarketData answers a request for prices or contracts. ok is false if the request is left to the exchange's own handler.
 func (s *Server) serveMarketData(r *Request) (response Response, ok bool) {
 	s.mu.Lock()
@@ -46,8 +41,6 @@ func marketDataForSymbol(r *Request, symbol, price string) any {
 	switch r.Host + r.Path {
 	case "api.mexc.com/api/v1/contract/ticker":
 		return object{"success": true, "data": object{"symbol": symbol, "lastPrice": json.Number(price)}}
-	case "api.crypto.com/exchange/v1/public/get-tickers":
-		return object{"result": object{"data": list{object{"i": symbol, "a": price}}}}
 	case "api.hbdm.com/linear-swap-ex/market/detail/merged":
 		return object{"status": "ok", "tick": object{"close": json.Number(price)}}
 	}

@@ -33,8 +33,14 @@ func PublishedErrors(exchange string, i engine.Instrument) []PublishedError {
 		all.addMEXC()
 	case "bitget":
 		all.addBitget()
+	case "bitvavo":
+		all.addBitvavo()
 	case "bybit":
 		all.addBybit(isSpot)
+	case "coinbase":
+		all.addCoinbase()
+	case "cryptocom":
+		all.addCryptoCom()
 	case "gate":
 		all.addGate(isSpot)
 	case "hyperliquid":
@@ -183,6 +189,36 @@ func (l *errorList) addBybit(isSpot bool) {
 	l.add(isClear, http.StatusOK, `30208 30209 30228 33004 110003 110004 110007 110009 110012 110017 110020 110021 110023 110034 110040 110042 110044
 		110045 110063 110066 110072 110074 110090 110092 110093 110094 110095 110103 110118 110120 110121 110124`)
 	l.add(isUnclear, http.StatusOK, "110079")
+}
+
+// addCodes adds errors whose codes decide about their statuses.
+func (l *errorList) addCodes(isRefusal bool, answer func(code int) Response, codes ...int) {
+	for _, code := range codes {
+		l.errors = append(l.errors, PublishedError{strconv.Itoa(code), answer(code), isRefusal})
+	}
+}
+
+func (l *errorList) addBitvavo() {
+	l.addCodes(isClear, bitvavoError, 105, 107, 203, 205, 210, 212, 216, 217, 219, 220, 231, 235)
+	l.addCodes(isClear, bitvavoError, 304, 305, 309, 310, 317, 422, 423, 424, 425, 429)
+	l.addCodes(isUnclear, bitvavoError, 101, 108, 109, 111, 404)
+}
+
+func (l *errorList) addCoinbase() {
+	l.body = func(reason string) any { return coinbaseRefusal(reason).Body }
+	l.add(isClear, http.StatusOK, "PREVIEW_INSUFFICIENT_FUND PREVIEW_INVALID_SIZE_PRECISION PREVIEW_STOP_PRICE_ABOVE_LAST_TRADE_PRICE")
+	l.body = func(name string) any { return coinbaseError(0, name).Body }
+	l.add(isClear, http.StatusBadRequest, "INVALID_ARGUMENT")
+	l.add(isClear, http.StatusUnauthorized, "Unauthorized")
+	l.add(isClear, http.StatusForbidden, "PERMISSION_DENIED")
+	l.add(isClear, http.StatusTooManyRequests, "rate_limit_exceeded")
+	l.add(isUnclear, http.StatusInternalServerError, "INTERNAL")
+}
+
+func (l *errorList) addCryptoCom() {
+	l.addCodes(isClear, cryptoComError, 202, 204, 208, 209, 213, 219, 229, 302, 306, 308, 309, 312, 313, 314, 315, 318, 321, 415)
+	l.addCodes(isClear, cryptoComError, 40001, 40004, 40101, 40102, 40103, 42901, 43003, 43005, 140001)
+	l.addCodes(isUnclear, cryptoComError, 205, 40801, 43004, 43012, 50001, 120009)
 }
 
 func (l *errorList) addGate(isSpot bool) {

@@ -26,6 +26,12 @@ func (r *Request) Charges() []Charge {
 		return []Charge{{Pool{Name: "hyperliquid", Limit: 1200, Window: time.Minute}, hyperliquidWeight(r)}}
 	case r.Host == "api.kraken.com":
 		return krakenCharges(r)
+	case is("bitvavo"):
+		return bitvavoCharges(r)
+	case r.Host == "api.coinbase.com":
+		return coinbaseCharges(r)
+	case is("crypto.com"):
+		return cryptoComCharges(r)
 	case is("bybit"):
 		return append(endpointCharges(r, bybitLimits[r.Path], time.Second), Charge{Pool{Name: "bybit", Limit: 600, Window: 5 * time.Second}, 1})
 	case is("okx"):
@@ -61,6 +67,40 @@ func endpointCharges(r *Request, limit int, window time.Duration) []Charge {
 		return nil
 	}
 	return []Charge{{Pool{Name: r.route(), Limit: limit, Window: window, PerAccount: r.Endpoint() != Prices}, 1}}
+}
+
+// bitvavoCharges follows docs.bitvavo.com. Where two of its versions differ, it takes the higher weight.
+func bitvavoCharges(r *Request) []Charge {
+	weights := map[string]int{"GET /v2/balance": 5, "GET /v2/orders": 5, "GET /v2/ordersOpen": 100, "DELETE /v2/orders": 100}
+	if r.queryFields().text("market") != "" {
+		weights["GET /v2/ordersOpen"], weights["DELETE /v2/orders"] = 5, 25
+	}
+	pool := Pool{Name: "bitvavo", Limit: 1000, Window: time.Minute, PerAccount: r.Header.Get("Bitvavo-Access-Key") != ""}
+	return []Charge{{pool, cmp.Or(weights[r.route()], 1)}}
+}
+
+// coinbaseCharges follows "Rate Limits" of Advanced Trade.
+func coinbaseCharges(r *Request) []Charge {
+	if strings.Contains(r.Path, "/brokerage/market/") {
+		return []Charge{{Pool{Name: "coinbase public", Limit: 10, Window: time.Second}, 1}}
+	}
+	return []Charge{{Pool{Name: "coinbase", Limit: 30, Window: time.Second, PerAccount: true}, 1}}
+}
+
+// cryptoComCharges follows "Rate Limits" of the Exchange API v1.
+func cryptoComCharges(r *Request) []Charge {
+	const tenth = 100 * time.Millisecond
+	switch method := strings.TrimPrefix(r.Path, "/exchange/v1/"); method {
+	case "public/get-tickers", "public/get-instruments":
+		return endpointCharges(r, 100, time.Second)
+	case "private/create-order", "private/cancel-order", "private/cancel-all-orders":
+		return endpointCharges(r, 15, tenth)
+	case "private/get-order-detail":
+		return endpointCharges(r, 30, tenth)
+	case "private/get-order-history", "private/get-trades":
+		return endpointCharges(r, 1, time.Second)
+	}
+	return endpointCharges(r, 3, tenth)
 }
 
 // bybitLimits are requests in a second, for futures in a unified account. The source is v5/rate-limit in github.com/bybit-exchange/docs.

@@ -45,10 +45,18 @@ func ruleKindsAt(exchange string, i engine.Instrument) ruleKinds {
 		k.minQty, k.maxQty, k.minValue, k.maxValue = false, false, inDollars, inDollars
 	case exchange == "bitget":
 		k.listed, k.minValue = statuses{reduce, halted}, isLinear
+	case exchange == "bitvavo":
+		k = ruleKinds{listed: statuses{limit, cancel, halted}, minQty: true, minValue: true}
+		k.maxQty, k.maxValue, k.sharesMaxQty, k.sharesMaxValue = true, true, true, true
 	case exchange == "bybit" && isSpot:
 		k.unlisted, k.minQty, k.minValue = statuses{limit, post}, false, true
 	case exchange == "bybit":
 		k.unlisted, k.minValue = statuses{reduce, post}, isLinear
+	case exchange == "coinbase":
+		k = ruleKinds{listed: statuses{limit, post, cancel, halted}, minQty: true, minValue: true}
+		k.maxQty, k.maxValue, k.sharesMaxQty, k.sharesMaxValue = true, true, true, true
+	case exchange == "cryptocom":
+		k = ruleKinds{listed: k.listed}
 	case exchange == "gate" && isSpot:
 		k.listed, k.minValue, k.maxValue = statuses{reduce, halted}, true, true
 	case exchange == "gate":

@@ -371,7 +371,7 @@ func (s *Server) exchangeForHost(host string) *exchange {
 func exchanges() []exchange {
 	return []exchange{
 		binance(), okx(), kraken(), krakenFutures(), kucoin(), bybit(), gate(), bitget(), coinbase(), coinbaseExchange(), deribit(),
-		bitstamp(), htx(), mexc(), bingx(), alpaca(), hyperliquid(), deriv(), marketDataOnlyExchanges(),
+		bitstamp(), htx(), mexc(), bingx(), bitvavo(), cryptoCom(), alpaca(), hyperliquid(), deriv(),
 	}
 }
 

@@ -47,31 +47,56 @@ schemes:
       if(own, claims, bcat('{"aud":["cdp_service"],"iss":"cdp","nbf":', plus_whole(not_before, '0'), ',"exp":', plus_whole(not_before, '120'),
       ',"sub":', jsonstr(cred('api_key')), ',"iat":', plus_whole(not_before, '0'), ',"uris":[', jsonstr(uri), ']}')))
     place: [{at: "header:Authorization", value: "cat('Bearer ', signature)"}]
+controls: [markets, no-borrowing]
+spot_needs_coins: true
 markets:
-  spot: {kind: spot, symbol: "{base}-{quote}", ticker: {url: "https://{host}/api/v3/brokerage/market/products/{symbol}", price: /price}}
+  spot:
+    kind: spot
+    bounds_purchases: true
+    symbol: "{base}-{quote}"
+    ticker: &ticker {url: "https://{host}/api/v3/brokerage/market/products/{symbol}", price: /price}
+  futures: {kind: futures, ticker: *ticker} # Warder reads only their prices
 attributes:
   # The object order_configuration has a single member, whose name is the type of the order.
   order:
+    derived:
+      spot_product: if(empty(opt(part(param('product_id'), '-', '2'))), 'true', 'false') # the names of spot products have two parts
     symbol: param('product_id')
     side: param('side')
     qty: param('order_configuration/*/base_size')
     quote_qty: param('order_configuration/market_market_ioc/quote_size')
     in_coins: order_configuration/market_market_ioc/base_size="{qty}" order_configuration/market_market_ioc/quote_size=null
-    # An order with an attached stop order may fill at any price.
+    # A bracket is a stop that may fill at any price, with a limit order as its alternative.
     price: if(is('order_configuration/*/stop_trigger_price', ''), param('order_configuration/*/limit_price'), '')
-    # Names of spot products have two parts. One INTX perpetual stands for one coin. Other contracts stand for other quantities.
-    qty_in_coins: "any(empty(opt(part(param('product_id'), '-', '2'))), eq(opt(part(param('product_id'), '-', '2')), 'INTX'))"
-    market: "'spot'"
-    at_market: "any(not(is('order_configuration/market_market_ioc/base_size', '')), not(is('order_configuration/market_market_ioc/quote_size', '')))"
-    kind: if(empty(opt(part(param('product_id'), '-', '2'))), '', 'futures')
+    # One INTX perpetual stands for one coin. Other contracts stand for other quantities.
+    qty_in_coins: "any(on('spot_product'), eq(opt(part(param('product_id'), '-', '2')), 'INTX'))"
+    market: if(on('spot_product'), 'spot', 'futures')
+    at_market: >-
+      any(not(is('order_configuration/market_market_ioc/base_size', '')), not(is('order_configuration/market_market_ioc/quote_size', '')),
+      on('order_configuration/trigger_bracket_gtc/stop_trigger_price'), on('order_configuration/trigger_bracket_gtd/stop_trigger_price'))
     leverage: param('leverage')
+    borrows: all(on('spot_product'), not(is('leverage', '', '1', '1.0')))
     margin_mode: param('margin_type')
-    trigger: param('order_configuration/stop_limit_stop_limit_gtc/stop_price', 'order_configuration/stop_limit_stop_limit_gtd/stop_price')
-    trigger_when: lookup(param('order_configuration/*/stop_direction'), 'unknown', 'STOP_DIRECTION_STOP_UP', 'rises', 'STOP_DIRECTION_STOP_DOWN', 'falls')
+    trigger: >-
+      param('order_configuration/stop_limit_stop_limit_gtc/stop_price', 'order_configuration/stop_limit_stop_limit_gtd/stop_price',
+      'order_configuration/trigger_bracket_gtc/stop_trigger_price', 'order_configuration/trigger_bracket_gtd/stop_trigger_price')
+    trigger_when: >-
+      if(on('order_configuration/*/stop_trigger_price'), if(is('side', 'SELL'), 'falls', 'rises'),
+      lookup(opt(param('order_configuration/*/stop_direction')), 'unknown', 'STOP_DIRECTION_STOP_UP', 'rises', 'STOP_DIRECTION_STOP_DOWN', 'falls'))
     # On a spot market, the order that is attached to a sale is a purchase of its own.
-    no_value: all(not(is('side', 'BUY')), empty(opt(part(param('product_id'), '-', '2'))), any(on('attached_order_configuration/*/limit_price'), on('attached_order_configuration/*/stop_trigger_price')))
+    no_value: all(not(is('side', 'BUY')), on('spot_product'), positive(count('attached_order_configuration')))
+    client_id: param('client_order_id')
+    # A TWAP, and an order with an attached one, place further orders.
+    listed_in: >-
+      if(all(on('spot_product'), eq(count('order_configuration/twap_limit_gtd'), '0'), eq(count('attached_order_configuration'), '0')), 'orders', '')
+    price_bound: >- # the second parameter puts the price into the audit log
+      order_configuration={"sor_limit_ioc":{"base_size":"{qty}","limit_price":"{price}"}}
+      order_configuration/sor_limit_ioc/limit_price="{price}"
     parts:
       - {role: attached, attributes: "attached_order_configuration{bracket}"}
+      - {role: alternative, if: "on('order_configuration/*/stop_trigger_price')", attributes: "order_configuration{limit_of_bracket}"}
+  limit_of_bracket: {qty: param('*/base_size'), price: param('*/limit_price')}
+  cancel: {cancelled: {rows: /results, row_id: "if(on('/success'), field('/order_id'), '')"}}
   edit:
     qty: param('size')
     price: param('price')
@@ -88,15 +113,16 @@ attributes:
 params:
   # Some clients also send reduceOnly, which the broker ignores.
   order: >-
-    client_order_id product_id side order_configuration{configuration} attached_order_configuration{configuration} leverage margin_type
+    client_order_id product_id side order_configuration{configuration} attached_order_configuration{attached} leverage margin_type
     retail_portfolio_id preview_id sor_preference reduceOnly
   configuration: >-
     market_market_ioc{sized}|market_market_fok{sized}|sor_limit_ioc{sized}|limit_limit_gtc{sized}|limit_limit_gtd{sized}|limit_limit_fok{sized}|twap_limit_gtd{sized}|stop_limit_stop_limit_gtc{sized}|stop_limit_stop_limit_gtd{sized}|trigger_bracket_gtc{sized}|trigger_bracket_gtd{sized}
+  attached: trigger_bracket_gtc{sized}|trigger_bracket_gtd{sized} # only a bracket can be attached
   sized: >-
     base_size|quote_size limit_price post_only rfq_disabled end_time start_time stop_price stop_direction stop_trigger_price number_buckets
     bucket_size bucket_duration
   funds: value currency
-  edit: order_id price size stop_price attached_order_configuration{configuration}
+  edit: order_id price size stop_price attached_order_configuration{attached}
   # Some clients also send amount, which the broker ignores.
   close: client_order_id product_id size amount
   withdrawal: >-
@@ -110,7 +136,7 @@ endpoints:
   - {methods: [POST], paths: [/api/v3/brokerage/orders/edit], class: trade, effect: increases, value: none, attributes: edit, params: +edit}
   - {methods: [POST], paths: [/api/v3/brokerage/orders/close_position], class: trade, effect: reduces, attributes: close, params: +close}
   - {methods: [POST], paths: [/api/v3/brokerage/orders/preview, /api/v3/brokerage/orders/edit_preview], class: read, attributes: symbol}
-  - {methods: [POST], paths: [/api/v3/brokerage/orders/batch_cancel], class: cancel}
+  - {methods: [POST], paths: [/api/v3/brokerage/orders/batch_cancel], class: cancel, attributes: cancel}
   - {methods: [POST], paths: [/api/v3/brokerage/convert/quote, /api/v3/brokerage/convert/trade/*], class: trade, effect: increases, value: none, params: from_account to_account amount}
   - {methods: [POST], paths: [/api/v3/brokerage/portfolios/move_funds], class: transfer, attributes: funds, params: "funds{funds} source_portfolio_uuid target_portfolio_uuid"}
   - {methods: [POST], paths: [/api/v3/brokerage/intx/allocate], class: transfer, attributes: amount, params: portfolio_uuid symbol amount currency}
@@ -131,37 +157,111 @@ endpoints:
   - {methods: [DELETE], paths: [/v2/accounts/*/transactions/*], class: cancel}
   - {methods: [POST], paths: [/v2/accounts/*/addresses], class: transfer, params: name network}
   - {methods: [GET], paths: [/api/v3/brokerage/**, /v2/accounts, /v2/accounts/**, /v2/payment-methods, /v2/payment-methods/*, /v2/user, /v2/user/auth, /v2/subscriptions/coinbase-one], class: read, attributes: symbol}
-account:
-  rejected: all(eq(path, '/api/v3/brokerage/orders'), any(eq(status, '401'), eq(status, '429'), all(is('/success', 'false'), has('/error_response'))))
-  unfilled: # docs.cdp.coinbase.com, Advanced Trade, "Get Order" and "List Orders"
-    market: spot
-    order:
-      id: field('/order_id')
-      symbol: field('/product_id')
-      side: field('/side')
-      qty: "'0'" # it is in a member whose name is the type of the order, and only the fills count here
-      filled: field('/filled_size')
-      created: field('/created_time')
-      ended: is('/status', 'FILLED', 'CANCELLED', 'EXPIRED', 'FAILED')
-    lookup: {url: "https://api.coinbase.com/api/v3/brokerage/orders/historical/{id}", row: /order, not_found: "eq(status, '404')"}
-    recent:
-      url: "https://api.coinbase.com/api/v3/brokerage/orders/historical/batch?product_ids={symbol}&start_date={since_iso}&limit=100"
-      rows: /orders
-      next_page: {cursor: "field('/cursor')", param: cursor, more: "on('/has_next')"}
+account: # docs.cdp.coinbase.com, Advanced Trade
+  empty: "[]"
+  selectors: product_id product_ids order_ids order_status order_side start_date end_date limit cursor
+  repeats_orders: true
+  ok: not(any(has('/error'), is('/success', 'false')))
+  rejected: >-
+    all(eq(path, '/api/v3/brokerage/orders'),
+    any(eq(status, '401'), eq(status, '429'), is('/error', 'INVALID_ARGUMENT', 'PERMISSION_DENIED'), all(is('/success', 'false'), has('/error_response'))))
   key:
     request: {url: "https://api.coinbase.com/api/v3/brokerage/key_permissions"}
     may_withdraw: on('/can_transfer')
     permissions: cat(if(on('/can_view'), 'view,', ''), if(on('/can_trade'), 'trade,', ''), if(on('/can_transfer'), 'transfer', ''))
+    account_id: field('/portfolio_uuid')
   obstacles:
     - request: {url: "https://api.coinbase.com/api/v3/brokerage/key_permissions"}
       cases: [{if: "is('/can_trade', 'false')", because: 'the key may not trade; give it the right "Trade"'}]
+  quotas: [{for: /api/v3/brokerage/, limit: 30, window: 1s}]
+  test_orders:
+    - markets: [spot]
+      <<: &place {method: POST, url: "https://api.coinbase.com/api/v3/brokerage/orders"}
+      body: >-
+        {"client_order_id":"{client_id}","product_id":"{symbol}","side":"BUY",
+        "order_configuration":{"limit_limit_gtc":{"base_size":"{qty}","limit_price":"{price}","post_only":true}}}
+      cancel: {method: POST, url: &cancel "https://api.coinbase.com/api/v3/brokerage/orders/batch_cancel", body: '{"order_ids":["{id}"]}'}
+  closing:
+    orders:
+      - markets: [spot]
+        <<: *place
+        body: '{"client_order_id":"{client_id}","product_id":"{symbol}","side":"SELL","order_configuration":{"market_market_ioc":{"base_size":"{qty}"}}}'
+      - markets: [spot]
+        <<: *place
+        body: >-
+          {"client_order_id":"{client_id}","product_id":"{symbol}","side":"SELL",
+          "order_configuration":{"sor_limit_ioc":{"base_size":"{qty}","limit_price":"{price}"}}}
+    stops:
+      - markets: [spot]
+        if: on('/order_configuration/*/stop_trigger_price')
+        <<: *place
+        body: >-
+          {"client_order_id":"{client_id}","product_id":"{symbol}","side":"SELL","order_configuration":{"trigger_bracket_gtc":{"base_size":"{qty}",
+          "limit_price":"{field:/order_configuration/*/limit_price}","stop_trigger_price":"{trigger}"}}}
+      - markets: [spot]
+        if: all(on('/order_configuration/*/stop_price'), not(is('/trigger_status', 'STOP_TRIGGERED')))
+        <<: *place
+        body: >-
+          {"client_order_id":"{client_id}","product_id":"{symbol}","side":"SELL","order_configuration":{"stop_limit_stop_limit_gtc":{"base_size":"{qty}",
+          "limit_price":"{price}","stop_price":"{trigger}","stop_direction":"{field:/order_configuration/*/stop_direction}"}}}
+      - markets: [spot]
+        if: is('/order_type', 'LIMIT', 'STOP_LIMIT')
+        <<: *place
+        body: >-
+          {"client_order_id":"{client_id}","product_id":"{symbol}","side":"SELL",
+          "order_configuration":{"limit_limit_gtc":{"base_size":"{qty}","limit_price":"{price}"}}}
+    lots:
+      - markets: [spot]
+        request: {url: "https://api.coinbase.com/api/v3/brokerage/market/products/{symbol}"}
+        status: >-
+          if(any(on('/trading_disabled'), on('/is_disabled')), 'halted', if(on('/cancel_only'), 'cancel_only',
+          if(on('/post_only'), 'post_only', if(any(on('/limit_only'), on('/auction_mode')), 'limit_only', ''))))
+        step: field('/base_increment')
+        min_qty: field('/base_min_size')
+        min_value: field('/quote_min_size')
+        max_qty: field('/base_max_size')
+        max_limit_qty: field('/base_max_size')
+        max_value: field('/quote_max_size')
+        max_limit_value: field('/quote_max_size')
+        tick: field('/price_increment', '/quote_increment')
   orders:
-    - name: orders
-      market: spot
-      open: {url: "https://api.coinbase.com/api/v3/brokerage/orders/historical/batch?order_status=OPEN&limit=100", rows: /orders, limit: 100,
-             next_page: {cursor: "field('/cursor')", param: cursor, more: "on('/has_next')"}}
-      order: {id: "field('/order_id')", symbol: "field('/product_id')"}
-      cancel: {method: POST, url: "https://api.coinbase.com/api/v3/brokerage/orders/batch_cancel", body: '{"order_ids":[{orders}]}', order: '"{id}"', batch: 100}
+    - name: orders # a stop order keeps its ID when it fires
+      open: &list
+        url: "https://api.coinbase.com/api/v3/brokerage/orders/historical/batch?order_status=OPEN&limit=100"
+        rows: /orders
+        next_page: &cursor {cursor: "field('/cursor')", param: cursor, more: "on('/has_next')"}
+      lookup: {url: "https://api.coinbase.com/api/v3/brokerage/orders/historical/{id}", row: /order, not_found: "eq(status, '404')"}
+      recent: {<<: *list, url: "https://api.coinbase.com/api/v3/brokerage/orders/historical/batch?product_ids={symbol}&start_date={since_iso}&limit=100"}
+      history: {<<: *list, url: "https://api.coinbase.com/api/v3/brokerage/orders/historical/batch?start_date={since_iso}&limit=100"}
+      order:
+        id: field('/order_id')
+        client_id: field('/client_order_id')
+        symbol: field('/product_id')
+        market: if(is('/product_type', 'SPOT', ''), 'spot', 'futures')
+        side: field('/side')
+        qty: if(on('/size_in_quote'), '', field('/order_configuration/*/base_size'))
+        quote_qty: if(any(on('/size_in_quote'), not(on('/order_configuration/*/base_size'))), field('/order_configuration/*/quote_size'), '')
+        qty_in_coins: any(is('/product_type', 'SPOT', ''), ends_with(symbol, '-INTX'))
+        price: if(on('/order_configuration/*/stop_trigger_price'), '', field('/order_configuration/*/limit_price'))
+        trigger: >-
+          if(on('/order_configuration/*/stop_trigger_price'), field('/order_configuration/*/stop_trigger_price'),
+          if(is('/trigger_status', 'STOP_TRIGGERED'), '', field('/order_configuration/*/stop_price')))
+        trigger_when: >-
+          if(on('/order_configuration/*/stop_trigger_price'), if(is('/side', 'SELL'), 'falls', 'rises'),
+          lookup(field('/order_configuration/*/stop_direction'), 'unknown', 'STOP_DIRECTION_STOP_UP', 'rises', 'STOP_DIRECTION_STOP_DOWN', 'falls'))
+        created: field('/created_time')
+        filled: field('/filled_size')
+        cost: field('/filled_value')
+        quote_fee: field('/total_fees')
+        ended: is('/status', 'FILLED', 'CANCELLED', 'EXPIRED', 'FAILED')
+        derived: on('/originating_order_id')
+      oco: {} # a bracket has one ID
+      cancel: {method: POST, url: *cancel, body: '{"order_ids":[{orders}]}', order: '"{id}"', batch: 100}
+  balances: # a key reads only its own portfolio
+    - request: {url: "https://api.coinbase.com/api/v3/brokerage/accounts?limit=250", rows: /accounts, next_page: *cursor}
+      asset: field('/currency')
+      amount: plus(field('/available_balance/value'), field('/hold/value'))
+      available: if(is('/type', 'ACCOUNT_TYPE_VAULT'), '0', field('/available_balance/value'))
 refusals:
   - {when: clock, status: 401, body: '{"errors":[{"id":"authentication_error","message":"request timestamp expired: {message}"}]}'}
   - {paths: [/v2/**], status: 403, body: '{"errors":[{"id":"PERMISSION_DENIED","message":"{message}"}]}'}
@@ -208,4 +308,5 @@ sockets: # docs.cdp.coinbase.com/advanced-trade/docs/ws-overview. It takes no or
       fill: all(is('/channel', 'user'), is('/events/0/type', 'update'))
 
 notes:
+  review_fills: spot, futures
   websockets: Advanced, with JWT keys

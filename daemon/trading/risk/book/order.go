@@ -61,6 +61,8 @@ type names struct {
 	// NeedsProof means that the bot may have provoked a search for the order. The search then accepts only one of the bot's BatchIDs,
 	// or without one the order's client ID.
 	NeedsProof bool `json:"needs_proof,omitempty"`
+	// MayBeRepeated means that ID may name an earlier order with the same client ID, for which the exchange has placed no new one.
+	MayBeRepeated bool `json:"may_be_repeated,omitempty"`
 }
 
 // fills is the filled part of a spot order, as in [trade.ListedOrder].
@@ -127,8 +129,18 @@ func (b *Book) remove(o *Order) {
 	b.Orders = slices.DeleteFunc(b.Orders, func(other *Order) bool { return other == o })
 }
 
+// repeats reports whether the exchange has answered the order's request with an earlier order. The exchange would have refused the
+// request if the clocks differed by more than timing.Delivery.
+func (o *Order) repeats(state *trade.ListedOrder) bool {
+	return o.MayBeRepeated && !state.Created.IsZero() && state.Created.Before(o.Sent.Add(-timing.Delivery))
+}
+
 // advance brings a spot order, and its owner's coins, up to a state that the exchange has reported.
 func (b *Book) advance(o *Order, state *trade.ListedOrder, now time.Time) {
+	if o.repeats(state) { // its fills are not this request's, and may be the owner's
+		b.remove(o)
+		return
+	}
 	lastSeen := o.Seen
 	if !o.describe(state, now) {
 		return

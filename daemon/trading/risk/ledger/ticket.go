@@ -28,6 +28,8 @@ type Order struct {
 	Side      string // as in Facts. An order whose side is unknown is entered once for each side.
 	// HasTwoIDs means that the order is an OCO pair, and that the exchange gives each of its two orders an ID.
 	HasTwoIDs bool
+	// MayBeRepeated means that the exchange can answer with an earlier order that has the same client ID.
+	MayBeRepeated bool
 }
 
 // Ticket stands for an order from its admission until the exchange's answer. Its holder must call [Ticket.Settle].
@@ -45,7 +47,7 @@ type Ticket struct {
 func (l *Ledger) Follow(o Order) *Ticket {
 	r := l.replica(o.Credential)
 	order, sizes := book.NewOrder(r.newKey(), o.Owner, o.Side, o.Facts, l.now()), r.current().Reading.Sizes
-	order.IsLimited, order.HasTwoIDs = o.IsLimited, o.HasTwoIDs
+	order.IsLimited, order.HasTwoIDs, order.MayBeRepeated = o.IsLimited, o.HasTwoIDs, o.MayBeRepeated
 	if o.HasTwoIDs { // it names only one of the two
 		order.ClientID = ""
 	}

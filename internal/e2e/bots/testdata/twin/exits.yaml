@@ -6,6 +6,26 @@ binance-spot:
   pair:
     at: POST /api/v3/orderList/oco
     params: {<<: *binance, aboveType: LIMIT_MAKER, abovePrice: $profit, belowType: STOP_LOSS_LIMIT, belowStopPrice: $stop, belowPrice: $stop_limit, belowTimeInForce: GTC}
+bitvavo-spot:
+  market-stop:
+    at: POST /v2/order
+    params: &bitvavo
+      {market: $symbol, side: sell, amount: $qty, operatorId: 7, orderType: stopLoss, triggerAmount: $stop, triggerType: price, triggerReference: lastTrade}
+  trigger-profit: {at: POST /v2/order, params: {<<: *bitvavo, orderType: takeProfit, triggerAmount: $profit}}
+coinbase-spot:
+  trigger-profit:
+    at: POST /api/v3/brokerage/orders
+    params:
+      <<: &coinbase {client_order_id: $client_id, product_id: $symbol, side: SELL}
+      order_configuration: {stop_limit_stop_limit_gtc: {base_size: $qty, limit_price: $profit, stop_price: $profit, stop_direction: STOP_DIRECTION_STOP_UP}}
+  pair:
+    at: POST /api/v3/brokerage/orders
+    params: {<<: *coinbase, order_configuration: {trigger_bracket_gtc: {base_size: $qty, limit_price: $profit, stop_trigger_price: $stop}}}
+cryptocom-spot:
+  market-stop:
+    at: &cryptocom_stop POST /exchange/v1/private/advanced/create-order
+    params: {params: &cryptocom {instrument_name: $symbol, side: SELL, quantity: $qty, type: STOP_LOSS, ref_price: $stop}}
+  trigger-profit: {at: *cryptocom_stop, params: {params: {<<: *cryptocom, type: TAKE_PROFIT, ref_price: $profit}}}
 bybit-spot:
   market-stop:
     at: POST /v5/order/create

@@ -387,4 +387,44 @@ coinbase:
         order_configuration: {stop_limit_stop_limit_gtc: {base_size: $qty, limit_price: $stop_limit, stop_price: $stop, stop_direction: STOP_DIRECTION_STOP_DOWN}}
     find: {at: GET api.coinbase.com/api/v3/brokerage/orders/historical/$id}
     cancel: {at: POST api.coinbase.com/api/v3/brokerage/orders/batch_cancel, params: {order_ids: [$id]}}
+    amend: {at: POST api.coinbase.com/api/v3/brokerage/orders/edit, params: {order_id: $id, size: $qty, price: $price}}
     balance: {at: GET api.coinbase.com/api/v3/brokerage/accounts}
+
+bitvavo:
+  spot:
+    market: spot
+    symbols: [BTC-USDC, ETH-USDC]
+    entry: &bitvavo_limit
+      at: POST /v2/order
+      params: {<<: &bitvavo {market: $symbol, side: "$side(buy,sell)", operatorId: 7}, orderType: limit, amount: $qty, price: $price}
+    exit: *bitvavo_limit
+    market_exit: {at: POST /v2/order, params: {<<: *bitvavo, orderType: market, amount: $qty}}
+    money_exit: {at: POST /v2/order, params: {<<: *bitvavo, orderType: market, amountQuote: $money}}
+    stop:
+      at: POST /v2/order
+      params: {<<: *bitvavo, orderType: stopLossLimit, amount: $qty, price: $stop_limit, triggerAmount: $stop, triggerType: price, triggerReference: lastTrade}
+    find: {at: GET /v2/order, params: {market: $symbol, orderId: $id}}
+    cancel: {at: DELETE /v2/order, params: &bitvavo_order {market: $symbol, orderId: $id, operatorId: 7}}
+    amend: {at: PUT /v2/order, params: {<<: *bitvavo_order, amount: $qty, price: $price}}
+    amend_stop: {at: PUT /v2/order, params: {<<: *bitvavo_order, amount: $qty, price: $stop_limit, triggerAmount: $stop}}
+    balance: {at: GET /v2/balance}
+
+cryptocom:
+  spot:
+    market: spot
+    symbols: [BTC_USDT, ETH_USDT]
+    entry: &cryptocom_limit
+      at: POST /exchange/v1/private/create-order
+      params: {params: {<<: &cryptocom {instrument_name: $symbol, side: "$side(BUY,SELL)", quantity: $qty, spot_margin: SPOT}, type: LIMIT, price: $price}}
+    exit: *cryptocom_limit
+    market_exit: {at: POST /exchange/v1/private/create-order, params: {params: {<<: *cryptocom, type: MARKET}}}
+    stop: {at: POST /exchange/v1/private/advanced/create-order, params: {params: {<<: *cryptocom, type: STOP_LIMIT, ref_price: $stop, price: $stop_limit}}}
+    find: {at: POST /exchange/v1/private/get-order-detail, params: &cryptocom_order {params: {order_id: $id}}}
+    cancel: {at: POST /exchange/v1/private/cancel-order, params: *cryptocom_order}
+    find_stop: {at: POST /exchange/v1/private/advanced/get-order-detail, params: *cryptocom_order}
+    cancel_stop: {at: POST /exchange/v1/private/advanced/cancel-order, params: *cryptocom_order}
+    amend: {at: POST /exchange/v1/private/amend-order, params: {params: {order_id: $id, new_quantity: $qty, new_price: $price}}}
+    amend_stop:
+      at: POST /exchange/v1/private/advanced/amend-order
+      params: {params: {order_id: $id, new_quantity: $qty, new_price: $stop_limit, new_ref_price: $stop}}
+    balance: {at: POST /exchange/v1/private/user-balance, params: {params: {}}}

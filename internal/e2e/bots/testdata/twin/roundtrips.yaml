@@ -190,13 +190,6 @@ bitteam:
   cancel:
     at: POST https://bit.team/trade/api/ccxt/cancelorder
     body: '{"id":"$id"}'
-bitvavo:
-  symbol: SOL/EUR
-  order:
-    at: POST https://api.bitvavo.com/v2/order
-    body: '{"market":"SOL-EUR","side":"$side(buy,sell)","orderType":"limit","amount":"$qty","price":"$price","operatorId":1}'
-  cancel:
-    at: DELETE https://api.bitvavo.com/v2/order?market=SOL-EUR&orderId=$id&operatorId=1
 blockchaincom:
   symbol: SOL-USD
   order:
@@ -363,15 +356,6 @@ coinspot:
   cancel:
     at: POST https://www.coinspot.com.au/api/my/buy/cancel
     body: '{"nonce":$ms,"id":"$id"}'
-cryptocom:
-  ticker: SOL_USDT
-  symbol: SOL_USDT
-  order:
-    at: POST https://api.crypto.com/exchange/v1/private/create-order
-    body: '{"id":"$ms","method":"private/create-order","params":{"instrument_name":"SOL_USDT","side":"$side(BUY,SELL)","quantity":"$qty","price":"$price","spot_margin":"SPOT","type":"LIMIT"},"nonce":"$ms"}'
-  cancel:
-    at: POST https://api.crypto.com/exchange/v1/private/cancel-order
-    body: '{"id":"$ms","method":"private/cancel-order","params":{"order_id":"$id"},"nonce":"$ms"}'
 cryptomus:
   symbol: SOL/USDT
   order:
