@@ -58,7 +58,7 @@ func (l *Limit) CheckNoNewCredit(previous *Limit, others Limits, p *broker.Profi
 	if before.HaveCredit(p) {
 		return nil
 	}
-	step := "so that a bot can sell, use --dedicated-account"
+	step := "use --dedicated-account"
 	if isCountedSince0100(p) {
 		step = "use --max-position"
 	}

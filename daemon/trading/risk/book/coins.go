@@ -52,9 +52,10 @@ func (b *Book) coinsOrNone(owner identity.Principal, name string) *coins {
 func (b *Book) coinsAt(at Place) *coins {
 	c := b.findCoins(at.Owner, at.Symbol)
 	if c == nil {
-		c = &coins{Owner: at.Owner, Symbol: at.Symbol, Market: at.Market}
+		c = &coins{Owner: at.Owner, Symbol: at.Symbol}
 		b.Coins = append(b.Coins, c)
 	}
+	c.Market = cmp.Or(at.Market, c.Market) // stored credit can be older than the profile's markets
 	return c
 }
 
