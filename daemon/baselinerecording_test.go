@@ -35,7 +35,6 @@ var storedByFeature = map[string][]string{
 	"profile-keys": {`exchange-profile-file public_hosts`},
 	"exit-leeway": {`trading-account "fees"`, `trading-limit "sell_in_doubt"`, `trading-limit "dedicated`,
 		`trading-limit "count_fills"`, `trading-limit "no_fee_excess"`},
-	"credit-orders":        {`trading-account "credit_price".*"unread"`},
 	"crash-refunds":        {`trading-usage "held"`},
 	"account-balances":     {`trading-account "balances"`, `trading-account "former".*"notices"`, `trading-account "stopped".*"missing"`},
 	"exits-without-quorum": {`trading-limit "without_quorum"`},
@@ -98,7 +97,7 @@ var storedByFeature = map[string][]string{
 	"release-0.9.0": {
 		`policy @until`, `policy "secret_changes"`, `policy-disallowed {}`, `identity/apps "revoked".*"ended_by"`,
 		`issuer/apps "role_id"`, `issuer-secret "accessor"`, `session "endpoint"`, `credential-deleted "offset".*"cas_required"`,
-		`database-role "tls"`, `secret-left-login "login"`, `trading-limit "lowest_price"`, `trading-account "exits"`,
+		`database-role "tls"`, `secret-left-login "login"`, `trading-account "exits"`,
 		`lowest-version \d`, `delegation-forgotten \d`, `secret-consumer "sign_in"`, `database-user "sign_in"`,
 		`seal-removed-keys "node_key".*"keys"`, `backup/restores "plan".*"readmitted"`,
 	},
@@ -107,7 +106,8 @@ var storedByFeature = map[string][]string{
 // findMissingRecords returns an error for each entry of storedByFeature that no record matches, except those of some features.
 func findMissingRecords(ctx context.Context, db *kv.DB, except ...string) (missing error) {
 	for _, f := range version.Current().Features {
-		if f.Release == "0.2.0" || slices.Contains(except, f.Name) {
+		isCredit := f.Name == "credit-orders" // no new limit gets credit, so only the baselines up to 0.9.0 have it
+		if f.Release == "0.2.0" || isCredit || slices.Contains(except, f.Name) {
 			continue
 		}
 		if len(storedByFeature[f.Name]) == 0 {

@@ -23,7 +23,7 @@ func createBaselineTrading(t *testing.T, n *testnode.Node, exchange *stubexchang
 	n.Workload(t, "trading", "bot")
 	return slices.Concat(createBaselineFormerAccount(t, n, exchange), createBaselineUnconfirmed(t, n, exchange),
 		createBaselineMissingCoins(t, n, exchange), createBaselineAccount(t, n, exchange),
-		createBaselineLimits(t, n), createBaselineJournal(t, n), createBaselineCredit(t, n), createBaselineFutures(t, n, exchange),
+		createBaselineLimits(t, n), createBaselineJournal(t, n), createBaselineFutures(t, n, exchange),
 		createBaselineBotStates(t, n))
 }
 
@@ -92,7 +92,7 @@ func createBaselineLimits(t *testing.T, n *testnode.Node) (calls []recordedCall)
 		{"dedicated", "bybit", `"symbols":["BTCUSDT"],"markets":["spot"],"maxPosition":"5000","maxDrawdown":"2500","dedicatedAccount":true,"noFeeExcess":true,"withoutQuorum":"3600s"`},
 		{"observed", "binance", `"symbols":["*/USDT"],"maxOrderValue":"100000000000000","observe":true,"boundMarketEntries":true`},
 		{"bounded", "binance", `"maxEquity":"90000000","rates":[{"kind":"TRADING_RATE_KIND_ORDERS_PER_DAY","limit":"50"}]`},
-		{"priceless", "bitrue", `"symbols":["BTCUSDT"],"symbolLimits":[{"symbol":"BTCUSDT","lowestPrice":"30000"}]`},
+		{"guarded", "bitrue", `"symbols":["BTCUSDT"],"markets":["spot"],"dedicatedAccount":true`},
 		{"hyperliquid", "hyperliquid", `"maxPriceDeviation":"5","allowSlippage":true`},
 	} {
 		name := fmt.Sprintf(`"namespace":"trading","name":%q`, l.name)
@@ -152,15 +152,6 @@ func createBaselineJournal(t *testing.T, n *testnode.Node) []recordedCall {
 	}
 }
 
-// createBaselineCredit stores an open purchase at a broker whose orders Warder does not follow.
-func createBaselineCredit(t *testing.T, n *testnode.Node) []recordedCall {
-	const name = `"namespace":"default","name":"credit"`
-	order := createBaselineBot(t, n, "credit", "mexc", `"maxOrderValue":"500","sellInDoubt":true,"rates":[{"kind":"TRADING_RATE_KIND_VALUE_PER_DAY","limit":"10000"}]`)
-	order("symbol=BTCUSDT&side=BUY&type=LIMIT&quantity=0.001&price=49000", gateway.Answered)
-	awaitAccount(t, n, name, "credit:0.001")
-	return []recordedCall{readAccount(t, n, name, "coins")}
-}
-
 // createBaselineFutures stores a fill in hedge mode, a day's count of entries, and a halt for a loss that no position explains.
 // Most of that loss goes away, so the halt stays unconfirmed. The halt would cancel an open entry, so createBaselineLateFills stores one.
 func createBaselineFutures(t *testing.T, n *testnode.Node, exchange *stubexchange.Server) []recordedCall {
@@ -198,7 +189,7 @@ func createBaselineBotStates(t *testing.T, n *testnode.Node) []recordedCall {
 	state := func(credential, state string) any { return map[string]any{"credential": credential, "state": state} }
 	return []recordedCall{{"BotStatusService/ListBotStatuses", `{"namespace":"default"}`, map[string]any{"bots": []any{
 		state("default/futures", "halted"), state("default/unconfirmed", "offline"), state("default/crashed", "trading"),
-		state("default/credit", "trading"), state("default/journal", "trading"), state("default/unshown", "trading"),
+		state("default/journal", "trading"), state("default/unshown", "trading"),
 		state("default/refused", "idle"), state("default/streams", "idle"),
 	}}}}
 }
