@@ -54,6 +54,7 @@ func TestOrdersSearchShowsWhatWarderHasChanged(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestOrdersSearchShowsABoundInsideAnObject(t *testing.T) {
 	withNode(t, func(t *testing.T, f *fixture) {
 		s, u := f.newSessionAt(t, "coinbase")

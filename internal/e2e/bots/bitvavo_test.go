@@ -10,6 +10,8 @@ import (
 )
 
 // An amendment does not name the type of its order. If that is a stop entry at the market, the price has no effect.
+//
+//suite:slow
 func TestAmendmentAtBitvavoSpendsNoMoreThanTheLargestOrder(t *testing.T) {
 	inEveryRun(t, "bitvavo-spot", func(b *ordinaryBot) {
 		b.changeLimit(func(l *warderv1.TradingLimit) {

@@ -20,6 +20,8 @@ func (c *call) withClientID(id string) *call {
 }
 
 // Coinbase answers a client ID that the account has used before with the earlier order, and places none. A bot can read the owner's IDs.
+//
+//suite:slow
 func TestRepeatedClientIDClaimsNoEarlierOrder(t *testing.T) {
 	t.Parallel()
 	const qty = 0.012

@@ -62,4 +62,4 @@ ccxt:
     market_needs_price: true
     stop_types: {limit: limit}
     stop_params: {stopLossPrice: $stop}
-    pause: 100 # 30 requests in a second
+    pause: 200 # 30 requests in a second, which the bot shares with Warder
