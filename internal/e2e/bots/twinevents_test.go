@@ -134,7 +134,8 @@ func (w *twin) giveCoins(dollars float64) {
 
 func (w *twin) payFeesInThirdCoin() {
 	pair := w.instrument
-	pair.Symbol, pair.Base = strings.Replace(pair.Symbol, pair.Base, w.FeeCoin, 1), w.FeeCoin
+	inEitherCase := strings.NewReplacer(pair.Base, w.FeeCoin, strings.ToLower(pair.Base), strings.ToLower(w.FeeCoin))
+	pair.Symbol, pair.Base = inEitherCase.Replace(pair.Symbol), w.FeeCoin
 	w.stub.Market().SetAssetPrice(w.FeeCoin, 20)
 	w.account.List(pair)
 	w.account.SetBalance(pair.Wallet, w.FeeCoin, 1)
