@@ -16,7 +16,7 @@ import (
 )
 
 // boundedMarkets are those in which Warder can give a market entry a limit price.
-const boundedMarkets = "^(binance|bybit|okx|kraken|kucoin|bitvavo|coinbase|cryptocom)-spot"
+const boundedMarkets = "^(binance|bingx|bitvavo|bybit|coinbase|cryptocom|kraken|kucoin|mexc|okx)-spot"
 
 // entrySides returns the sides on which an order without a position is an entry.
 func (b *ordinaryBot) entrySides() []string {
@@ -200,7 +200,7 @@ func TestBoundNeedsNoMoreThanTheFreeCash(t *testing.T) {
 func TestFillWithinTheBoundHaltsNothing(t *testing.T) {
 	inLimitedMarkets(t, "^(binance|bybit|okx|kraken|kucoin)-", func(b *ordinaryBot) {
 		b.account.SetQuotes(1, 1.04)
-		tooLarge := b.newOrder(engine.Buy, b.lots(1020), b.price())
+		tooLarge := b.newOrder(engine.Buy, b.lots(1100), b.price()) // one contract more at OKX
 		if o, reply := b.place(entering, unmarked(b.MarketExit), tooLarge); o.ID != 0 || !strings.Contains(reply.body, "at most 1000") {
 			b.t.Fatalf("a purchase above the budget got %+v", reply)
 		}
