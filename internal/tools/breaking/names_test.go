@@ -56,6 +56,8 @@ const storedNameIsGone = "%s: users store this name, so it must stay"
 // refusedUntilUpgraded are the new keys that profile.Store.Put refuses while the cluster has nodes of the last release.
 var refusedUntilUpgraded = []string{
 	"profile key attributes.slippage_percent", "profile key attributes.slippage_ticks", "profile key attributes.max_cost",
+	"profile key spelling", "profile key spelling.example", "profile key spelling.spot", "profile key spelling.futures",
+	"profile key spelling.coins", "profile key account.repeats_orders",
 }
 
 func TestProfileLanguage(t *testing.T) {
