@@ -1,8 +1,8 @@
 // Package awsconfig finds the credentials for AWS with the chain of AWS's SDK: the environment, a web identity, a profile, and the role
 // of the container or the machine. The seal, the backups and the sign-in all call [Load].
 //
-// The first source that is configured is final, because the next source would act as a principal that nobody has chosen.
-// The seal is the exception: see [Options.Lenient].
+// A source that fails is final, because the next source would act as a principal that nobody has chosen. The seal is the exception:
+// see [Options.Lenient]. As in AWS's own tools, a profile without credentials is no source, and leads to the machine's role.
 package awsconfig
 
 import (
@@ -15,6 +15,7 @@ import (
 	"net/url"
 	"os"
 	"strings"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
@@ -22,6 +23,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials/ec2rolecreds"
 	"github.com/aws/aws-sdk-go-v2/credentials/endpointcreds"
 	"github.com/aws/aws-sdk-go-v2/credentials/stscreds"
+	"github.com/aws/aws-sdk-go-v2/feature/ec2/imds"
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 	"github.com/aws/smithy-go/logging"
 
@@ -112,29 +114,22 @@ func (o Options) check() error {
 	)
 }
 
+// hasVariablesWithCredentials reports whether the environment has a source that comes before every profile.
+func hasVariablesWithCredentials() bool {
+	return hasAccessKeyVariable() || os.Getenv("AWS_WEB_IDENTITY_TOKEN_FILE") != ""
+}
+
 func hasAccessKeyVariable() bool {
 	return cmp.Or(os.Getenv("AWS_ACCESS_KEY_ID"), os.Getenv("AWS_ACCESS_KEY")) != ""
 }
 
 func (o Options) forSDK() []func(*config.LoadOptions) error {
-	client, containerClient := o.HTTPClient, o.HTTPClient
-	if client == nil {
-		own := awshttp.NewBuildableClient().WithTransportOptions(func(t *http.Transport) { t.Proxy = chooseProxy })
-		client = own
-		containerClient = &http.Client{ // after a redirect, another host would get the container's token
-			Transport:     own.GetTransport(),
-			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-		}
-	}
 	options := []func(*config.LoadOptions) error{
-		config.WithRegion(o.Region),
-		config.WithDefaultRegion(GlobalRegion),
-		config.WithLogger(logging.Nop{}),
-		config.WithHTTPClient(client),
-		config.WithEndpointCredentialOptions(func(container *endpointcreds.Options) { container.HTTPClient = containerClient }),
+		config.WithRegion(o.Region), config.WithDefaultRegion(GlobalRegion), config.WithLogger(logging.Nop{}),
+		config.WithHTTPClient(o.HTTPClient),
 	}
 	if !o.Lenient {
-		options = append(options, withCommonEndpoint...)
+		options = append(options, o.connections()...)
 	}
 	switch {
 	case o.CredentialsFile != "": // a named profile must exist, and comes before the environment
@@ -142,22 +137,43 @@ func (o Options) forSDK() []func(*config.LoadOptions) error {
 			config.WithSharedConfigProfile("default"))
 	case o.IgnoresProfiles && os.Getenv("AWS_PROFILE") == "": // the SDK demands a named profile, even beside keys in the environment
 		return append(options, config.WithSharedCredentialsFiles([]string{}), config.WithSharedConfigFiles([]string{}))
+	case !o.Lenient && !hasVariablesWithCredentials(): // the SDK passes over a missing profile that AWS_DEFAULT_PROFILE names
+		return append(options, config.WithSharedConfigProfile(cmp.Or(os.Getenv("AWS_PROFILE"), os.Getenv("AWS_DEFAULT_PROFILE"))))
 	}
 	return options
 }
 
-var withCommonEndpoint = []func(*config.LoadOptions) error{
-	config.WithWebIdentityRoleCredentialOptions(func(role *stscreds.WebIdentityRoleOptions) {
-		if client, isSet := role.Client.(*sts.Client); isSet {
-			role.Client = atCommonEndpoint(client)
+// connections says how the sources of credentials are reached.
+func (o Options) connections() []func(*config.LoadOptions) error {
+	client, local := o.HTTPClient, o.HTTPClient
+	if client == nil {
+		own := awshttp.NewBuildableClient().WithTransportOptions(func(t *http.Transport) { t.Proxy = chooseProxy })
+		client = own
+		// The SDK's client follows a redirect with the container's token, and gives a busy machine's metadata service only half a second.
+		local = &http.Client{
+			Transport: own.GetTransport(), Timeout: localTimeout,
+			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		}
-	}),
-	config.WithAssumeRoleCredentialOptions(func(role *stscreds.AssumeRoleOptions) {
-		if client, isSet := role.Client.(*sts.Client); isSet {
-			role.Client = atCommonEndpoint(client)
-		}
-	}),
+	}
+	return []func(*config.LoadOptions) error{
+		config.WithHTTPClient(client),
+		config.WithEndpointCredentialOptions(func(container *endpointcreds.Options) { container.HTTPClient = local }),
+		config.WithEC2RoleCredentialOptions(func(role *ec2rolecreds.Options) { role.Client = imds.New(imds.Options{HTTPClient: local}) }),
+		config.WithWebIdentityRoleCredentialOptions(func(role *stscreds.WebIdentityRoleOptions) {
+			if client, isSet := role.Client.(*sts.Client); isSet {
+				role.Client = atCommonEndpoint(client)
+			}
+		}),
+		config.WithAssumeRoleCredentialOptions(func(role *stscreds.AssumeRoleOptions) {
+			if client, isSet := role.Client.(*sts.Client); isSet {
+				role.Client = atCommonEndpoint(client)
+			}
+		}),
+	}
 }
+
+// localTimeout limits one request to the metadata service or the container's endpoint. Outside a cloud, nobody answers it.
+const localTimeout = 3 * time.Second
 
 // atCommonEndpoint applies AWS_ENDPOINT_URL to a client that has no endpoint of its own. The SDK creates the clients for credentials
 // before it reads that variable, so they would send a token for a private STS to Amazon.

@@ -167,6 +167,7 @@ func TestCredentialsForS3(t *testing.T) {
 		{web + "missing", "; .*no credentials.*missing"},
 		{web + "missing ACCESS_KEY_ID=ENV SECRET_ACCESS_KEY=s", "localhost=ENV"},
 		{"SHARED_CREDENTIALS_FILE=profile PROFILE=mistyped EC2_METADATA_DISABLED=true", "; .*no credentials.*mistyped"},
+		{"SHARED_CREDENTIALS_FILE=profile DEFAULT_PROFILE=mistyped", "; .*no credentials.*mistyped"},
 		{"USE_DUALSTACK_ENDPOINT=true " + web + "profile", "127.0.0.1:3 localhost=WEB"},
 		{"ACCESS_KEY=ENV", "; .*no credentials.*environment.*AWS_SECRET_ACCESS_KEY"},
 		{"ENDPOINT_URL=http://127.0.0.1:4 ROLE_ARN=web WEB_IDENTITY_TOKEN_FILE=profile", "127.0.0.1:4 localhost=WEB"},
