@@ -58,7 +58,7 @@ const (
 func (m writeMode) applyTo(opt badger.Options) badger.Options {
 	if m == smallBulkWrites {
 		const fileSize = 1 << 20
-		opt = opt.WithMemTableSize(fileSize).WithValueLogFileSize(fileSize)
+		opt = opt.WithMemTableSize(fileSize).WithValueLogFileSize(max(fileSize, maxRowSize)) // Badger refuses a value that is larger
 	}
 	return opt.WithSyncWrites(m == syncedWrites)
 }
