@@ -157,23 +157,31 @@ func (e *engine) rsaPublic(s *session, key p11.ObjectHandle) (*rsa.PublicKey, er
 	return public, nil
 }
 
-// ecPublic returns the public key from CKA_EC_POINT. The standard wraps the point in a DER OCTET STRING; some modules return
-// the bare point.
+// ecPublic returns the public key from CKA_EC_POINT.
 func (e *engine) ecPublic(s *session, key p11.ObjectHandle, curve elliptic.Curve) (*ecdsa.PublicKey, error) {
 	values, err := e.ctx.GetAttributeValue(s.handle, key, []*p11.Attribute{attr(p11.CKA_EC_POINT, nil)})
 	if err != nil {
 		return nil, err
 	}
-	point := values[0].Value
-	var inner []byte
-	if rest, err := asn1.Unmarshal(point, &inner); err == nil && len(rest) == 0 {
-		point = inner
-	}
-	public, err := ecdsa.ParseUncompressedPublicKey(curve, point)
+	public, err := parseECPoint(curve, values[0].Value)
 	if err != nil {
 		return nil, e.errorf(hsm.ErrMechanism, "returned an EC key that is not on the curve %s: use another module", curve.Params().Name)
 	}
 	return public, nil
+}
+
+// parseECPoint parses CKA_EC_POINT. The standard wraps the point in a DER OCTET STRING; some modules return the bare point.
+// Both begin with the byte 4, so only the length tells them apart.
+func parseECPoint(curve elliptic.Curve, point []byte) (*ecdsa.PublicKey, error) {
+	coordinateSize := (curve.Params().BitSize + 7) / 8
+	if len(point) == 1+2*coordinateSize {
+		return ecdsa.ParseUncompressedPublicKey(curve, point)
+	}
+	var inner []byte
+	if _, err := asn1.Unmarshal(point, &inner); err != nil {
+		return nil, err
+	}
+	return ecdsa.ParseUncompressedPublicKey(curve, inner)
 }
 
 // encodePublicKey returns the DER-encoded public key. Callers use encodeAndTrackKey for keys that stay on the token.
