@@ -16,6 +16,8 @@ func TestProtectionCoversFinalDestruction(t *testing.T) {
 		f.Warder("credential put shop/main --profile binance --field api_key=env:KEY --field secret=env:KEY")
 		f.PutSecret("shop/db")
 		leaked := regexp.MustCompile(`[0-9a-f]{16}`).FindString(f.Warder("signer put shop/servers --ssh"))
+		f.Warder("key rotate shop/cards")
+		f.Warder("key min-version shop/cards 2")
 		f.Warder("policy protect --approvals 1")
 		for _, stop := range []string{
 			"signer drop shop/servers --yes " + leaked, "key rotate shop/cards", "halt --credential shop/main --reason leak",

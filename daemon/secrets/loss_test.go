@@ -45,6 +45,10 @@ func TestEncryptionKeyKeepsItsActiveVersion(t *testing.T) {
 		f.Warder("key create shop/cards --purpose encryption")
 		f.WantExit(2, "key destroy shop/cards 1 --yes", "the version is active", "warder key rotate")
 		f.Warder("key rotate shop/cards")
+		f.WantExit(2, "key destroy shop/cards 1 --yes", "still decrypts", "warder key min-version")
+		f.Warder("key min-version shop/cards 1")
+		f.WantExit(2, "key destroy shop/cards 1 --yes", "still decrypts")
+		f.Warder("key min-version shop/cards 2")
 		f.Warder("key destroy shop/cards 1 --yes")
 	})
 }

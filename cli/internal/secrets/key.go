@@ -189,8 +189,8 @@ func newKeyDestroyCmd(sess *session.Session) *cobra.Command {
 		Long: `Permanently destroy the private key of one version. For a firmware key, the command first says what the version has signed.
 Devices that trust only this version can never take another update.
 
-If the key encrypts, all data that the version has encrypted is lost, and the active version cannot be destroyed.
-"warder key min-version" has an effect that you can undo.`,
+If the key encrypts, all data that the version has encrypted is lost. Warder cannot see whether such data still exists.
+So first raise the minimum above the version with "warder key min-version", which you can undo, and wait until no program has failed.`,
 		Example: "  warder key destroy plant/meter-7 1",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			version, err := parseVersionNumber(args[1])

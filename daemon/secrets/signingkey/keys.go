@@ -124,11 +124,16 @@ var errActiveVersion = problem.Public(problem.IllegalState,
 	"the version is active, so programs could neither encrypt nor decrypt their newest data",
 	problem.Hint("first run warder key rotate, and rewrap the data that you still need"))
 
-// Destroy permanently destroys the private key of one version. The public key is kept. A key that encrypts keeps its active version.
+var errVersionDecrypts = problem.Public(problem.IllegalState, "the version still decrypts, so programs may need it",
+	problem.Hint("first rewrap your data, and raise the minimum above this version with warder key min-version, which you can undo"))
+
+// Destroy permanently destroys the private key of one version. The public key is kept. A key that encrypts loses only a version that
+// no longer decrypts.
 func (k *Keys) Destroy(ctx context.Context, namespace, name identity.Name, version uint32) (Key, error) {
 	return k.updateStored(ctx, namespace, name, func(tx *kv.Tx) (keystore.Entry, error) {
-		if key, _ := k.Read(tx, namespace, name); key.encryptsWith(version) { // a damaged key can be destroyed too
-			return keystore.Entry{}, errActiveVersion
+		key, _ := k.Read(tx, namespace, name) // a damaged key can be destroyed too
+		if err := key.checkUnused(version); err != nil {
+			return keystore.Entry{}, err
 		}
 		backup.Request(tx)
 		entry, err := keystore.Destroy(tx, k.ref(namespace, name), version, k.clock())
@@ -141,10 +146,18 @@ func (k *Keys) Destroy(ctx context.Context, namespace, name identity.Name, versi
 	})
 }
 
-// encryptsWith reports whether a version is the active one of a key that encrypts.
-func (k Key) encryptsWith(number uint32) bool {
-	isActive := func(v KeyVersion) bool { return v.Number == number && v.State == keystore.Active }
-	return k.Spec.Purpose == PurposeEncryption && slices.ContainsFunc(k.Versions, isActive)
+// checkUnused returns an error if a version of a key that encrypts still encrypts or decrypts.
+func (k Key) checkUnused(number uint32) error {
+	at := slices.IndexFunc(k.Versions, func(v KeyVersion) bool { return v.Number == number && v.State != keystore.Destroyed })
+	switch {
+	case k.Spec.Purpose != PurposeEncryption || at < 0:
+		return nil
+	case k.Versions[at].State == keystore.Active:
+		return errActiveVersion
+	case number >= k.Spec.MinVersion:
+		return errVersionDecrypts
+	}
+	return nil
 }
 
 // DeleteTx deletes a key with all its versions.
