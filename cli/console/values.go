@@ -96,7 +96,7 @@ func parseEnv(_ context.Context, r struct{ Text string }) (any, error) {
 		return nil, failure.New("correct the text", "%w", err)
 	}
 	var fields []*warderv1.SecretField
-	warnings, lines := []string{}, map[string]int{}
+	lines := map[string]int{}
 	for _, entry := range entries {
 		name := entry.Path[0]
 		if earlier, isRepeated := lines[name]; isRepeated {
@@ -104,11 +104,8 @@ func parseEnv(_ context.Context, r struct{ Text string }) (any, error) {
 		}
 		lines[name] = entry.Line
 		fields = append(fields, &warderv1.SecretField{Name: name, Value: []byte(entry.Value)})
-		if entry.Warning != "" {
-			warnings = append(warnings, name+": "+entry.Warning)
-		}
 	}
-	return map[string]any{"fields": output.MessageListJSON(fields), "warnings": warnings}, nil
+	return map[string]any{"fields": output.MessageListJSON(fields)}, nil
 }
 
 // readEnv accepts what "warder secret import" accepts as a .env file.

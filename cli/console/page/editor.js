@@ -28,8 +28,7 @@ class FieldList {
   /** @type {FieldRow[]} */
   #all = [];
   #list = h("div", { class: "field-rows" });
-  #warnings = h("div");
-  element = h("div", { class: "stack" }, this.#list, this.#warnings, h("div", { class: "buttons" },
+  element = h("div", { class: "stack" }, this.#list, h("div", { class: "buttons" },
     button("Add a field", () => this.add("").element.querySelector("input")?.focus()), button("Paste .env", () => this.#pasteEnv())));
 
   get rows() {
@@ -60,10 +59,9 @@ class FieldList {
     const asked = ask("Paste a .env text", [field("Text", text), note("It fills in the editor. Nothing is stored until you save.")], {
       text: "Fill in",
       run: async () => {
-        const { fields, warnings } = await send("parseEnv", { text: text.value });
+        const { fields } = await send("parseEnv", { text: text.value });
         for (const row of this.rows) if (row.isBlank) row.element.remove();
         for (const { name, value } of fields) (this.#find(name) ?? this.add(name)).setValue(fromBase64(value));
-        show(this.#warnings, warnings.map(warning));
       },
     });
     text.focus();

@@ -121,7 +121,7 @@ export interface Results {
   revealField: { field: SecretField; version: number };
   createSecret: StoredSecret;
   updateSecret: StoredSecret;
-  parseEnv: { fields: SecretField[]; warnings: string[] };
+  parseEnv: { fields: SecretField[] };
   approval: { approval: Approval; policyChanges: Named[] };
   trading: { isUnused: boolean };
   orders: Orders;

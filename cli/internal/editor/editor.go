@@ -26,6 +26,9 @@ import (
 // maxText lets a secret of 1 MiB consist of escaped characters.
 const maxText = 8 << 20
 
+// shortestEdit is the time within which an editor has probably only handed the file to a window.
+const shortestEdit = 3 * time.Second
+
 // Editor is the user's editor, with a private folder for its file.
 type Editor struct {
 	sess         *session.Session
@@ -96,6 +99,7 @@ func (e *Editor) Edit(name, text string) (string, error) {
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		return "", err
 	}
+	began := time.Now()
 	if err := e.run(path); err != nil {
 		return "", failure.New("check VISUAL and EDITOR, unless you have meant to cancel",
 			"nothing was changed: the editor has failed: %w", err)
@@ -103,6 +107,9 @@ func (e *Editor) Edit(name, text string) (string, error) {
 	edited, err := usertext.ReadShortFile(path, maxText)
 	if err != nil {
 		return "", fmt.Errorf("nothing was changed: %w", err)
+	}
+	if string(edited) == text && time.Since(began) < shortestEdit {
+		e.sess.Logf("the editor has ended at once; if its window is still open, add its flag for waiting, as in EDITOR='code --wait'")
 	}
 	return string(edited), nil
 }

@@ -9,20 +9,20 @@ import (
 )
 
 // The libraries for .env files replace $NAME in a value, which would silently change a password. So this file has its own parser.
-// It accepts what the shell, Docker Compose and dotenv read alike, and refuses a ${NAME} that some of them replace.
+// It accepts what the shell, Docker Compose and dotenv read alike, and refuses a $NAME or $(COMMAND) that some of them replace.
 var (
-	assignment      = lazy.Regexp(`\A[ \t]*(?:export[ \t]+)?([\pL\pN_.\-/]+)[ \t]*=([ \t]*)`)
-	singleQuoted    = lazy.Regexp(`\A'([^']*)'`)
-	doubleQuoted    = lazy.Regexp(`(?s)\A"((?:[^"\\]|\\.)*)"`)
-	base64Line      = lazy.Regexp(`\A[A-Za-z0-9+/]{16,}\z`)
-	base64End       = lazy.Regexp(`\A[A-Z0-9/]*[a-z][A-Za-z0-9/]*==?(\n|\z)`)
-	knownEscape     = lazy.Regexp("\\\\[nrt\"\\\\$`]")
-	variable        = lazy.Regexp(`(?:\A|[^\\])\$([A-Za-z_]\w*)`)
-	capitalsAtStart = lazy.Regexp(`\A"?\$[A-Z_][A-Z0-9_]*(["/:\s]|\z)`)
-	comment         = lazy.Regexp(`[ \t]+#.*`)
+	assignment     = lazy.Regexp(`\A[ \t]*(?:export[ \t]+)?([\pL\pN_.\-/]+)[ \t]*=([ \t]*)`)
+	singleQuoted   = lazy.Regexp(`\A'([^']*)'`)
+	doubleQuoted   = lazy.Regexp(`(?s)\A"((?:[^"\\]|\\.)*)"`)
+	base64Line     = lazy.Regexp(`\A[A-Za-z0-9+/]{16,}\z`)
+	base64End      = lazy.Regexp(`\A[A-Z0-9/]*[a-z][A-Za-z0-9/]*==?(\n|\z)`)
+	knownEscape    = lazy.Regexp("\\\\[nrt\"\\\\$`]")
+	expansion      = lazy.Regexp(`\$([{(]|[A-Za-z_]\w*)`)
+	alwaysExpanded = lazy.Regexp(`\A([{(]|[A-Z_][A-Z0-9_]+)\z`)
+	comment        = lazy.Regexp(`[ \t]+#.*`)
 
 	unescaper = strings.NewReplacer(`\n`, "\n", `\r`, "\r", `\t`, "\t", `\"`, `"`, `\\`, `\`, `\$`, `$`, "\\`", "`")
-	escaper   = strings.NewReplacer("\r", `\r`, `"`, `\"`, `\`, `\\`, `$`, `\$`, "`", "\\`")
+	escaper   = strings.NewReplacer(`"`, `\"`, `\`, `\\`, `$`, `\$`, "`", "\\`")
 )
 
 func parseEnv(text string) (entries []Entry, err error) {
@@ -41,13 +41,12 @@ func parseEnv(text string) (entries []Entry, err error) {
 			if len(entries) >= maxValues {
 				return nil, errTooManyValues
 			}
-			value, rest, err := parseValue(text[len(start[0]):], start[2] != "")
+			value, rest, err := parseValue(text[len(start[0]):], start[2] != "", names)
 			if err != nil {
 				return nil, lineError(line, "%s: %v", start[1], err)
 			}
 			size = len(text) - len(rest)
-			entries = append(entries, Entry{Path: []string{start[1]}, Value: value, Line: line,
-				Warning: warnOfVariable(text[len(start[0]):size], names)})
+			entries = append(entries, Entry{Path: []string{start[1]}, Value: value, Line: line})
 			names[start[1]] = true
 		}
 		line, text = line+strings.Count(text[:size], "\n"), text[size:]
@@ -62,32 +61,30 @@ func blankLine(text string) (size int, isBlank bool) {
 	return len(text) - len(rest), line == "" || line[0] == '#'
 }
 
-// warnOfVariable returns a warning if a value, as it is written, seems to refer to a variable. A password with a $ rarely does.
-func warnOfVariable(written string, earlier map[string]bool) string {
-	if strings.HasPrefix(written, "'") {
-		return ""
-	}
-	for _, found := range variable().FindAllStringSubmatch(comment().ReplaceAllString(written, ""), 8) {
-		if capitalsAtStart().MatchString(written) || earlier[found[1]] {
-			return "the value seems to refer to a variable, and Warder replaces none; write the result, or put the text in single quotes"
+// refersToVariable reports whether a value, as it is written, has a command, a name in capitals or an earlier name after a $.
+// A password with a $ rarely does.
+func refersToVariable(written string, earlier map[string]bool) bool {
+	for _, found := range expansion().FindAllStringSubmatch(written, -1) {
+		if name := found[1]; alwaysExpanded().MatchString(name) || earlier[name] {
+			return true
 		}
 	}
-	return ""
+	return false
 }
 
 // IsAmbiguousInEnv reports whether no form of a value in a .env file is read alike by the shell, dotenv and python-dotenv.
 // [Format] then writes the form for the shell.
 func IsAmbiguousInEnv(value string) bool {
-	if strings.ContainsAny(value, "'\r") {
-		return strings.ContainsAny(value, "\r\"\\$`")
+	if strings.Contains(value, "'") {
+		return strings.ContainsAny(value, "\"\\$`")
 	}
 	return strings.Contains(value, "${") || strings.Contains(value, `\\`) || strings.HasSuffix(value, `\`)
 }
 
-var errVariable = errors.New("the value refers to a variable, and Warder replaces none; write the result, or put the text in single quotes")
+var errVariable = errors.New("the value refers to a variable or a command, and Warder replaces none; write the result, or put the text in single quotes")
 
-// parseValue returns the value at the start of text, and the text after its last line.
-func parseValue(text string, isAfterSpace bool) (value, rest string, err error) {
+// parseValue returns the value at the start of text, and the text after its last line. earlier has the names before it.
+func parseValue(text string, isAfterSpace bool, earlier map[string]bool) (value, rest string, err error) {
 	var quoted []string
 	switch {
 	case strings.HasPrefix(text, "'"):
@@ -98,8 +95,8 @@ func parseValue(text string, isAfterSpace bool) (value, rest string, err error) 
 		if quoted = doubleQuoted().FindStringSubmatch(text); quoted == nil {
 			break
 		}
-		switch plain := knownEscape().ReplaceAllString(quoted[1], "_"); {
-		case strings.Contains(plain, "${"):
+		switch plain := knownEscape().ReplaceAllString(quoted[1], " "); {
+		case refersToVariable(plain, earlier):
 			return "", "", errVariable
 		case strings.Contains(plain, `\`):
 			return "", "", errors.New("a backslash in double quotes begins an escape; to keep backslashes, use single quotes")
@@ -112,7 +109,7 @@ func parseValue(text string, isAfterSpace bool) (value, rest string, err error) 
 		if isAfterSpace && strings.HasPrefix(value, "#") {
 			return "", rest, nil
 		}
-		if value = strings.TrimRight(comment().ReplaceAllString(value, ""), " \t"); strings.Contains(value, "${") {
+		if value = strings.TrimRight(comment().ReplaceAllString(value, ""), " \t"); refersToVariable(value, earlier) {
 			return "", "", errVariable
 		}
 		return value, rest, nil
@@ -139,9 +136,11 @@ func formatEnv(entries []Entry) (text []byte, err error) {
 		switch {
 		case len(e.Path) > 1:
 			return nil, errors.New("a .env file holds only one credential")
+		case strings.Contains(e.Value, "\r"):
+			return nil, fmt.Errorf("%s has a carriage return, which the shell and dotenv would not both read back", e.Path[0])
 		case !NeedsQuotesInEnv(e.Value):
 			text = fmt.Appendf(text, "%s=%s\n", e.Path[0], e.Value)
-		case strings.ContainsAny(e.Value, "'\r"):
+		case strings.Contains(e.Value, "'"):
 			text = fmt.Appendf(text, "%s=\"%s\"\n", e.Path[0], escaper.Replace(e.Value))
 		default:
 			text = fmt.Appendf(text, "%s='%s'\n", e.Path[0], e.Value)

@@ -62,7 +62,7 @@ func ParseFields(text []byte) (map[string]string, error) {
 		if _, isTaken := fields[key.Value]; isTaken {
 			return nil, lineError(key.Line, "the field %s appears twice; delete one", key.Value)
 		}
-		if fields[key.Value], err = fieldValue(key, node, lines[min(key.Line, len(lines))-1]); err != nil {
+		if fields[key.Value], err = fieldValue(key, node, lines); err != nil {
 			return nil, err
 		}
 	}
@@ -77,9 +77,10 @@ var (
 	conflictMark = lazy.Regexp(`(?m)^(<{7}|={7}|>{7})`)
 )
 
-// fieldValue returns the value of the field that begins on a line.
-func fieldValue(key, node *yaml.Node, line string) (value string, _ error) {
+// fieldValue returns the value of a field in a file with these lines.
+func fieldValue(key, node *yaml.Node, lines []string) (value string, _ error) {
 	const advice = "put the value in double quotes"
+	line := lines[min(key.Line, len(lines))-1]
 	switch {
 	case node.Kind != yaml.ScalarNode, node.Anchor != "":
 		return "", lineError(key.Line, "a field has one text, and no list, keys or anchor; "+advice)
@@ -90,10 +91,12 @@ func fieldValue(key, node *yaml.Node, line string) (value string, _ error) {
 		return value, nil
 	case node.Style&yaml.TaggedStyle != 0:
 		return "", lineError(key.Line, "the value begins with !; "+advice)
+	case node.Style == yaml.FoldedStyle, spansLines(node, lines):
+		return "", joinedLinesError(key.Line)
 	case node.Style != 0:
 	case node.Value == "":
 		return "", lineError(key.Line, `the value is missing, or begins with #; `+advice+`, and write "" for an empty one`)
-	default: // without quotes, YAML drops what follows " #", and joins indented lines
+	default: // without quotes, YAML drops what follows " #"
 		if _, shown, _ := strings.Cut(line, ":"); strings.TrimSpace(shown) != node.Value {
 			return "", lineError(key.Line, "YAML would read another value than the line shows; "+advice)
 		}

@@ -46,3 +46,13 @@ func TestAnEditedValueIsStoredAsItLooks(t *testing.T) {
 		}
 	}
 }
+
+func TestEditorRefusesLinesThatYAMLWouldJoin(t *testing.T) {
+	for _, text := range []string{
+		"key: \"-----BEGIN KEY-----\nAAAA\n-----END KEY-----\"\n", "key: 'one\n  two'\n", "key: one\n  two\n", "key: >\n  one\n  two\n",
+	} {
+		if fields, err := secretfile.ParseFields([]byte(text)); err == nil || !strings.Contains(err.Error(), "write | after the colon") {
+			t.Errorf("%q: got %q, %v", text, fields, err)
+		}
+	}
+}

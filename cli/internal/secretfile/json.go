@@ -18,7 +18,11 @@ func parseJSON(text []byte) (entries []Entry, err error) {
 	if syntax, isInvalid := errors.AsType[*json.SyntaxError](json.Unmarshal(text, new(json.RawMessage))); isInvalid {
 		return nil, lineError(lineAt(max(0, syntax.Offset-1)), "invalid JSON: check quotes, commas and brackets")
 	}
-	decoder := jsontext.NewDecoder(bytes.NewBuffer(text), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
+	decoder := jsontext.NewDecoder(bytes.NewBuffer(text), jsontext.AllowDuplicateNames(true))
+	if syntax, isInvalid := errors.AsType[*jsontext.SyntacticError](decoder.SkipValue()); isInvalid {
+		return nil, lineError(lineAt(syntax.ByteOffset), `a text is not valid Unicode: for example, \ud800 is only half of a character`)
+	}
+	decoder.Reset(bytes.NewBuffer(text), jsontext.AllowDuplicateNames(true))
 	next := func() jsontext.Token {
 		token, _ := decoder.ReadToken() // the text is valid
 		return token

@@ -17,8 +17,6 @@ type Entry struct {
 	Path  []string // the keys that lead to it; one key in a .env file
 	Value string
 	Line  int
-	// Warning says that other tools read another value there, or is "".
-	Warning string
 
 	isList bool // only within [Parse]; it has no value
 }

@@ -17,11 +17,14 @@ func describe(entries []secretfile.Entry) (text string) {
 }
 
 func TestParse(t *testing.T) {
+	long := strings.Repeat("x", 80) // kubectl and PyYAML wrap such a line
 	for _, c := range []struct{ fileType, text, want string }{
 		{"env", "# note\n\nA=1\nexport B = two words  # note\nC=\nD= # note\nE=#ff0", `3 A="1"; 4 B="two words"; 5 C=""; 6 D=""; 7 E="#ff0"; `},
 		{"env", "A=pa$$w0rd#1\nB='${HOME} \\n'\nC=\"a\\n\\\"\\${b} \\\\d\" # note\nD=a=b\n", `1 A="pa$$w0rd#1"; 2 B="${HOME} \\n"; 3 C="a\n\"${b} \\d"; 4 D="a=b"; `},
 		{"env", "KEY=\"one\ntwo\"\nNEXT='three\n# four'\nKEY=again", `1 KEY="one\ntwo"; 3 NEXT="three\n# four"; 5 KEY="again"; `},
 		{"json", "{\"a\": 1e3,\n\t\"b\": {\"c\": \"\\ud83d\\udd11\\/\", \"d\": {}, \"e\": null}, \"a\": true}", `1 a="1e3"; 2 b/c="🔑/"; 2 b/e=""; 2 a="true"; `},
+		{"yaml", "a: " + long + "\n  b\nc: 'one\n\n  two'\nd: \"x\\\n  y\"\ne: 'it''s' # note\n",
+			`1 a="` + long + ` b"; 3 c="one\ntwo"; 6 d="xy"; 8 e="it's"; `},
 		{"yaml", "a: 0123\nb:\n  c: no\n  d:\n  e: |\n    one\n    two\nf: !!binary /wA=\ng: 2026-01-31", `1 a="0123"; 3 b/c="no"; 4 b/d=""; 5 b/e="one\ntwo\n"; 8 f="\xff\x00"; 9 g="2026-01-31"; `},
 	} {
 		if entries, err := secretfile.Parse(c.fileType, []byte(c.text)); err != nil || describe(entries) != c.want {
@@ -40,6 +43,10 @@ func TestErrorsNameTheLineAndNoValue(t *testing.T) {
 		{"env", `A="C:\new\s3cr3t"`, "a backslash in double quotes"},
 		{"env", "A=`s3cr3t`", "backticks"},
 		{"env", "A=MIIEvQIBADANBgkqhkiG\ns3cr3t==\n", "line 2: looks like the end"},
+		{"json", "{\n\"a\": \"s3cr3t\\ud800\"}", "line 2: a text is not valid Unicode"},
+		{"yaml", "a: \"-----BEGIN KEY-----\ns3cr3t\n-----END KEY-----\"\n", "line 1: YAML would join the lines"},
+		{"yaml", "a:\n  b: '-----BEGIN KEY-----\n    s3cr3t'\n", "line 2: YAML would join the lines"},
+		{"yaml", "a:\n  -----BEGIN KEY-----\n  s3cr3t\n", "line 1: YAML would join the lines"},
 		{"yaml", "a: {s3cr3t}", "line 1: a key has no value"},
 		{"yaml", "a: #s3cr3t\nb: 1", "line 1: a key has no value"},
 		{"json", "{\n\"a\": s3cr3t}", "line 2: invalid JSON"},
@@ -78,12 +85,13 @@ func TestUnwrap(t *testing.T) {
 	}
 }
 
-func TestWarningsAboutEnvFiles(t *testing.T) {
+func TestWhatOtherToolsWouldReadDifferently(t *testing.T) {
 	for value, want := range map[string]bool{
+		`postgres://app:$DB_PASSWORD@db/shop`: true, `"$(cat key)"`: true, `$(cat key)`: true, `"\$(cat key)"`: false, `x$Y7z`: false,
 		`$a`: true, `"x:$a/y"`: true, `$HOME/bin`: true, `'$a'`: false, `"\$a"`: false, `pa$$w0rd`: false, `$2b$12$abc`: false, `x # $a`: false,
 	} {
-		if entries, err := secretfile.Parse("env", []byte("a=1\nb="+value)); err != nil || (entries[1].Warning != "") != want {
-			t.Errorf("reading %s: got %+v, %v; want a warning: %t", value, entries, err, want)
+		if entries, err := secretfile.Parse("env", []byte("a=1\nb="+value)); (err != nil) != want {
+			t.Errorf("reading %s: got %+v, %v; want a refusal: %t", value, entries, err, want)
 		}
 	}
 	for value, want := range map[string]bool{`it's $5`: true, `it's "x"`: true, `${A}`: true, `a\\b`: true, `it's`: false, `$5 "x" \n`: false} {
@@ -104,6 +112,12 @@ func FuzzFiles(f *testing.F) {
 			secretfile.Unwrap(parsed)
 			text, err := secretfile.Format(fileType, []secretfile.Entry{{Path: []string{"a"}, Value: value}, {Path: []string{"b"}, Value: "last"}})
 			if err != nil && fileType != secretfile.YAML && usertext.Check([]byte(value)) != nil {
+				continue
+			}
+			if fileType == secretfile.Env && strings.Contains(value, "\r") {
+				if err == nil {
+					t.Fatalf("the shell would read another value from %q", text)
+				}
 				continue
 			}
 			entries, parseErr := secretfile.Parse(fileType, usertext.Normalize(text))

@@ -32,7 +32,7 @@ func decodeYAML(text []byte) ([]Entry, error) {
 	if mapping == nil {
 		return nil, err
 	}
-	return appendMapping(nil, nil, mapping)
+	return appendMapping(nil, nil, mapping, strings.Split(string(text), "\n"))
 }
 
 // decodeMapping returns nil for a text that has only comments.
@@ -44,7 +44,7 @@ func decodeMapping(text []byte) (*yaml.Node, error) {
 		return nil, nil
 	case err != nil: // the parser's message may quote a value
 		return nil, errors.New(yamlLine().FindString(err.Error()) +
-			"invalid YAML: check colons and indentation, and put values with special characters in quotes")
+			"invalid YAML: check colons and indentation, put values with special characters in quotes, and indent several lines below a |")
 	case !errors.Is(decoder.Decode(new(yaml.Node)), io.EOF):
 		return nil, errors.New("the file has more than one YAML document")
 	case document.Content[0].Kind != yaml.MappingNode:
@@ -53,7 +53,7 @@ func decodeMapping(text []byte) (*yaml.Node, error) {
 	return document.Content[0], nil
 }
 
-func appendMapping(entries []Entry, parent []string, mapping *yaml.Node) (_ []Entry, err error) {
+func appendMapping(entries []Entry, parent []string, mapping *yaml.Node, lines []string) (_ []Entry, err error) {
 	for pair := range slices.Chunk(mapping.Content, 2) {
 		key, node := pair[0], pair[1]
 		path, value := append(slices.Clone(parent), key.Value), node.Value
@@ -68,7 +68,7 @@ func appendMapping(entries []Entry, parent []string, mapping *yaml.Node) (_ []En
 		case len(path) > maxDepth:
 			return nil, depthError(key.Line)
 		case node.Kind == yaml.MappingNode:
-			if entries, err = appendMapping(entries, path, node); err != nil {
+			if entries, err = appendMapping(entries, path, node, lines); err != nil {
 				return nil, err
 			}
 			continue
@@ -81,6 +81,8 @@ func appendMapping(entries []Entry, parent []string, mapping *yaml.Node) (_ []En
 			if node.Decode(&value) != nil {
 				return nil, lineError(key.Line, "binary data must be in base64")
 			}
+		case mapping.Style != yaml.FlowStyle && isPasted(node, lines):
+			return nil, joinedLinesError(key.Line)
 		}
 		entries = append(entries, Entry{Path: path, Value: value, Line: key.Line})
 	}

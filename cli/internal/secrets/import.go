@@ -168,11 +168,6 @@ func readEntries(sess *session.Session, path, fileType string) (file secretfile.
 	if file.Kind != "" {
 		sess.Noticef("%s is %s, so only the secret's own values count", path, file.Kind)
 	}
-	for _, e := range file.Entries {
-		if e.Warning != "" {
-			sess.LogWarnings([]string{fmt.Sprintf("line %d: %s: %s", e.Line, e.Path[0], e.Warning)})
-		}
-	}
 	return file, nil
 }
 
