@@ -80,6 +80,26 @@ func TestRetainAfter(t *testing.T) {
 	}
 }
 
+func TestRetainingCompactedEntriesDoesNotKeepTheRest(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := clustertest.New(t, 1, clustertest.WithTiming(shortLog()))
+		fillLog := func() (last uint64) {
+			for i := range 40 {
+				put(t, c, "n1", "a", fmt.Sprint(i))
+				time.Sleep(50 * time.Millisecond)
+			}
+			return c.Machine("n1").Applied()
+		}
+		middle := fillLog()
+		c.Node("n1").RetainAfter(1)
+		last := fillLog()
+		if err := c.Node("n1").Changes(middle, last, func(cluster.Change) error { return nil }); !errors.Is(err, cluster.ErrCompacted) {
+			t.Errorf("got %v, want ErrCompacted", err)
+		}
+		c.StopAll()
+	})
+}
+
 // The snapshot takes 8 s to arrive. Meanwhile the leader saves two newer snapshots.
 func TestCatchUpOnASlowLink(t *testing.T) {
 	for name, reports := range map[string]time.Duration{"the member reports its state": 0, "the leader has no report yet": time.Hour} {

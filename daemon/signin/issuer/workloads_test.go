@@ -155,8 +155,10 @@ func TestForgedAndMisdirectedTokensAreRefused(t *testing.T) {
 		f.refuses(id, f.token(claims{"exp": f.at(-leeway)}), "expired")
 		f.refuses(id, f.token(claims{"exp": nil}), "does not expire")
 		f.refuses(id, f.token(claims{"exp": f.at(49 * time.Hour)}), "does not expire")
-		f.refuses(id, f.token(claims{"nbf": f.at(leeway + time.Second)}), "nbf")
-		f.refuses(id, f.token(claims{"nbf": 1e30}), "nbf")
+		for _, name := range []string{"nbf", "iat", "auth_time"} {
+			f.refuses(id, f.token(claims{name: f.at(leeway + time.Second)}), name)
+			f.refuses(id, f.token(claims{name: 1e30}), name)
+		}
 		f.refuses(id, f.token(claims{"padding": strings.Repeat("x", 16<<10)}), "longer")
 		if attacker.Fetches() != 0 {
 			t.Error("the node has fetched keys from an address in a token")
