@@ -54,8 +54,9 @@ func (e *unapprovedError) isCoveredBy(r approval.Request) bool {
 		return false
 	}
 	highest, isNumber := money.ParsePlain(r.Entry.HighestValue)
-	return isNumber && !highest.Less(e.order.ExpectedValue()) && r.Credential() == e.request.Credential.Resource() &&
-		r.Entry.Symbol == e.order.Symbol && r.Entry.Market == string(e.order.Kind) && r.Entry.Side == e.side()
+	coversValue := isNumber && !highest.Less(e.order.ExpectedValue())
+	isSameEntry := r.Entry.Symbol == e.order.Symbol && r.Entry.Market == string(e.order.Kind) && r.Entry.Side == e.side()
+	return coversValue && isSameEntry && r.Credential() == e.request.Credential.Resource()
 }
 
 // Ask takes the final refusal of an order. If an approval would end it, Ask stores or finds the request, and returns the refusal with the

@@ -112,15 +112,16 @@ func (a *admission) priceBound(ctx context.Context, o *order, l *Limit, freeCash
 }
 
 // affordablePercent lowers the percentage that a bound adds to a cost until the free cash pays for both, because an exchange locks the cash
-// for a limit order at its price. Some exchanges lock their fee too, so half of the spare cash stays free, up to feeAllowance.
+// for a limit order at its price. Some exchanges lock their fee too, so the bound gets a quarter of the spare cash, or all that
+// exceeds feeAllowance.
 // If the cash does not even pay the cost, the percentage stays, and the exchange rejects the order as it would without Warder.
 func affordablePercent(percent, cost, freeCash money.Amount) money.Amount {
 	spare := freeCash.Sub(cost)
 	if spare.Sign() < 0 || cost.IsZero() {
 		return percent
 	}
-	forFees := money.Min(spare.Div(money.Int(2), money.Up), cost.Mul(feeAllowance))
-	return money.Min(percent, spare.Sub(forFees).Mul(hundred).Div(cost, money.Down))
+	forBound := money.Max(spare.Div(money.Int(4), money.Down), spare.Sub(cost.Mul(feeAllowance)))
+	return money.Min(percent, forBound.Mul(hundred).Div(cost, money.Down))
 }
 
 // BoundEntries calls bound for each order that may be sent only with a limit price, with its index. After an error, the request must not

@@ -180,8 +180,7 @@ func TestCoinsAndLossesCountTowardsTheAccount(t *testing.T) {
 //
 //suite:slow
 func TestBoundNeedsNoMoreThanTheFreeCash(t *testing.T) {
-	withSmallFees := strings.Replace(boundedMarkets, "|coinbase", "", 1) // its fee takes more than half of the spare cash
-	inLimitedMarkets(t, withSmallFees, func(b *ordinaryBot) {
+	inLimitedMarkets(t, boundedMarkets, func(b *ordinaryBot) {
 		other, err := b.account.Instrument(b.Market, b.Symbols[1])
 		must(b.t, err)
 		b.withDefaultLosses()

@@ -118,6 +118,8 @@ endpoints:
 batches:
   - paths: [/api/v1/trade/batch-orders, /api/v1/spot/trade/batch-orders]
     errors: {/data: '{"orderId":null,"clientOrderId":"{param:clientOrderId}","code":"152404","msg":"{message}"}'}
+  - paths: [/api/v1/trade/amend-batch-orders]
+    errors: {/data: '{"orderId":"{param:orderId}","clientOrderId":"{param:clientOrderId}","code":"152404","msg":"{message}"}'}
 refusals:
   - {when: rate-limit, status: 429, body: '{"code":"429","msg":"{message}"}'}
   - {when: clock, status: 200, body: '{"code":"152405","msg":"{message}"}'}

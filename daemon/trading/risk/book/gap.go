@@ -70,7 +70,9 @@ func (b *Book) search(g *gap, p *Report, now time.Time) (found []trade.ListedOrd
 func (b *Book) unknownIn(g *gap, p *Report, side string) []trade.ListedOrder {
 	return where(slices.Concat(p.openSpot(), p.Searches[g.Key].Ended), func(o trade.ListedOrder) bool {
 		isInTime := o.Created.After(g.From.Add(-timing.ClockError)) && o.Created.Before(g.Until.Add(timing.Delivery))
-		return isInTime && o.ID != "" && o.Side == side && IsSamePair(o.Symbol, g.Symbol) && !b.Knows(o.Symbol, o.ID)
+		isAtPlace := o.Side == side && IsSamePair(o.Symbol, g.Symbol)
+		isUnknown := o.ID != "" && !b.Knows(o.Symbol, o.ID)
+		return isInTime && isAtPlace && isUnknown
 	})
 }
 
