@@ -124,6 +124,9 @@ func (s riskService) SetLimit(ctx context.Context, request *warderv1.SetLimitReq
 	if err := s.controls.Limits.CheckFormat(ctx, &limit, &previous, profile); err != nil {
 		return nil, err
 	}
+	if err := s.controls.Limits.CheckCoinsAreAssigned(ctx, &limit, &previous, others); err != nil {
+		return nil, err
+	}
 	if kvwrite.LeavesOut(ctx, "whether the limit fits the account at the exchange") {
 		_, err := s.controls.Limits.Set(ctx, limit, request.ExpectedRevision) // the rehearsal ends there
 		return nil, err

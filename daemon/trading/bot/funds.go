@@ -10,6 +10,7 @@ import (
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/market"
 	"warder/daemon/trading/risk"
+	"warder/daemon/trading/risk/book"
 )
 
 // checkFunds adds an item only if the account's money, or what is left of the day's limits, is too little for any entry.
@@ -21,7 +22,7 @@ func (c *Checker) checkFunds(ctx context.Context, listings []listing, i *Item) {
 	problem := c.whyDayIsUsedUp(anyValue) // counts at an exchange without prices
 	for _, l := range listings {
 		least := cmp.Or(c.smallestValue(ctx, prices, l), anyValue)
-		if problem = cmp.Or(c.whyDayIsUsedUp(least), c.whyMoneyLacks(ctx, l, least)); problem == "" {
+		if problem = cmp.Or(c.whyDayIsUsedUp(least), c.whyMoneyLacks(ctx, prices, l, least)); problem == "" {
 			return
 		}
 	}
@@ -62,8 +63,9 @@ func (c *Checker) whyDayIsUsedUp(least money.Amount) string {
 	return ""
 }
 
-// whyMoneyLacks says that the account cannot pay for an entry of some value, or returns "". Money that open orders lock counts.
-func (c *Checker) whyMoneyLacks(ctx context.Context, l listing, least money.Amount) string {
+// whyMoneyLacks says that the account cannot pay for an entry of some value, or returns "". Money in open orders
+// and in the bots' coins counts.
+func (c *Checker) whyMoneyLacks(ctx context.Context, prices *market.Prices, l listing, least money.Amount) string {
 	isStockBroker := c.Site.Profile.ShareCurrency != "" // its balances lack the cash
 	if l.market.Kind != trade.Spot || isStockBroker {   // with leverage, only an empty account cannot enter
 		collateral, err := account.Collateral(c.Client.Equity(ctx, account.Filter{Kinds: []trade.MarketKind{l.market.Kind}}))
@@ -77,5 +79,25 @@ func (c *Checker) whyMoneyLacks(ctx context.Context, l listing, least money.Amou
 	if err != nil || currency == "" || !amounts[currency].Less(least) {
 		return ""
 	}
+	if c.hasInvested(ctx, prices, l, least) {
+		return ""
+	}
 	return fmt.Sprintf("the account has only %s %s; deposit money in its spot wallet", amounts[currency], currency)
+}
+
+// hasInvested reports whether the bots may sell coins of a symbol for at least some value.
+func (c *Checker) hasInvested(ctx context.Context, prices *market.Prices, l listing, least money.Amount) bool {
+	var held money.Amount
+	for _, coins := range c.Coins {
+		if book.IsSamePair(coins.Symbol, l.name) {
+			held = held.Add(coins.Qty).Add(coins.Credit)
+		}
+	}
+	if c.limit.Dedicated {
+		asset := c.Site.Profile.AssetIn(l.name, c.limit.Symbols)
+		amounts, _ := c.Client.Balances(ctx, []string{asset}) // the caller has just read them
+		held = amounts[asset]
+	}
+	unit, err := unitValue(ctx, prices, l)
+	return err != nil || !held.Mul(unit).Less(least)
 }

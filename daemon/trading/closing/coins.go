@@ -16,6 +16,7 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/risk/book"
+	"warder/internal/remedy"
 	"warder/internal/slicesx"
 )
 
@@ -55,7 +56,7 @@ func (r *run) sellCoins(ctx context.Context) (result Result) {
 		r.cfg.Logger.ErrorContext(ctx, "cannot read the bots' own coins", "credential", r.Credential, "error", err)
 		return Result{Problems: []string{"the node cannot read the bots' own coins; its log has the cause"}}
 	}
-	result.Problems = slicesx.Map(r.cfg.Controls.Accounts.Ledger().Book(r.Credential).UnknownPurchases(r.Scope.HasSymbol), error.Error)
+	result.Problems = r.uncountedCoins()
 	if len(all) == 0 {
 		return result
 	}
@@ -94,6 +95,23 @@ func (r *run) sellCoins(ctx context.Context) (result Result) {
 		}
 	}
 	return result
+}
+
+// uncountedCoins says where the selected bots may have coins that the book lacks. In a dedicated account, the balances show those on credit.
+func (r *run) uncountedCoins() []string {
+	known := r.cfg.Controls.Accounts.Ledger().Book(r.Credential)
+	problems := slicesx.Map(known.UnknownPurchases(r.Scope.HasSymbol), error.Error)
+	if r.limits.areDedicated() {
+		return problems
+	}
+	for _, at := range known.CreditHolders() {
+		if r.Scope.HasSymbol(at.Symbol) && cmp.Or(r.Scope.Identity, at.Owner) == at.Owner {
+			problems = append(problems, fmt.Sprintf(`%s has ordered %s while Warder saw no fills; run "%s" with the coins that it holds, `+
+				"and with --orders for its open orders, and repeat the command",
+				at.Owner, at.Symbol, remedy.Assign(r.Credential.String(), at.Owner.String(), at.Symbol, remedy.Quantity)))
+		}
+	}
+	return problems
 }
 
 // findCoins returns the holdings of the selected bots. In a dedicated account, it adds the other symbols of the limits.

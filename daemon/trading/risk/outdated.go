@@ -10,6 +10,7 @@ import (
 	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/lifecycle/attention"
 	"warder/daemon/core/lifecycle/upgrade"
+	"warder/daemon/core/storage/kvwrite"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
@@ -132,6 +133,9 @@ func (l *Limit) countingCommand() string {
 		command = fmt.Sprintf("%s --max-position %s --max-order-value %s --value-per-day %s",
 			l.SetCommand(), budget, order, money.Max(turnover, l.Rates[ValuePerDay]))
 	}
+	if len(l.Markets) == 0 {
+		command += " --markets spot"
+	}
 	if l.hasLowestPrices() {
 		command += " --lowest-price none"
 	}
@@ -149,6 +153,26 @@ func (l *Limit) assigningSteps(account *book.Book) (steps string) {
 			fmt.Sprintf("warder limit assign %s --identity %s", l.Credential, at.Owner))
 	}
 	return steps
+}
+
+// CheckCoinsAreAssigned refuses a limit that begins to count coins while its bots hold some on credit, because these would lose their exit.
+// previous is the limit that it replaces, or the zero value.
+func (s *LimitStore) CheckCoinsAreAssigned(ctx context.Context, l, previous *Limit, others Limits) error {
+	beginsToCount := l.needsReading() && !previous.needsReading()
+	if !beginsToCount || slices.Concat(others, Limits{l}).AreDedicated() {
+		return nil
+	}
+	account, err := kvwrite.View(ctx, s.db, func(tx *kv.Tx) (*book.Book, error) { return ledger.BookIn(tx, l.Credential) })
+	if errors.Is(err, kv.ErrNotFound) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if steps := l.assigningSteps(account); steps != "" {
+		return invalid("a bot could not sell what it has ordered while Warder saw no fills; first %srepeat this command", steps)
+	}
+	return nil
 }
 
 // AmountsFor returns the largest order and the daily turnover that suit a position limit. A market order can cost more than its value.

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/authorization/identity"
 	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/money"
@@ -65,6 +66,8 @@ func TestCreditLastsAtAnExchangeThatHasBecomeCounted(t *testing.T) {
 				u := operator.newUser(t, s.key)
 				status := u.run("status", "before 0.10.0", "--max-position 1000")
 				steps := regexp.MustCompile("`warder (limit [^`]+)`").FindAllStringSubmatch(status, -1)
+				u.refuse(steps[len(steps)-1][1], "could not sell what it has ordered", "limit assign")
+				s.node.closingOperator().expect(&warderv1.ClosePositionsRequest{Scope: scopeOfBot(), DryRun: true}, false, "saw no fills")
 				u.run(strings.Replace(steps[0][1], "QUANTITY", "0", 1))
 				u.run(steps[len(steps)-1][1], "!on credit")
 				u.run("status", "!before 0.10.0")

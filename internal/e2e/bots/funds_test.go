@@ -34,6 +34,17 @@ func TestCheckFailsForAnAccountWithoutMoney(t *testing.T) {
 	})
 }
 
+//suite:slow
+func TestCheckPassesForABotThatHasSpentAllCash(t *testing.T) {
+	inLimitedMarkets(t, mainMarkets+"spot$", func(b *ordinaryBot) {
+		b.bid(900, 1.001)
+		b.account.SetBalance(b.instrument.Wallet, b.instrument.Quote, 0)
+		b.awaitReading()
+		b.wantFunds()
+	})
+}
+
+//suite:slow
 func TestCheckFailsIfTheDayIsUsedUp(t *testing.T) {
 	inLimitedMarkets(t, mainMarkets+"spot$", func(b *ordinaryBot) {
 		for _, instrument := range b.account.Instruments(b.instrument.Market) {
