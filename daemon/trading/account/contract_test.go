@@ -227,7 +227,7 @@ func TestContractEmptyAccountIsReadable(t *testing.T) {
 }
 
 func TestContractHistoryHasTheCost(t *testing.T) {
-	statesNoMoney := []string{"gate", "okx"} // for contracts
+	statesNoMoney := []string{"gate", "kraken-futures", "okx"} // for contracts
 	memnet.Test(t, func(t *testing.T) {
 		forEachAccount(t, func(title string, x stubAccount) {
 			costs, symbols := map[string]float64{}, []string{}

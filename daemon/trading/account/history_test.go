@@ -96,6 +96,7 @@ func TestRecentOrdersOfEachExchange(t *testing.T) {
 		{"kucoin", "production", [2]string{}, "c1", []string{"spot ETH-USDT", "futures XBTUSDTM"}},
 		{"kucoin", "production", [2]string{"accountMode", "UNIFIED"}, "c1", []string{"spot ETH-USDT"}},
 		{"kraken", "production", [2]string{}, "c1", []string{"spot ETHUSD"}},
+		{"kraken-futures", "production", [2]string{}, "c1", []string{"futures PF_ETHUSD", "futures PI_XBTUSD"}},
 		{"alpaca", "paper", [2]string{}, "c1", []string{"shares AAPL"}},
 		{"schwab", "live", [2]string{}, "", []string{"shares AAPL"}},
 		{"tradestation", "sim", [2]string{}, "", []string{"shares AAPL"}},
@@ -194,7 +195,7 @@ func TestANewKeyIsListed(t *testing.T) {
 
 func TestWhatAnExchangeDoesNotTell(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
-		_, ordersErr := openStub(t, "kraken-futures", "production").RecentOrders(t.Context(), nil, time.Now())
+		_, ordersErr := openStub(t, "bitstamp", "production").RecentOrders(t.Context(), nil, time.Now())
 		_, outflowsErr := openStub(t, "tradestation", "sim").Outflows(t.Context(), time.Now())
 		if !errors.Is(ordersErr, account.ErrUnsupported) || !errors.Is(outflowsErr, account.ErrUnsupported) {
 			t.Errorf("got %v and %v, want %v", ordersErr, outflowsErr, account.ErrUnsupported)
@@ -214,6 +215,9 @@ func TestLiquidationsAndOrdersOfStopsAreMarked(t *testing.T) {
 				`"execType":"reduce"`, `"delegateType":"plan_market"`},
 			{"gate", "orders_timerange", `[{"id":1,"contract":"A","size":-1,%s}]`, `"is_liq":true`, `"text":"ao-7"`},
 			{"kraken", "ClosedOrders", `{"result":{"closed":{"O1":{"descr":{"pair":"A","type":"sell"},"vol":"1",%s}}}}`, `"misc":"liquidated"`, `"refid":"O2"`},
+			{"kraken-futures", "v3/orders",
+				`{"elements":[{"event":{"OrderPlaced":{"order":{"uid":"1","tradeable":"A","direction":"Sell","quantity":"0","filled":"1",%s}}}}]}`,
+				`"orderType":"PartialLiquidation"`, `"orderType":"Stop"`},
 		} {
 			x := openStub(t, c.exchange, "production")
 			x.replaced[c.request] = fixedAnswer{200, fmt.Sprintf(c.answer, c.liquidation)}

@@ -2,6 +2,7 @@ package account_test
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
 	"slices"
 	"testing"
@@ -92,6 +93,56 @@ func TestKrakenFuturesCancelsStopsInEachEnvironment(t *testing.T) {
 					t.Errorf("%s, %q: %v; these orders are open: %+v", environment, symbols, err, open)
 				}
 			}
+		}
+	})
+}
+
+// An event from before an order's end must not pass for its state: a lagging history would then say that nothing was filled.
+func TestKrakenFuturesHistoryHasOnlyTheEndOfEachOrder(t *testing.T) {
+	const placed, updated = `{"OrderPlaced":{"order":%s}}`, `{"OrderUpdated":{"reason":"partial_fill","newOrder":%s}}`
+	memnet.Test(t, func(t *testing.T) {
+		x := openStub(t, "kraken-futures", "production")
+		for _, c := range []struct{ event, kind, left, filled, want string }{
+			{placed, "Limit", "3", "0", ""},
+			{placed, "Limit", "2", "1", ""},
+			{placed, "IoC", "3", "0", ""},
+			{placed, "IoC", "2", "1", "1 of 3"},
+			{placed, "Limit", "0.0000", "3", "3 of 3"},
+			{updated, "Limit", "2", "1", ""},
+			{`{"OrderUpdated":{"reason":"full_fill","newOrder":%s}}`, "Limit", "0", "3", "3 of 3"},
+			{`{"OrderCancelled":{"order":%s}}`, "Post", "2", "1", "1 of 3"},
+			{`{"OrderEditRejected":{"oldOrder":%s}}`, "Limit", "3", "0", ""},
+			{`{"OrderRejected":{"order":%s}}`, "Limit", "3", "0", ""},
+		} {
+			const format = `{"uid":"7","tradeable":"PF_XBTUSD","direction":"Buy","orderType":%q,"quantity":%q,"filled":%q}`
+			event := fmt.Sprintf(c.event, fmt.Sprintf(format, c.kind, c.left, c.filled))
+			x.replaced["v3/orders"] = fixedAnswer{200, `{"elements":[{"event":` + event + `}]}`}
+			orders, err := x.RecentFills(t.Context(), account.Filter{}, time.Now())
+			got := ""
+			for _, o := range orders {
+				got += fmt.Sprintf("%s of %s", o.Filled, o.Qty)
+			}
+			if err != nil || got != c.want {
+				t.Errorf("%s: got %q, %v; want %q", event, got, err, c.want)
+			}
+		}
+	})
+}
+
+func TestKrakenFuturesHistoryHasSeveralPages(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		const count = 510 // each order has two events, and a page has 1,000
+		x, since := openStub(t, "kraken-futures", "demo"), time.Now()
+		for range count {
+			x.place(t, "futures", "PF_ETHUSD", engine.Order{Side: engine.Buy, Qty: 1, Price: 1})
+			x.books.Cancel(engine.Filter{})
+		}
+		orders, err := x.RecentFills(t.Context(), account.Filter{}, since)
+		if err != nil || len(orders) != count {
+			t.Fatalf("got %d orders, %v; want %d", len(orders), err, count)
+		}
+		if o := orders[0]; !o.QtyInCoins || o.Market.Name != "futures" {
+			t.Errorf("got %+v, want an order for coins in the market futures", o)
 		}
 	})
 }

@@ -44,7 +44,7 @@ func TestCCXTStrategiesEndAsTheirTwins(t *testing.T) {
 					direct, guarded := f.runStrategies(t, e, run, account)
 					mu.Lock()
 					defer mu.Unlock()
-					total.compare(t, direct, guarded)
+					total.compareToTheEnd(t, direct, guarded)
 					if account.cash == budget {
 						wantSameOrders(t, direct[len(direct)-1].orders, guarded[len(guarded)-1].orders)
 					}
@@ -55,6 +55,39 @@ func TestCCXTStrategiesEndAsTheirTwins(t *testing.T) {
 	t.Logf("%d exits and %d entries were compared, and %d entries differ", total.exits, total.entries, total.otherEntries)
 	if total.otherEntries > total.entries/200 || total.entries == 0 {
 		t.Errorf("%d of %d entries were not filled as the twin's", total.otherEntries, total.entries)
+	}
+}
+
+// compareToTheEnd counts all orders of a run, also those after the first difference. It relies on both bots getting the same prices
+// whatever they send. Each entry of the twin needs an order of the bot with the same side and fill, and no exit may be refused.
+func (total *twinTally) compareToTheEnd(t *testing.T, direct, guarded []orderStep) {
+	var untilDifference twinTally
+	untilDifference.compare(t, direct, guarded)
+	twins, unmatched := direct[len(direct)-1].orders, slices.Clone(guarded[len(guarded)-1].orders)
+	otherEntries := 0
+	for _, step := range direct[:len(direct)-1] {
+		if !step.what.isEntry() {
+			total.exits++
+			continue
+		}
+		total.entries++
+		want := twins[len(step.orders)-1]
+		if at := slices.IndexFunc(unmatched, func(o engine.Order) bool { return o.Side == want.Side && o.Filled == want.Filled }); at >= 0 {
+			unmatched = slices.Delete(unmatched, at, at+1)
+		} else {
+			otherEntries++
+			t.Logf("the twin has %s, and the bot has no such entry", describeFill(want))
+		}
+	}
+	total.otherEntries += max(otherEntries, untilDifference.otherEntries)
+	refusedBefore := 0
+	for _, step := range guarded {
+		for _, refusal := range step.refused[refusedBefore:] {
+			if !step.what.isEntry() {
+				t.Errorf("the %s has failed: %.600s", step.what, refusal)
+			}
+		}
+		refusedBefore = len(step.refused)
 	}
 }
 

@@ -70,6 +70,8 @@ func serveKrakenFutures(s *Server, key Key, r *Request) Response {
 		return krakenFuturesAccounts(a)
 	case "GET /api/history/v3/account-log":
 		return krakenFuturesLog(a, f)
+	case "GET /api/history/v2/orders", "GET /api/history/v3/orders":
+		return krakenFuturesOrderEvents(a, f)
 	case "GET openpositions":
 		return krakenFuturesResult("openPositions", describeAll(a.Positions(), func(p engine.Position) object {
 			side := map[string]string{engine.Buy: "long", engine.Sell: "short"}[p.Side()]

@@ -15,6 +15,8 @@ rate_limits: # docs.kraken.com/exchange/guides/futures/ratelimits; each of these
     limit: 50
     window: 10s
     refills: true
+  # All histories share 100 points in 10 minutes. The order events get half, so that the loss limit can still read the account log.
+  - {paths: [/api/history/v3/orders], per: credential, limit: 50, window: 10m, refills: true}
 clock: {unit: any, window: 60s}
 schemes:
   - name: v3
@@ -171,6 +173,41 @@ account: # docs.kraken.com/api-reference/account-information
         trigger_when: if(is('/orderType', 'take_profit'), if(is('/side', 'sell'), 'rises', 'falls'), if(is('/side', 'sell'), 'falls', 'rises'))
         reduce_only: on('/reduceOnly')
         created: field('/receivedTime')
+      # docs.kraken.com/api-reference/account-history/get-order-events. An event's quantity is the unfilled rest (ccxt's recorded responses).
+      # There is no lookup, because orders/status forgets an order five seconds after its end.
+      history:
+        url: "https://futures.kraken.com/api/history/v3/orders?since={since_ms}&sort=desc&count=1000"
+        ok: has('/elements')
+        rows: /elements
+        next_page: {cursor: "field('/continuationToken')", param: continuation_token}
+        order:
+          # Only an order's last event has all of its fills. If the history lags, an earlier one would state too few.
+          skip: >-
+            not(any(has('/event/OrderCancelled'), is('/event/OrderUpdated/reason', 'full_fill'),
+            all(positive(number('/event/OrderPlaced/order/filled')),
+            any(is('/event/OrderPlaced/order/orderType', 'IoC', 'Market'), not(positive(number('/event/OrderPlaced/order/quantity')))))))
+          ended: yes
+          id: field('/event/OrderPlaced/order/uid', '/event/OrderUpdated/newOrder/uid', '/event/OrderCancelled/order/uid')
+          client_id: field('/event/OrderPlaced/order/clientId', '/event/OrderUpdated/newOrder/clientId', '/event/OrderCancelled/order/clientId')
+          symbol: upper(field('/event/OrderPlaced/order/tradeable', '/event/OrderUpdated/newOrder/tradeable', '/event/OrderCancelled/order/tradeable'))
+          market: >-
+            if(single(field('/event/OrderPlaced/order/tradeable', '/event/OrderUpdated/newOrder/tradeable', '/event/OrderCancelled/order/tradeable'),
+            '(?i)^[PF]I_'), 'inverse', 'futures')
+          qty_in_coins: starts_with(symbol, 'PF_')
+          side: field('/event/OrderPlaced/order/direction', '/event/OrderUpdated/newOrder/direction', '/event/OrderCancelled/order/direction')
+          qty: >-
+            plus(field('/event/OrderPlaced/order/quantity', '/event/OrderUpdated/newOrder/quantity', '/event/OrderCancelled/order/quantity'),
+            field('/event/OrderPlaced/order/filled', '/event/OrderUpdated/newOrder/filled', '/event/OrderCancelled/order/filled'))
+          filled: field('/event/OrderPlaced/order/filled', '/event/OrderUpdated/newOrder/filled', '/event/OrderCancelled/order/filled')
+          price: field('/event/OrderPlaced/order/limitPrice', '/event/OrderUpdated/newOrder/limitPrice', '/event/OrderCancelled/order/limitPrice')
+          created: field('/event/OrderPlaced/order/timestamp', '/event/OrderUpdated/newOrder/timestamp', '/event/OrderCancelled/order/timestamp')
+          reduce_only: >-
+            any(on('/event/OrderPlaced/order/reduceOnly'), on('/event/OrderUpdated/newOrder/reduceOnly'), on('/event/OrderCancelled/order/reduceOnly'))
+          derived: any(contains('/event/OrderPlaced/reason', 'stop'), contains('/event/OrderPlaced/order/orderType', 'stop', 'assignment'))
+          forced: >-
+            any(contains('/event/OrderPlaced/order/orderType', 'liquidation', 'unwind'),
+            contains('/event/OrderUpdated/newOrder/orderType', 'liquidation', 'unwind'),
+            contains('/event/OrderCancelled/order/orderType', 'liquidation', 'unwind'))
       answer: # it has an event for each fill
         row: /sendStatus
         order:
@@ -253,6 +290,7 @@ sockets: # docs.kraken.com/exchange/api-reference/futures-websocket; it takes no
       fill: all(not(has('/event')), any(is('/feed', 'fills'), on('/is_cancel')))
 
 notes:
+  review_fills: all markets
   review_outflows: out of the multi-collateral wallet
-  rate_limits: only for orders
+  rate_limits: only for orders and their history
   signature_lifetime: for ever, if the caller removes the nonce; the signature does not protect it
