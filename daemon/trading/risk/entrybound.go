@@ -91,8 +91,12 @@ func (a *admission) priceBound(ctx context.Context, o *order, l *Limit, freeCash
 	for _, other := range enforced {
 		b.Percent = stricter(b.Percent, other.MaxPriceDeviation)
 	}
+	mostCost := o.OwnBound.Cost
+	if !enforced.ValuingMargin().IsZero() { // a limit that only observes changes no order
+		mostCost = stricter(mostCost, o.Notional)
+	}
 	if o.QtyInCoins && !o.Qty.IsZero() {
-		b.Counted = stricter(o.Notional, o.OwnBound.Cost).Div(o.Qty, money.Down)
+		b.Counted = mostCost.Div(o.Qty, money.Down)
 	}
 	last, err := a.accounts.Price(ctx, a.request.Credential, o.Market, o.Symbol)
 	if err != nil {
