@@ -14,7 +14,7 @@ import (
 )
 
 // proveAmendment makes an amendment an exit, if it changes a known exit into one. Its facts are then those of the changed order, so the
-// bounds on prices apply as to a new exit.
+// bounds on prices apply as to a new exit. Any other amendment may be that of a bid.
 func (a *admission) proveAmendment(ctx context.Context, current *rules, o *order) error {
 	exits := a.accounts.Reader(a.request.Credential)
 	target, ok := exits.AmendedExit(&o.OrderFacts)
@@ -22,7 +22,10 @@ func (a *admission) proveAmendment(ctx context.Context, current *rules, o *order
 		exits.RefreshExits(ctx, target.Symbol, []trade.MarketKind{target.Kind}, true)
 		target, ok = exits.AmendedExit(&o.OrderFacts)
 	}
-	if !ok || !keepsExit(&o.OrderFacts, &target) {
+	if !ok {
+		return a.describeAmendedBid(ctx, o)
+	}
+	if !keepsExit(&o.OrderFacts, &target) {
 		return nil
 	}
 	if hasPrice := !o.Price.IsZero() || o.AtMarket; isStopLimit(&target) && hasPrice != (o.Trigger != "") && !a.admitsMarketExit() {

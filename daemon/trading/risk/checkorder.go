@@ -195,6 +195,8 @@ func (l *Limit) checkVisible(o *order, p *broker.Profile) error {
 	}
 	isUnlisted := limitsPositions && o.List == ""
 	switch {
+	case o.raise != nil:
+		return nil
 	case o.Amends && o.notOwn != nil:
 		return l.exceededError("a bot may sell only its own coins: %w", o.whyNotOwnCoins())
 	case o.Kind == trade.Spot && !o.canFollow(p) && o.onlySells() && !l.Dedicated:

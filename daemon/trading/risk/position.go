@@ -95,6 +95,10 @@ func (a *admission) ledgerOrder(o *order, side string) ledger.Order {
 		coins := o.OrderFacts
 		coins.Kind, entry.Facts = trade.Spot, &coins
 	}
+	if o.raise != nil { // the book has the rest of the bid's value
+		added := o.OrderFacts
+		added.Notional, entry.Facts = o.raise.Added(), &added
+	}
 	entry.NeedsExit, entry.UnfilledList = a.needsExit(o), a.request.Profile.Account.UnfilledList()
 	entry.MayBeRepeated = a.request.Profile.Account.RepeatsOrders && o.ClientID != ""
 	if len(o.Alternatives) > 0 && o.canFollow(a.request.Profile) {
@@ -157,7 +161,8 @@ func (a *admission) enterPositions(ctx context.Context, needs *snapshot.Needs) e
 	}
 	for i := range a.orders {
 		o := &a.orders[i]
-		if o.Effect != trade.Increases {
+		addsNothing := o.raise != nil && o.raise.Added().IsZero()
+		if o.Effect != trade.Increases || addsNothing {
 			continue
 		}
 		terms := ledger.Terms{Needs: needs, Revision: revision, Replaces: o.Replaces, Closes: o.closes, SkipsReading: a.request.skipsReading}
@@ -165,7 +170,7 @@ func (a *admission) enterPositions(ctx context.Context, needs *snapshot.Needs) e
 		terms.Slippage = o.opening(o.Slippage)
 		holdsUpNoExit := terms.IsAlone && !a.request.isUrgent
 		terms.CanWait = holdsUpNoExit && !o.Amends && a.limits[at].IsEnforced()
-		if o.Amends && !o.GetsNewID { // otherwise the old order's fills come on top
+		if o.Amends && !o.GetsNewID && o.raise == nil { // otherwise the old order's fills come on top
 			terms.Replaces = o.AmendedID
 		}
 		for _, side := range snapshot.Sides(o.Side) {
@@ -190,6 +195,9 @@ func (a *admission) positionRefusal(o *order, b positionBound, used money.Amount
 	known, room := a.accounts.ledger.Book(a.request.Credential), b.Max.Sub(used)
 	unknown, until := known.Unknown(b.Bound, snapshot.TimesAt(a.request.Profile))
 	needed, advice := o.ExpectedValue(), ""
+	if o.raise != nil {
+		needed = o.raise.Added()
+	}
 	switch {
 	case unknown.Sign() > 0 && !room.Add(unknown).Less(needed):
 		wait := (max(0, until.Sub(a.admitter.clock())) + known.Reading.Interval).Round(time.Second)

@@ -126,7 +126,7 @@ func (q *Quotas) spendQuota(ctx context.Context, limits Limits, entries []trade.
 	}
 }
 
-// errLimitChanged means that a limit was changed while a request waited, so the request must be checked again.
+// errLimitChanged means that a limit or an amended bid was changed while a request waited, so the request must be checked again.
 var errLimitChanged = errors.New("the limit has changed")
 
 func release(used []*spentQuota) {

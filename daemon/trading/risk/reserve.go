@@ -82,6 +82,7 @@ type order struct {
 	giveBack     func(isSent bool) // from Request.Gate, or nil
 	recent       *recentExit       // or nil
 	notOwn       *book.NotOwnError // why a spot sale does not reduce, or nil
+	raise        *book.Raise       // set if it amends the bot's own bid, which keeps its ID
 	closes       money.Amount      // as in Request
 	counted      money.Amount      // the part of an amendment's value that the turnover has from the order's earlier versions
 	lowestPrice  money.Amount      // see [admission.noteLowestPrice]
@@ -346,7 +347,7 @@ func (a *admission) countEntries(ctx context.Context, current *rules, entries []
 		return err
 	}
 	a.creditPurchases(ctx)
-	a.orders[0].counted = a.quotas.resting.overlap(&a.request, &a.orders[0])
+	a.orders[0].counted = money.Max(a.orders[0].counted, a.quotas.resting.overlap(&a.request, &a.orders[0]))
 	a.spent, err = a.quotas.spendQuota(ctx, a.limits, entries, a.orders[0].counted)
 	var giveBack func(bool)
 	if err == nil && a.request.Gate != nil {
@@ -355,7 +356,10 @@ func (a *admission) countEntries(ctx context.Context, current *rules, entries []
 	for i := range a.orders {
 		a.orders[i].spent, a.orders[i].giveBack = a.spent, giveBack
 	}
-	return err
+	if err != nil || a.orders[0].raise == nil {
+		return err
+	}
+	return a.storeRaise(ctx, &a.orders[0])
 }
 
 // checkAllowsEntries returns an error if a limit refuses the request's entries whatever their value.

@@ -317,10 +317,10 @@ func TestCloseFindsTheFillsOfOldBidsInABusyAccount(t *testing.T) {
 	})
 }
 
-func TestRefusedAmendmentOfABidNamesTheReason(t *testing.T) {
+func TestRefusedAmendmentOfTheOwnersBidNamesTheReason(t *testing.T) {
 	inEveryRun(t, "okx-spot", func(b *ordinaryBot) {
 		smaller := b.newOrder(engine.Buy, b.lots(200), 0.98*b.price())
-		smaller.existing = b.bid(400, 0.98)
+		smaller.existing = b.account.Rest(engine.Order{Instrument: b.instrument, Side: engine.Buy, Qty: b.lots(400), Price: smaller.price})
 		b.wantRefused(b.send(b.Amend, smaller), "cancel the order, and place a new one")
 	})
 }

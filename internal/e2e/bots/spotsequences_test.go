@@ -14,7 +14,7 @@ import (
 	"warder/internal/testkit/testcluster"
 )
 
-// TestSpotSequencesWithCCXT runs ../clients/spotsequences.mjs with the defaults of "bot add", at exchanges where ccxt amends sales.
+// TestSpotSequencesWithCCXT runs ../clients/spotsequences.mjs with the defaults of "bot add", at exchanges where ccxt amends orders.
 func TestSpotSequencesWithCCXT(t *testing.T) {
 	f := newFixture(t)
 	f.contextFile = f.startCluster(t, 1).ContextFile()

@@ -44,6 +44,13 @@ assert.deepEqual((await exchange.fetchOpenOrders(symbol)).map((/** @type {{price
 await exchange.cancelOrder(sale.id, symbol)
 await sellAll()
 
+const resting = await exchange.createOrder(symbol, 'limit', 'buy', 500 / price, price * 0.97)
+await exchange.editOrder(resting.id, symbol, 'limit', 'buy', 900 / price, price * 0.98)
+assert.deepEqual((await exchange.fetchOpenOrders(symbol)).map((/** @type {{price: number}} */ order) => order.price), [price * 0.98])
+await assert.rejects(exchange.editOrder(resting.id, symbol, 'limit', 'buy', 1200 / price, price * 0.98), /exceeds a trading limit/)
+await buy(() => exchange.editOrder(resting.id, symbol, 'limit', 'buy', 600 / price, price * 1.001))
+await sellAll()
+
 for (let attempt = 0; attempt < 2; attempt++) {
   const bid = await exchange.createOrder(symbol, 'limit', 'buy', 600 / price, price * 0.98)
   await exchange.cancelOrder(bid.id, symbol)

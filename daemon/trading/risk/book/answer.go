@@ -110,7 +110,8 @@ func (o *Order) isDescribedBy(state *trade.ListedOrder) bool {
 	case state.Symbol == "":
 		return o.List == state.List && o.Filled.IsZero()
 	}
-	return IsSamePair(o.Symbol, state.Symbol) && o.Side == state.Side && o.hasSizeOf(state)
+	hasSize := o.hasSizeOf(state) || o.mayHaveShrunkTo(state)
+	return IsSamePair(o.Symbol, state.Symbol) && o.Side == state.Side && hasSize
 }
 
 // mayBeNamedBy reports whether a state may give this order its ID, because it has the order's client ID or an ID from its batch.

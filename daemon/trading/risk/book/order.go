@@ -34,6 +34,7 @@ type Order struct {
 	progress
 	fills // what the owner's coins include already
 	lateFill
+	amendments
 
 	Sent time.Time `json:"sent"` // the order was not sent before
 }
@@ -79,6 +80,9 @@ func NewOrder(key string, owner identity.Principal, side string, f *trade.OrderF
 	o := Order{Key: key, Slot: Slot{owner, f.Symbol, f.Kind, side}, List: f.List, Qty: f.Qty, Money: f.QuoteQty, Value: f.Notional, Sent: now}
 	o.ClientID, o.Amends, o.IsStop = f.ClientID, f.Amends, f.Kind == trade.Spot && (f.Trigger != "" || len(f.Alternatives) > 0)
 	o.lateFill = presumeFill(f)
+	if f.GetsNewID && o.Kind == trade.Spot && o.isPurchase() { // the exchange can subtract the old order's fills from its quantity
+		o.Amended = now
+	}
 	if f.Market != nil {
 		o.Market = f.Market.Name
 	}
@@ -162,7 +166,7 @@ func (b *Book) advance(o *Order, state *trade.ListedOrder, now time.Time) {
 	}
 	ended := b.noteEnded(o, now)
 	if next == "" && (o.Filled.IsZero() || !o.Cost.IsZero()) && !o.Value.IsZero() {
-		ended.noteUnfilled(o, o.Value.Sub(o.Cost))
+		ended.noteUnfilled(o, o.Turnover().Sub(o.Cost))
 	}
 	o.SecondID = ""
 	if next == "" || b.Knows(o.Symbol, next) {

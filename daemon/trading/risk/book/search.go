@@ -46,6 +46,7 @@ func (b *Book) ApplyReport(p *Report, now time.Time) {
 	for _, state := range states {
 		if o := b.FindOrder(state.Symbol, state.ID); o != nil {
 			b.advance(o, &state, now)
+			o.lowerToListed(&state, p)
 		}
 	}
 	for _, o := range where(b.Orders, func(o *Order) bool { return slices.Contains(p.Asked, o.Key) }) {
@@ -91,7 +92,8 @@ func (o *Order) couldBe(listed *trade.ListedOrder) bool {
 	case o.hasOtherNameThan(listed): // a cancellation renames an order at some exchanges
 		return isInTime && listed.Ended && listed.Filled != listed.Qty && o.hasSizeOf(listed)
 	}
-	return isInTime && (o.Qty.IsZero() || o.Qty == listed.Qty)
+	hasSize := o.Qty.IsZero() || o.Qty == listed.Qty || o.mayHaveShrunkTo(listed)
+	return isInTime && hasSize
 }
 
 func (o *Order) hasNameOf(listed *trade.ListedOrder) bool {
