@@ -248,7 +248,7 @@ func TestEffectsAtExchanges(t *testing.T) {
 		{"mexc", "api.mexc.com/api/v1/private/position/reverse", `{"symbol":"BTC_USDT"}`, "increases BTC_USDT futures no value"},
 		{"mexc", "api.mexc.com/api/v1/private/position/change_leverage", `{"symbol":"BTC_USDT","leverage":20,"openType":1}`, "setting BTC_USDT futures isolated 20x"},
 		{"whitebit", "whitebit.com/api/v4/collateral-account/position/close",
-			`{"request":"/api/v4/collateral-account/position/close","nonce":"1","positionId":7,"positionSide":"LONG","market":"BTC_PERP"}`, "reduces BTC_PERP at market"},
+			`{"request":"/api/v4/collateral-account/position/close","nonce":"1","positionId":7,"positionSide":"LONG","market":"BTC_PERP"}`, "reduces BTC_PERP futures at market"},
 		{"htx", "api.hbdm.com/linear-swap-api/v1/swap_order", htxOrder + `"offset":"close"}`, "reduces buy BTC-USDT futures at 5"},
 		{"htx", "api.hbdm.com/linear-swap-api/v1/swap_order", htxOrder + `"offset":"open","reduce_only":1}`, "increases buy BTC-USDT futures at 5"},
 		{"htx", "api.hbdm.com/linear-swap-api/v1/swap_order", htxOrder + `"tp_trigger_price":6,"tp_order_price":1}`,

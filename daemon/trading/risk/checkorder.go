@@ -29,7 +29,8 @@ func (l *Limit) checkOrder(o *order, p *broker.Profile, now time.Time) error {
 	}
 	switch o.Effect {
 	case trade.Setting:
-		isForAllSymbols := o.Symbol == "" && (o.Kind != "" || !o.Leverage.IsZero()) // a watchlist has neither
+		namesPosition := o.Symbol != "" || o.ByID
+		isForAllSymbols := !namesPosition && (o.Kind != "" || !o.Leverage.IsZero()) // a watchlist has neither
 		if o.ChangesAccountMode || isForAllSymbols && l.NoAccountModes {
 			return l.exceededError("a bot may not change the account's mode, or another setting of the whole account; change it at the exchange")
 		}

@@ -39,7 +39,7 @@ func (l *Limit) dedicatesCountedSpot(p *broker.Profile) bool {
 }
 
 // assumeMarket gives an order the first market that the limits allow, if its profile cannot tell the market. Many exchanges decide by the
-// account's mode whether a plain order borrows. An order that is known to borrow is never for spot.
+// account's mode whether a plain order borrows. An order that names a contract, borrows or changes a leverage is never for spot.
 func (a *admission) assumeMarket(o *order) {
 	if o.Kind != "" || a.request.Profile.Supports(broker.ControlMarkets) {
 		return
@@ -48,8 +48,12 @@ func (a *admission) assumeMarket(o *order) {
 	if !limits.AreGuarded() && !slices.ContainsFunc(kinds, limits.NameMarket) {
 		return
 	}
-	if o.Borrows {
-		o.Kind, kinds = trade.Margin, []trade.MarketKind{trade.Margin, trade.Futures}
+	changesLeverage := !o.Leverage.IsZero() && (o.Amends || o.Effect == trade.Setting)
+	switch {
+	case o.Symbol != "" && a.request.Profile.Spelling.IsContract(o.Symbol):
+		o.Kind, kinds = trade.Futures, []trade.MarketKind{trade.Futures, trade.Options}
+	case o.Borrows || changesLeverage:
+		o.Kind, kinds = trade.Margin, []trade.MarketKind{trade.Margin, trade.Futures, trade.Options}
 	}
 	if at := slices.IndexFunc(kinds, limits.AllowMarket); at >= 0 {
 		o.Kind = kinds[at]
@@ -57,9 +61,28 @@ func (a *admission) assumeMarket(o *order) {
 }
 
 // amendsByID reports whether an amendment names no symbol, in an account whose orders are all the bots'. Their symbols were checked
-// when they were placed.
-func (a *admission) amendsByID(o *order) bool {
+// when they were placed. The limit must still allow the amendment's market, if that is known.
+func (a *admission) amendsByID(l *Limit, o *order) bool {
+	if o.Kind != "" && !l.allowsMarket(o.Kind) {
+		return false
+	}
 	return o.Amends && o.Symbol == "" && Limits(a.limits).AreGuarded()
+}
+
+// isGuardedSale reports whether an order at a guarded exchange only sells coins of the limits' symbols. It needs no value, because no
+// endpoint there starts a strategy that buys after its sale.
+func (a *admission) isGuardedSale(o *order) bool {
+	if !Limits(a.limits).AreGuarded() || !IsGuarded(a.request.Profile) {
+		return false
+	}
+	if o.Kind != trade.Spot || o.hasLeg(mayBuyOrBorrow) {
+		return false
+	}
+	if !o.Amends {
+		return !a.isOutsideLimits(o)
+	}
+	// The changed order decides about the market, so the bots must have no orders in another one.
+	return a.enforcedLimits().AllowOnlySpot() && (o.Symbol == "" || !a.isOutsideLimits(o))
 }
 
 // SalesCountAsEntries says that a limit can refuse a bot's sales at a guarded exchange, and names the step. It returns "" if it cannot.

@@ -315,7 +315,7 @@ func (a *admission) checkOrders(ctx context.Context, now time.Time) (entries []t
 		o := &a.orders[i]
 		a.dropUncheckablePrices(o)
 		for _, l := range a.limits {
-			o.needsNoSymbol = a.amendsByID(o) || a.closesLeftPosition(ctx, l, o)
+			o.needsNoSymbol = a.amendsByID(l, o) || a.closesLeftPosition(ctx, l, o)
 			if err := l.checkOrder(o, a.request.Profile, now); err != nil {
 				return nil, err
 			}

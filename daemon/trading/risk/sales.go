@@ -19,6 +19,10 @@ func (a *admission) proveSale(ctx context.Context, current *rules, o *order) (er
 	isDedicated := slices.ContainsFunc(a.limits, func(l *Limit) bool { // a limit that only observes must not lift a halt
 		return l.Dedicated && (l.IsEnforced() || current.checkHalts(&a.request, []order{*o}) == nil)
 	})
+	if isDedicated && a.isGuardedSale(o) {
+		o.Effect, o.isProvedSale = trade.Reduces, true
+		return nil
+	}
 	isDedicated = isDedicated && !a.isOutsideLimits(o) // the coins of other symbols can be the owner's
 	isCovered := isDedicated && a.isCovered(o)
 	var ticket *ledger.Ticket
@@ -55,10 +59,17 @@ func (a *admission) proveSale(ctx context.Context, current *rules, o *order) (er
 
 // onlySells reports whether a new spot order can lead to nothing but sales that do not borrow.
 func (o *order) onlySells() bool {
-	mayBuy := func(f trade.OrderFacts) bool {
-		return f.Side != "sell" || f.Borrows || f.NoValue && f.Trigger != "trailing" || len(f.Attached) > 0
-	}
-	return !o.Amends && !mayBuy(o.OrderFacts) && !slices.ContainsFunc(o.Alternatives, mayBuy)
+	mayBeStrategy := func(f trade.OrderFacts) bool { return f.NoValue && f.Trigger != "trailing" }
+	return !o.Amends && !o.hasLeg(mayBuyOrBorrow) && !o.hasLeg(mayBeStrategy)
+}
+
+// hasLeg reports whether the order or one of its alternatives meets a condition.
+func (o *order) hasLeg(condition func(trade.OrderFacts) bool) bool {
+	return condition(o.OrderFacts) || slices.ContainsFunc(o.Alternatives, condition)
+}
+
+func mayBuyOrBorrow(f trade.OrderFacts) bool {
+	return f.Side != "sell" || f.Borrows || len(f.Attached) > 0
 }
 
 // isCovered reports whether a spot sale needs no proof of the bot's coins: the broker itself refuses to sell other coins than the bots', or

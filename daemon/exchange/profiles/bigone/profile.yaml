@@ -55,7 +55,7 @@ endpoints:
   - {methods: [POST], paths: [/api/contract/v2/orders], class: trade, effect: increases, value: none, attributes: contract, params: +contract}
   - {methods: [POST], paths: [/api/contract/v2/orders/batch], class: trade, effect: increases, value: none, attributes: "[contract]", params: "[contract]"}
   - {methods: [PUT], paths: [/api/contract/v2/positions/*/margin], class: trade, effect: setting, attributes: margin, params: margin leverage isCross}
-  - {methods: [PUT], paths: [/api/contract/v2/positions/*/risk-limit], class: trade, effect: setting, attributes: in_path, params: notional}
+  - {methods: [PUT], paths: [/api/contract/v2/positions/*/risk-limit], class: trade, effect: setting, attributes: margin, params: notional}
   - {methods: [POST], paths: [/api/v3/viewer/withdrawals], class: withdraw, attributes: amount, params: symbol target_address amount memo gateway_name guid}
   # Moves money between the accounts of a user, or to and from a sub-account.
   - {methods: [POST], paths: [/api/v3/viewer/transfer], class: transfer, attributes: amount, params: symbol amount from to guid type sub_account}

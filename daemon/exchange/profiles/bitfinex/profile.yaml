@@ -31,7 +31,8 @@ attributes:
     price: "if(bit('flags', '16384'), '', if(is('type', '', 'LIMIT', 'EXCHANGE LIMIT', 'FOK', 'EXCHANGE FOK', 'IOC', 'EXCHANGE IOC'), param('price'), if(contains('type', 'STOP LIMIT'), param('price_aux_limit'), '')))"
     qty_in_coins: eq(path, '/v2/auth/w/order/submit')
     leverage: param('lev')
-    borrows: not(contains('type', 'EXCHANGE')) # the other types trade on margin
+    # The other types trade on margin. A change of an order has an id and no type.
+    borrows: not(any(contains('type', 'EXCHANGE'), all(is('type', ''), not(is('id', '')))))
     amends: not(is('id', ''))
     reduce_only: all(eq(path, '/v2/auth/w/order/submit'), bit('flags', '1024'), not(bit('flags', '16384')), is('type', 'LIMIT', 'MARKET', 'STOP', 'STOP LIMIT', 'TRAILING STOP', 'FOK', 'IOC'))
     at_market: all(eq(path, '/v2/auth/w/order/submit'), not(bit('flags', '16384')), is('type', 'MARKET', 'EXCHANGE MARKET', 'STOP', 'EXCHANGE STOP'))
@@ -40,6 +41,7 @@ attributes:
   symbol: {symbol: param('symbol')}
   path: {symbol: "part(path, '/', '5')"}
   amount: {symbol: param('currency'), qty: param('amount')}
+  position: {symbol: param('symbol'), kind: "if(contains('symbol', 'F0:'), 'futures', 'margin')"}
 params:
   # Some clients also send trigger prices in parameters that the broker does not know and ignores.
   order: >-
@@ -53,14 +55,14 @@ endpoints:
   - {methods: [POST], paths: [/v2/auth/w/order/submit], class: trade, effect: increases, value: stated, attributes: order, params: +order}
   - {methods: [POST], paths: [/v2/auth/w/order/update], class: trade, effect: increases, value: none, attributes: update, params: +update}
   - {methods: [POST], paths: [/v2/auth/w/order/multi], class: trade, effect: increases, value: stated, attributes: "ops[order]", params: "ops[[operation]]"}
-  - {methods: [POST], paths: [/v2/auth/w/deriv/collateral/set], class: trade, effect: setting, attributes: symbol, params: symbol collateral}
-  - {methods: [POST], paths: [/v2/auth/w/position/update/funding/type], class: trade, effect: setting, attributes: symbol, params: id symbol amount type}
+  - {methods: [POST], paths: [/v2/auth/w/deriv/collateral/set], class: trade, effect: setting, attributes: position, params: symbol collateral}
+  - {methods: [POST], paths: [/v2/auth/w/position/update/funding/type], class: trade, effect: setting, attributes: position, params: id symbol amount type}
   - methods: [POST]
     paths: [/v2/auth/w/position/claim, /v2/auth/w/position/increase, /v2/auth/w/position/increase:]
     class: trade
     effect: increases
     value: none
-    attributes: symbol
+    attributes: position
     params: id symbol amount type
   # A message when a price is reached
   - {methods: [POST], paths: [/v2/auth/w/alert/set], class: trade, effect: setting, attributes: symbol, params: type symbol price count}

@@ -47,7 +47,7 @@ attributes:
   # The amount of an instant order is in quote currency when it buys, and in coins when it sells without amount_in_counter.
   instant: {symbol: "part(path, '/', '5')", side: "part(path, '/', '3')", qty: param('amount'), qty_in_quote: "any(eq(opt(part(path, '/', '3')), 'buy'), on('amount_in_counter'))"}
   replace: {qty: param('amount'), price: param('price'), amends: yes}
-  close: {symbol: param('market')}
+  close: {symbol: param('market'), kind: "'futures'"}
   path: {symbol: "if(eq(part(path, '/', '4'), 'all'), '', part(path, '/', '4'))"}
   fee: {symbol: "part(path, '/', '5')"}
   currency: {symbol: param('currency'), qty: param('amount')}
@@ -72,7 +72,7 @@ endpoints:
   - {methods: [POST], paths: [/api/v2/replace_order/], class: trade, effect: increases, value: none, attributes: replace, params: id orig_client_order_id amount price client_order_id}
   # These only close positions, but count like market orders. With one exit in the profile, Warder would no longer spare the spot sales that it
   # cannot tell from entries, nor warn of them.
-  - {methods: [POST], paths: [/api/v2/close_position/], class: trade, effect: increases, value: none, params: position_id}
+  - {methods: [POST], paths: [/api/v2/close_position/], class: trade, effect: increases, value: none, attributes: close, params: position_id}
   - {methods: [POST], paths: [/api/v2/close_positions/], class: trade, effect: increases, value: none, attributes: close, params: market margin_mode order_type}
   - {methods: [POST], paths: [/api/v2/cancel_order/, /api/v2/cancel_all_orders/, /api/v2/withdrawal/cancel/], class: cancel}
   # The "?" is not signed. So a signature for /cancel_all_orders/btcusd/ is also valid for /cancel_all_orders/?btcusd/, which cancels all orders.

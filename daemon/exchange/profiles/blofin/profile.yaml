@@ -66,6 +66,8 @@ attributes:
   stop_loss: {price: "if(is('slOrderPrice', '-1'), '', param('slOrderPrice'))"}
   leverage: {symbol: param('instId'), kind: "'futures'", leverage: param('leverage'), margin_mode: param('marginMode')}
   mode: {kind: "'futures'", margin_mode: param('marginMode')}
+  position: {symbol: param('instId'), kind: "'futures'"}
+  any_futures: {kind: "'futures'"}
 params:
   # ccxt also sends type, for post-only orders.
   order: >-
@@ -94,7 +96,7 @@ endpoints:
   - {methods: [POST], paths: [/api/v1/spot/trade/order], class: trade, effect: increases, value: stated, attributes: spot, params: +order}
   - {methods: [POST], paths: [/api/v1/spot/trade/batch-orders], class: trade, effect: increases, value: stated, attributes: "[spot]", params: "[order]"}
   - {methods: [POST], paths: [/api/v1/spot/trade/order-algo], class: trade, effect: increases, value: stated, attributes: spot, params: +algo}
-  - {methods: [POST], paths: [/api/v1/trade/close-position], class: trade, effect: reduces, attributes: symbol, params: +account clientOrderId brokerId}
+  - {methods: [POST], paths: [/api/v1/trade/close-position], class: trade, effect: reduces, attributes: position, params: +account clientOrderId brokerId}
   - methods: [POST]
     paths:
       - /api/v1/copytrading/trade/close-position-by-order
@@ -103,6 +105,7 @@ endpoints:
       - /api/v1/copytrading/trade/place-tpsl-by-order
     class: trade
     effect: reduces
+    attributes: any_futures
     params: +copy_close tpTriggerPrice slTriggerPrice
   - {methods: [POST], paths: [/api/v1/account/set-leverage, /api/v1/copytrading/account/set-leverage], class: trade, effect: setting, attributes: leverage, params: +account}
   # These apply to all symbols.

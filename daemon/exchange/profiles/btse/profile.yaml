@@ -41,6 +41,7 @@ attributes:
     symbol: param('symbol')
     qty: if(is('amendType', '', 'ALL', 'SIZE'), param('orderSize'), '')
     price: if(is('amendType', '', 'ALL', 'PRICE'), param('orderPrice'), '')
+    kind: part(path, '/', '1')
     amends: yes
   # The older API. The unit of a market order's size was not checked, so these orders have no quantity.
   old:
@@ -48,11 +49,14 @@ attributes:
     side: param('side')
     qty: if(is('type', 'LIMIT'), param('size'), '')
     price: if(is('type', 'LIMIT'), param('price'), '')
+    kind: part(path, '/', '1')
+  old_amend: {symbol: param('symbol'), kind: "part(path, '/', '1')", amends: yes}
   symbol: {symbol: param('symbol')}
   read: {symbol: "param('symbol', 'currency', 'asset')"}
   amount: {symbol: "param('currency', 'asset')", qty: param('amount')}
   close: {symbol: param('symbol'), kind: "'futures'", price: "param('orderPrice', 'price')"}
   setting: {symbol: param('symbol'), kind: "'futures'", leverage: param('leverage'), margin_mode: param('marginMode')}
+  by_path: {kind: "if(starts_with(path, '/futures/'), 'futures', '')"}
 params:
   # BTSE does not know the parameters in ignored. Some clients send them nevertheless.
   ignored: stopPrice triggerDirection marginMode leverage stopLoss{attached} takeProfit{attached}
@@ -70,7 +74,7 @@ endpoints:
   - {methods: [POST], paths: [/futures/api/v3/trade/orders, /futures/api/v3/trade/orders/algo], class: trade, effect: increases, value: none, attributes: futures, params: +order}
   - {methods: [PUT], paths: [/spot/api/v4/trade/orders, /futures/api/v3/trade/orders], class: trade, effect: increases, value: none, attributes: amend, params: +amend}
   - {methods: [POST], paths: [/spot/api/v3.3/order, /futures/api/v2.3/order], class: trade, effect: increases, value: none, attributes: old, params: +old}
-  - {methods: [PUT], paths: [/spot/api/v3.3/order, /futures/api/v2.3/order], class: trade, effect: increases, value: none, attributes: symbol, params: symbol orderID clOrderID type value orderPrice orderSize triggerPrice}
+  - {methods: [PUT], paths: [/spot/api/v3.3/order, /futures/api/v2.3/order], class: trade, effect: increases, value: none, attributes: old_amend, params: symbol orderID clOrderID type value orderPrice orderSize triggerPrice}
   # Closes the position.
   - {methods: [DELETE], paths: [/futures/api/v3/trade/positions], class: trade, effect: reduces, attributes: close, params: symbol orderType orderPrice positionId}
   - {methods: [POST], paths: [/futures/api/v2.3/order/close_position], class: trade, effect: reduces, attributes: close, params: symbol type price postOnly positionId}
@@ -104,6 +108,7 @@ endpoints:
     class: trade
     effect: increases
     value: none
+    attributes: by_path
     params: ""
   - {methods: [POST], paths: [/spot/api/v3.3/invest/deposit, /spot/api/v3.3/invest/renew, /spot/api/v3.3/invest/redeem], class: transfer, params: ""}
   - {methods: [POST], paths: [/public-api/wallet/v1/user/crypto/withdraw, /public-api/wallet/v1/user/assets/sendTo], class: withdraw, params: ""}

@@ -66,6 +66,7 @@ attributes:
     refuse: [{if: "all(on('134'), not(on('132')))", because: BidSize (134) needs BidPx (132)}]
   fix_offer: {side: "'sell'", qty: param('135'), price: param('133')}
   fix_symbol: {symbol: param('55')}
+  position: {kind: "'margin'"}
 params:
   fix_order: 11 18 21 38|152 1138 40 44 54 55 59 60 126 99 1109 3040 7928
   fix_cancel: 11 37 38 41 54 55 60
@@ -85,7 +86,7 @@ endpoints:
   - {methods: [DELETE], paths: [/orders, /orders/*], class: cancel, attributes: cancel}
   - {methods: [POST], paths: [/conversions], class: trade, effect: increases, value: none, params: profile_id from to amount nonce}
   - {methods: [POST], paths: [/wrapped-assets/redeem, /wrapped-assets/stake-wrap], class: trade, effect: increases, value: none, params: from_currency to_currency amount}
-  - {methods: [POST], paths: [/position/close], class: trade, effect: increases, value: none, params: repay_only}
+  - {methods: [POST], paths: [/position/close], class: trade, effect: increases, value: none, attributes: position, params: repay_only}
   - {methods: [POST], paths: [/withdrawals/crypto, /withdrawals/coinbase-account, /withdrawals/payment-method, /withdrawals/coinbase, /withdrawals/counterparty], class: withdraw, attributes: amount, params: +withdrawal}
   # Withdrawals can go to the addresses in this book without another check.
   - {methods: [POST], paths: [/address-book], class: withdraw, params: "addresses[address]"}

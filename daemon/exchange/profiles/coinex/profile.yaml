@@ -60,7 +60,9 @@ attributes:
     qty: param('amount')
     price: param('price')
     qty_in_coins: "any(eq(part(path, '/', '2'), 'spot'), contains('market', 'USDT'))"
+    kind: &modified if(starts_with(path, '/v2/futures/'), 'futures', if(is('market_type', 'MARGIN'), 'margin', 'spot'))
     amends: yes
+  modify_stop: {symbol: param('market'), kind: *modified, amends: yes}
   symbol: {symbol: "param('market', 'ccy')"}
   cancel: {symbol: param('market')}
   amount: {symbol: param('ccy'), qty: "param('amount', 'borrow_amount')"}
@@ -84,7 +86,7 @@ endpoints:
   - {methods: [POST], paths: [/v2/spot/batch-order, /v2/spot/batch-stop-order], class: trade, effect: increases, value: stated, attributes: "orders[spot]", params: "market orders[order]"}
   - {methods: [POST], paths: [/v2/futures/batch-order, /v2/futures/batch-stop-order], class: trade, effect: increases, value: stated, attributes: "orders[futures]", params: "market orders[order]"}
   - {methods: [POST], paths: [/v2/spot/modify-order, /v2/futures/modify-order], class: trade, effect: increases, value: stated, attributes: modify, params: +modify}
-  - {methods: [POST], paths: [/v2/spot/modify-stop-order, /v2/futures/modify-stop-order], class: trade, effect: increases, value: none, attributes: symbol, params: +modify}
+  - {methods: [POST], paths: [/v2/spot/modify-stop-order, /v2/futures/modify-stop-order], class: trade, effect: increases, value: none, attributes: modify_stop, params: +modify}
   - methods: [POST]
     paths:
       - /v2/futures/close-position

@@ -52,6 +52,8 @@ attributes:
   take_profit: {price: "if(is('tpOrdPx', '-1'), '', param('tpOrdPx'))"}
   stop_loss: {price: "if(is('slOrdPx', '-1'), '', param('slOrdPx'))"}
   leverage: {symbol: param('instId'), leverage: param('lever'), margin_mode: param('mgnMode')}
+  close: {symbol: param('instId'), kind: "if(all(is('productGroup', 'Spot'), not(contains('instId', '-SWAP'))), '', 'futures')"}
+  by_path: {kind: "if(ends_with(path, '/amend-trigger-order'), '', 'futures')"}
 params:
   # Deepcoin does not know the parameters in ignored. Some clients send them nevertheless.
   ignored: stopPrice stopLossPrice takeProfitPrice triggerDirection leverage marginMode
@@ -67,7 +69,7 @@ endpoints:
   - {methods: [POST], paths: [/deepcoin/trade/replace-order], class: trade, effect: increases, value: none, attributes: amend, params: OrderSysID price volume}
   - {methods: [POST], paths: [/deepcoin/trade/replace-order-sltp], class: trade, effect: reduces, params: orderSysID OrderSysID tpTriggerPx slTriggerPx}
   - {methods: [POST], paths: [/deepcoin/trade/set-position-sltp, /deepcoin/trade/modify-position-sltp], class: trade, effect: reduces, attributes: position_stops, params: +position_stops}
-  - {methods: [POST], paths: [/deepcoin/trade/batch-close-position, /deepcoin/trade/close-position-by-ids], class: trade, effect: reduces, attributes: symbol, params: "productGroup instId positionIds[]"}
+  - {methods: [POST], paths: [/deepcoin/trade/batch-close-position, /deepcoin/trade/close-position-by-ids], class: trade, effect: reduces, attributes: close, params: "productGroup instId positionIds[]"}
   - {methods: [POST], paths: [/deepcoin/account/set-leverage], class: trade, effect: setting, attributes: leverage, params: instId lever mgnMode mrgPosition}
   # The parameters of these endpoints are not known, so Warder refuses requests that have any.
   - methods: [POST]
@@ -80,6 +82,7 @@ endpoints:
     class: trade
     effect: increases
     value: none
+    attributes: by_path
     params: ""
   # Decides how much of the commission other users get.
   - {methods: [POST], paths: [/deepcoin/rebate/config], class: transfer, params: ""}

@@ -47,6 +47,7 @@ attributes:
   leverage: {symbol: "param('product_id', 'product_symbol')", leverage: param('leverage')}
   path_leverage: {symbol: "part(path, '/', '3')", leverage: param('leverage')}
   mode: {margin_mode: param('margin_mode')}
+  any_futures: {kind: "'futures'"}
 params:
   product: product_id|product_symbol
   # Delta does not know the parameters in ignored. Some clients send them nevertheless.
@@ -79,7 +80,7 @@ endpoints:
   - {methods: [POST], paths: [/v2/orders/leverage], class: trade, effect: setting, attributes: leverage, params: +product leverage}
   - {methods: [POST], paths: [/v2/positions/change_margin], class: trade, effect: setting, attributes: symbol, params: +product delta_margin}
   - {methods: [PUT], paths: [/v2/positions/auto_topup], class: trade, effect: setting, attributes: symbol, params: +product auto_topup}
-  - {methods: [POST], paths: [/v2/positions/close_all], class: trade, effect: reduces, params: close_all_portfolio close_all_isolated user_id}
+  - {methods: [POST], paths: [/v2/positions/close_all], class: trade, effect: reduces, attributes: any_futures, params: close_all_portfolio close_all_isolated user_id}
   - {methods: [PUT], paths: [/v2/users/margin_mode], class: trade, effect: setting, scope: account, attributes: mode, params: margin_mode subaccount_user_id}
   - {methods: [PUT], paths: [/v2/users/update_mmp], class: trade, effect: setting, scope: account, params: asset window_interval freeze_interval trade_limit delta_limit vega_limit mmp}
   - {methods: [PUT], paths: [/v2/users/reset_mmp], class: trade, effect: setting, params: asset window_interval freeze_interval trade_limit delta_limit vega_limit mmp}

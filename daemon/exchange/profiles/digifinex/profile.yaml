@@ -56,6 +56,8 @@ attributes:
     kind: "'futures'"
     leverage: param('leverage')
     margin_mode: if(is('margin_mode', 'fixed'), 'isolated', if(is('margin_mode', 'crossed'), 'cross', opt(param('margin_mode'))))
+  margin_position: {symbol: param('symbol'), kind: "'margin'"}
+  any_futures: {kind: "'futures'"}
 params:
   # Some clients also send parameters that the broker does not know and ignores.
   ignored: >-
@@ -70,7 +72,7 @@ endpoints:
   - {methods: [POST], paths: [/swap/v2/account/transfer], class: transfer, attributes: amount, params: type currency transfer_amount}
   - {methods: [POST], paths: [/v3/*/order/new], class: trade, effect: increases, value: stated, attributes: spot, params: +spot}
   - {methods: [POST], paths: [/v3/*/order/batch_new], class: trade, effect: increases, value: stated, attributes: "list[spot]", params: "market symbol list[spot]"}
-  - {methods: [POST], paths: [/v3/margin/position/close], class: trade, effect: reduces, attributes: symbol, params: symbol}
+  - {methods: [POST], paths: [/v3/margin/position/close], class: trade, effect: reduces, attributes: margin_position, params: symbol}
   - {methods: [POST], paths: [/swap/v2/trade/order_place], class: trade, effect: increases, value: none, attributes: swap, params: +swap}
   - {methods: [POST], paths: [/swap/v2/trade/batch_order], class: trade, effect: increases, value: none, attributes: "[swap]", params: "[swap]"}
   - methods: [POST]
@@ -80,10 +82,10 @@ endpoints:
     attributes: setting
     params: instrument_id leverage side position_mode margin_mode type amount marginMode
   # Copy trading names a position by the order that has opened it.
-  - {methods: [POST], paths: [/swap/v2/follow/close_order], class: trade, effect: reduces, params: open_order_id}
+  - {methods: [POST], paths: [/swap/v2/follow/close_order], class: trade, effect: reduces, attributes: any_futures, params: open_order_id}
   - {methods: [POST], paths: [/swap/v2/follow/cancel_order, /swap/v2/follow/cancel_algo], class: cancel}
   # The parameters of these endpoints are not known, so Warder refuses requests that have any.
-  - {methods: [POST], paths: [/swap/v2/follow/*], class: trade, effect: increases, value: none, params: ""}
+  - {methods: [POST], paths: [/swap/v2/follow/*], class: trade, effect: increases, value: none, attributes: any_futures, params: ""}
   - {methods: [POST], paths: [/v3/withdraw/cancel, /v3/*/order/cancel, /swap/v2/trade/cancel_order], class: cancel, attributes: symbol}
   - {methods: [POST], paths: [/swap/v2/trade/batch_cancel_order], class: cancel, attributes: "[symbol]"}
   - methods: [GET]

@@ -59,6 +59,7 @@ attributes:
   symbol: {symbol: "param('symbol', 'coin')"}
   amount: {symbol: param('coin'), qty: param('quantity')}
   setting: {symbol: param('symbol'), kind: "'futures'", leverage: param('leverage'), margin_mode: param('marginType')}
+  position: {symbol: param('symbol'), kind: "'futures'"}
 params:
   signed: recvWindow timestamp
   # Some clients also send parameters that the broker does not know and ignores.
@@ -80,8 +81,8 @@ endpoints:
   - {methods: [POST], paths: [/api/v1/futures/batchOrders], class: trade, effect: increases, value: none, attributes: "[futures]", params: "[futures]"}
   - {methods: [POST], paths: [/api/v1/futures/leverage, /api/v1/futures/marginType], class: trade, effect: setting, attributes: setting, params: +signed symbol leverage marginType}
   # The parameters of these endpoints were not verified. So policies see at most their symbol.
-  - {methods: [POST], paths: [/api/v1/futures/positionMargin], class: trade, effect: setting, params: +signed symbol side amount}
-  - {methods: [POST], paths: [/api/v1/futures/position/trading-stop], class: trade, effect: reduces, attributes: symbol, params: +signed symbol side takeProfit stopLoss tpTriggerBy slTriggerBy tpSize slSize}
+  - {methods: [POST], paths: [/api/v1/futures/positionMargin], class: trade, effect: setting, attributes: position, params: +signed symbol side amount}
+  - {methods: [POST], paths: [/api/v1/futures/position/trading-stop], class: trade, effect: reduces, attributes: position, params: +signed symbol side takeProfit stopLoss tpTriggerBy slTriggerBy tpSize slSize}
   - methods: [DELETE]
     paths:
       - /api/v1/spot/order

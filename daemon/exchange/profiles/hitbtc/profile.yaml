@@ -29,11 +29,12 @@ attributes:
     amends: eq(method, 'PATCH')
     reduce_only: all(not(eq(part(path, '/', '3'), 'spot')), eq(opt(param('reduce_only')), 'true'))
     at_market: is('type', 'market', 'stopMarket', 'takeProfitMarket')
-  position: {symbol: "part(path, '/', '6')", price: param('price')}
+  position: {symbol: "part(path, '/', '6')", price: param('price'), kind: "part(path, '/', '3')"}
+  positions: {symbol: param('symbol'), kind: "part(path, '/', '3')"}
   symbol: {symbol: "param('symbol', 'currency')"}
   cancel: {symbol: param('symbol')}
   amount: {symbol: param('currency'), qty: param('amount')}
-  account: {symbol: "part(path, '/', '6')", leverage: param('leverage')}
+  account: {symbol: "part(path, '/', '6')", leverage: param('leverage'), kind: "part(path, '/', '3')"}
   settings: {leverage: param('leverage')}
 params:
   # Some clients also send trigger prices in parameters that the broker does not know and ignores.
@@ -48,7 +49,7 @@ endpoints:
   - {methods: [POST], paths: [/api/3/spot/order/list, /api/3/futures/order/list, /api/3/margin/order/list], class: trade, effect: increases, value: stated, attributes: "orders[order]", params: "order_list_id contingency_type orders[order]"}
   - {methods: [DELETE], paths: [/api/3/spot/order, /api/3/futures/order, /api/3/margin/order], class: cancel, attributes: cancel}
   - {methods: [DELETE], paths: [/api/3/spot/order/*, /api/3/futures/order/*, /api/3/margin/order/*], class: cancel} # the order's id alone determines what is cancelled
-  - {methods: [DELETE], paths: [/api/3/margin/position, /api/3/futures/position], class: trade, effect: reduces, attributes: symbol, params: symbol}
+  - {methods: [DELETE], paths: [/api/3/margin/position, /api/3/futures/position], class: trade, effect: reduces, attributes: positions, params: symbol}
   - {methods: [DELETE], paths: [/api/3/margin/position/*/*, /api/3/futures/position/*/*], class: trade, effect: reduces, attributes: position, params: +position price}
   - {methods: [PUT], paths: [/api/3/margin/account/*/*, /api/3/futures/account/*/*], class: trade, effect: setting, attributes: account, params: +position}
   - {methods: [PUT], paths: [/api/3/futures/margin-settings/*, /api/3/margin-settings/*, /api/3/margin/margin-settings/*], class: trade, effect: setting, scope: account, attributes: settings, params: +position enabled}

@@ -29,12 +29,13 @@ attributes:
     <<: *order
     symbol: param('symbol', 'id')
     refuse: [{if: "not(any(is('symbol', ''), is('id', '')))", because: symbol cannot be combined with id}]
-  amend: {qty: param('quantity'), price: param('order_price'), amends: yes}
-  close: {qty: param('quantity'), price: "if(is('order_type', 'LIMIT'), param('limit_price'), '')"}
+  amend: {qty: param('quantity'), price: param('order_price'), kind: "'futures'", amends: yes}
+  close: {qty: param('quantity'), price: "if(is('order_type', 'LIMIT'), param('limit_price'), '')", kind: "'futures'"}
   in_path: {symbol: "part(path, '/', '4')"}
   amount: {qty: param('amount')}
   leverage: {symbol: "part(path, '/', '4')", kind: "'futures'", leverage: param('leverage'), margin_mode: param('margin_type')}
-  stops: {price: param('order_price')}
+  stops: {price: param('order_price'), kind: "'futures'"}
+  position: {kind: "'futures'", by_id: yes}
 params:
   # Mudrex does not know the parameters in the last line. Some clients send them nevertheless.
   order: >-
@@ -54,9 +55,9 @@ endpoints:
   - {methods: [PATCH], paths: [/fapi/v1/futures/orders/*], class: trade, effect: increases, value: none, attributes: amend, params: quantity order_price}
   - {methods: [POST], paths: [/fapi/v1/futures/*/leverage], class: trade, effect: setting, attributes: leverage, params: is_symbol margin_type leverage trade_currency, query_params: [is_symbol]}
   - {methods: [POST], paths: [/fapi/v1/futures/positions/*/close], class: trade, effect: reduces, attributes: close, params: ""}
-  - {methods: [POST], paths: [/fapi/v1/futures/positions/*/reverse], class: trade, effect: increases, value: none, params: ""}
+  - {methods: [POST], paths: [/fapi/v1/futures/positions/*/reverse], class: trade, effect: increases, value: none, attributes: position, params: ""}
   - {methods: [POST], paths: [/fapi/v1/futures/positions/*/close/partial], class: trade, effect: reduces, attributes: close, params: order_type quantity limit_price client_order_id}
-  - {methods: [POST], paths: [/fapi/v1/futures/positions/*/add-margin], class: trade, effect: setting, params: margin}
+  - {methods: [POST], paths: [/fapi/v1/futures/positions/*/add-margin], class: trade, effect: setting, attributes: position, params: margin}
   - {methods: [POST, PATCH], paths: [/fapi/v1/futures/positions/*/riskorder], class: trade, effect: reduces, attributes: stops, params: +stops}
   # Between the spot and the futures wallet of a user.
   - {methods: [POST], paths: [/fapi/v1/wallet/futures/transfer, /fapi/v1/futures/transfers/inr], class: transfer, attributes: amount, params: +transfer}

@@ -67,6 +67,7 @@ attributes:
     symbol: param('symbol')
     kind: "'futures'"
     leverage: max(abs(opt(param('leverage'))), abs(opt(param('leverageRr'))), abs(opt(param('longLeverageRr'))), abs(opt(param('shortLeverageRr'))), abs(times(opt(param('leverageEr')), '0.00000001')))
+  position: {symbol: param('symbol'), kind: "'futures'"}
 params:
   # Some clients also send the parameters in client, which the documentation does not list.
   client: triggerPriceType triggerDirection marginMode leverage
@@ -96,7 +97,7 @@ endpoints:
   - {methods: [PUT], paths: [/positions/leverage, /g-positions/leverage, /positions/riskLimit, /g-positions/switch-pos-mode-sync], class: trade, effect: setting, attributes: setting, params: +position}
   - {methods: [POST], paths: [/uta-account/switch-mode], class: trade, effect: setting, scope: account, params: riskMode}
   # Some clients send the parameters in the query and in the body.
-  - {methods: [POST], paths: [/positions/assign], class: trade, effect: setting, attributes: symbol, params: +position, query_repeats_body: true}
+  - {methods: [POST], paths: [/positions/assign], class: trade, effect: setting, attributes: position, params: +position, query_repeats_body: true}
   - {methods: [POST], paths: [/assets/convert], class: trade, effect: increases, value: none, params: code fromCurrency toCurrency fromAmountEv}
   - {methods: [DELETE], paths: [/spot/orders, /spot/orders/all, /orders, /orders/all, /orders/cancel, /g-orders, /g-orders/all, /g-orders/cancel], class: cancel, attributes: symbol}
   - {methods: [POST], paths: [/exchange/wallets/cancelWithdraw, /phemex-withdraw/wallets/api/cancelWithdraw], class: cancel}

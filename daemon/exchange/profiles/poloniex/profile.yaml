@@ -55,6 +55,7 @@ attributes:
   symbols: {symbol: only('symbols')}
   amount: {symbol: "param('coin', 'currency')", qty: param('amount')}
   setting: {symbol: "if(ends_with(path, '/mode'), '', param('symbol'))", kind: "'futures'", leverage: param('lever'), margin_mode: param('mgnMode')}
+  position: {symbol: param('symbol'), kind: "'futures'"}
 params:
   # Some clients also send parameters that the broker does not know and ignores.
   ignored: >-
@@ -82,7 +83,7 @@ endpoints:
   - {methods: [PUT], paths: [/smartorders/*], class: trade, effect: increases, value: stated, attributes: spot_edit, params: +smart_edit}
   - {methods: [POST], paths: [/v3/trade/order], class: trade, effect: increases, value: none, attributes: futures, params: +futures}
   - {methods: [POST], paths: [/v3/trade/orders], class: trade, effect: increases, value: none, attributes: "[futures]", params: "[futures]"}
-  - {methods: [POST], paths: [/v3/trade/position, /v3/trade/positionAll], class: trade, effect: reduces, attributes: symbol, params: +position}
+  - {methods: [POST], paths: [/v3/trade/position, /v3/trade/positionAll], class: trade, effect: reduces, attributes: position, params: +position}
   - {methods: [POST], paths: [/v3/trade/position/margin, /v3/position/leverage, /v3/position/mode], class: trade, effect: setting, attributes: setting, params: +position}
   - {methods: [DELETE], paths: [/orders, /smartorders, /v3/trade/allOrders], class: cancel, attributes: symbols}
   - {methods: [DELETE], paths: [/orders/*, /smartorders/*], class: cancel}

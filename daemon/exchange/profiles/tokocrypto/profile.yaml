@@ -35,6 +35,7 @@ attributes:
     kind: "'spot'"
   symbol: {symbol: "param('symbol', 'asset', 'coin')"}
   amount: {symbol: param('asset'), qty: param('amount')}
+  oco: {symbol: param('symbol'), side: "if(is('side', '0'), 'buy', if(is('side', '1'), 'sell', param('side')))", kind: "'spot'"}
 params:
   signed: recvWindow timestamp
   # Some clients also send parameters that the broker does not know and ignores.
@@ -46,8 +47,8 @@ params:
 endpoints:
   - {methods: [POST], paths: [/open/v1/withdraws], class: withdraw, attributes: amount, params: +signed asset clientId address addressTag amount network}
   - {methods: [POST], paths: [/open/v1/orders], class: trade, effect: increases, value: stated, attributes: order, params: +order}
-  # Such an order has two prices, so policies see only its symbol.
-  - {methods: [POST], paths: [/open/v1/orders/oco], class: trade, effect: increases, value: none, attributes: symbol, params: +signed symbol listClientId side quantity limitClientId price stopClientId stopPrice stopLimitPrice}
+  # Such an order has two prices, so policies see only its symbol and side.
+  - {methods: [POST], paths: [/open/v1/orders/oco], class: trade, effect: increases, value: none, attributes: oco, params: +signed symbol listClientId side quantity limitClientId price stopClientId stopPrice stopLimitPrice}
   - {methods: [POST], paths: [/open/v1/orders/cancel], class: cancel}
   - {methods: [POST], paths: [/open/v1/user-data-stream, /open/v1/user-listen-token], class: token}
   - {methods: [POST, PUT, DELETE], hosts: [api.binance.com], paths: [/api/v3/userDataStream], class: token}

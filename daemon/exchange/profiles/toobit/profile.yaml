@@ -47,6 +47,8 @@ attributes:
   take_profit: {price: param('tpLimitPrice')}
   stop_loss: {price: param('slLimitPrice')}
   setting: {symbol: param('symbol'), kind: "'futures'", leverage: param('leverage'), margin_mode: param('marginType')}
+  position: {symbol: param('symbol'), kind: "'futures'"}
+  any_futures: {kind: "'futures'"}
 params:
   signed: recvWindow timestamp
   # Some clients also send parameters that the broker does not know and ignores.
@@ -68,10 +70,10 @@ endpoints:
   - {methods: [POST], paths: [/api/v1/futures/leverage, /api/v1/futures/marginType], class: trade, effect: setting, attributes: setting, params: +signed symbol leverage marginType}
   # The parameters of these endpoints were not verified. So policies see at most their symbol.
   - {methods: [POST], paths: [/api/v1/futures/order/update], class: trade, effect: increases, value: none, attributes: amend, params: +signed symbol orderId origClientOrderId quantity price}
-  - {methods: [POST], paths: [/api/v1/futures/position/trading-stop], class: trade, effect: reduces, attributes: symbol, params: +signed symbol side takeProfit stopLoss tpTriggerBy slTriggerBy tpSize slSize}
-  - {methods: [POST], paths: [/api/v1/futures/positionMargin, /api/v1/futures/autoAddMargin], class: trade, effect: setting, params: +signed symbol side amount}
-  - {methods: [POST], paths: [/api/v1/futures/flashClose], class: trade, effect: reduces, attributes: symbol, params: +signed symbol side}
-  - {methods: [POST], paths: [/api/v1/futures/reversePosition], class: trade, effect: increases, value: none, params: +signed symbol side}
+  - {methods: [POST], paths: [/api/v1/futures/position/trading-stop], class: trade, effect: reduces, attributes: position, params: +signed symbol side takeProfit stopLoss tpTriggerBy slTriggerBy tpSize slSize}
+  - {methods: [POST], paths: [/api/v1/futures/positionMargin, /api/v1/futures/autoAddMargin], class: trade, effect: setting, attributes: position, params: +signed symbol side amount}
+  - {methods: [POST], paths: [/api/v1/futures/flashClose], class: trade, effect: reduces, attributes: position, params: +signed symbol side}
+  - {methods: [POST], paths: [/api/v1/futures/reversePosition], class: trade, effect: increases, value: none, attributes: any_futures, params: +signed symbol side}
   - methods: [DELETE]
     paths: [/api/v1/spot/order, /api/v1/spot/openOrders, /api/v1/spot/cancelOrderByIds, /api/v1/futures/order, /api/v1/futures/batchOrders, /api/v1/futures/cancelOrderByIds]
     class: cancel

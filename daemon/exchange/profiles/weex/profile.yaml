@@ -48,6 +48,9 @@ attributes:
     kind: "'futures'"
     leverage: max(opt(param('leverage')), opt(param('crossLeverage')), opt(param('isolatedLongLeverage')), opt(param('isolatedShortLeverage')))
     margin_mode: if(is('marginType', 'ISOLATED'), 'isolated', if(is('marginType', 'CROSSED'), 'cross', opt(param('marginType'))))
+  position: {symbol: param('symbol'), kind: "'futures'"}
+  margin: {kind: "'futures'", by_id: yes}
+  by_path: {kind: "if(starts_with(path, '/capi/'), 'futures', '')"}
 params:
   # Some clients also send parameters that the broker does not know and ignores.
   ignored: >-
@@ -67,14 +70,14 @@ endpoints:
   - {methods: [POST], paths: [/api/v3/order], class: trade, effect: increases, value: stated, attributes: spot, params: +spot}
   - {methods: [POST], paths: [/capi/v3/order, /capi/v3/sim/order], class: trade, effect: increases, value: none, attributes: futures, params: +futures}
   - {methods: [POST], paths: [/capi/v3/algoOrder], class: trade, effect: increases, value: none, attributes: futures, params: +algo}
-  - {methods: [POST], paths: [/capi/v3/closePositions], class: trade, effect: reduces, attributes: symbol, params: symbol positionId}
+  - {methods: [POST], paths: [/capi/v3/closePositions], class: trade, effect: reduces, attributes: position, params: symbol positionId}
   - {methods: [POST], paths: [/capi/v3/placeTpSlOrder], class: trade, effect: reduces, attributes: stop, params: +stop}
   - {methods: [POST], paths: [/capi/v3/account/leverage, /capi/v3/account/marginType], class: trade, effect: setting, attributes: setting, params: +position}
-  - {methods: [POST], paths: [/capi/v3/account/positionMargin], class: trade, effect: setting, params: isolatedPositionId positionId amount type}
+  - {methods: [POST], paths: [/capi/v3/account/positionMargin], class: trade, effect: setting, attributes: margin, params: isolatedPositionId positionId amount type}
   # The parameters of these endpoints are not known, so Warder refuses requests that have any.
   - {methods: [POST], paths: [/api/v3/rebate/affiliate/internalWithdrawal], class: withdraw, params: ""}
   - {methods: [POST], paths: [/capi/v3/copy/follower/stopCopy], class: trade, effect: stops, scope: strategy, params: ""}
-  - {methods: [POST], paths: [/capi/v3/account/modifyAutoAppendMargin], class: trade, effect: setting, params: ""}
+  - {methods: [POST], paths: [/capi/v3/account/modifyAutoAppendMargin], class: trade, effect: setting, attributes: margin, params: ""}
   - methods: [POST]
     paths:
       - /api/v3/order/batch
@@ -85,6 +88,7 @@ endpoints:
     class: trade
     effect: increases
     value: none
+    attributes: by_path
     params: ""
   - {methods: [DELETE], paths: [/api/v3/openOrders, /capi/v3/allOpenOrders, /capi/v3/algoOpenOrders], class: cancel, attributes: symbol}
   - {methods: [DELETE], paths: [/api/v3/order, /api/v3/order/batch, /capi/v3/order, /capi/v3/batchOrders, /capi/v3/algoOrder], class: cancel}

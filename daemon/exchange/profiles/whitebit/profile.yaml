@@ -38,6 +38,7 @@ attributes:
   symbol: {symbol: "param('market', 'ticker')"}
   amount: {symbol: param('ticker'), qty: param('amount')}
   setting: {leverage: param('leverage'), kind: "if(ends_with(path, '/hedge-mode/update'), 'futures', '')"}
+  position: {symbol: param('market'), kind: "if(ends_with(opt(param('market')), '_PERP'), 'futures', 'margin')"}
 params:
   # Some clients also send trigger prices and the time in force in parameters that the broker does not know and ignores.
   order: >-
@@ -59,7 +60,7 @@ endpoints:
   - {methods: [POST], paths: [/api/v4/order/collateral/oco], class: trade, effect: increases, value: none, attributes: pair, params: +order stop_limit_price}
   - {methods: [POST], paths: [/api/v4/order/bulk, /api/v4/order/collateral/bulk], class: trade, effect: increases, value: stated, attributes: "orders[order]", params: "nonceWindow stopOnFail orders[order]"}
   - {methods: [POST], paths: [/api/v4/order/modify], class: trade, effect: increases, value: stated, attributes: modify, params: nonceWindow market orderId clientOrderId amount|total price activation_price}
-  - {methods: [POST], paths: [/api/v4/collateral-account/position/close], class: trade, effect: reduces, attributes: symbol, params: nonceWindow market positionId positionSide}
+  - {methods: [POST], paths: [/api/v4/collateral-account/position/close], class: trade, effect: reduces, attributes: position, params: nonceWindow market positionId positionSide}
   - {methods: [POST], paths: [/api/v4/convert/confirm], class: trade, effect: increases, value: none, params: nonceWindow quoteId}
   - {methods: [POST], paths: [/api/v4/collateral-account/leverage], class: trade, effect: setting, scope: account, attributes: setting, params: nonceWindow leverage hedgeMode}
   - {methods: [POST], paths: [/api/v4/collateral-account/hedge-mode/update], class: trade, effect: setting, attributes: setting, params: nonceWindow leverage hedgeMode}

@@ -42,7 +42,7 @@ attributes:
     quote_qty: param('amount')
     price: if(is('type', 'LIMIT', 'IOC', 'FOK', 'POST_ONLY'), param('price'), '')
     qty_in_coins: yes
-    kind: if(contains('symbol', 'PERP_'), 'futures', '')
+    kind: if(starts_with(param('symbol'), 'PERP_'), 'futures', '')
     reduce_only: all(starts_with(param('symbol'), 'PERP_'), eq(opt(param('reduceOnly')), 'true'))
     at_market: is('type', 'MARKET')
   order_v1:
@@ -52,7 +52,7 @@ attributes:
     quote_qty: param('order_amount')
     price: if(is('order_type', 'LIMIT', 'IOC', 'FOK', 'POST_ONLY'), param('order_price'), '')
     qty_in_coins: yes
-    kind: if(contains('symbol', 'PERP_'), 'futures', '')
+    kind: if(starts_with(param('symbol'), 'PERP_'), 'futures', '')
     reduce_only: all(starts_with(param('symbol'), 'PERP_'), eq(opt(param('reduce_only')), 'true'))
     at_market: is('order_type', 'MARKET')
   algo:
@@ -61,7 +61,7 @@ attributes:
     qty: if(is('type', 'CLOSE_POSITION'), '', param('quantity'))
     price: if(all(is('algoType', 'STOP'), is('type', 'LIMIT')), param('price'), '')
     qty_in_coins: yes
-    kind: if(contains('symbol', 'PERP_'), 'futures', '')
+    kind: if(starts_with(param('symbol'), 'PERP_'), 'futures', '')
     reduce_only: all(starts_with(param('symbol'), 'PERP_'), eq(opt(param('reduceOnly')), 'true'))
     at_market: is('type', 'MARKET')
   # The order may ignore the price.
@@ -70,10 +70,11 @@ attributes:
   read: {symbol: "param('symbol', 'token')"}
   amount: {symbol: param('token'), qty: param('amount')}
   setting:
-    symbol: if(single(path, '/position(Mode|_mode)$'), '', param('symbol'))
-    kind: if(single(path, '/position(Mode|_mode)$'), 'futures', '')
+    symbol: if(single(path, '/position(Mode|_mode)$'), '', if(single(path, '/defaultMarginMode/PERP_'), part(path, '/', '4'), param('symbol')))
+    kind: if(single(path, '/(futures|position_mode)'), 'futures', '')
     leverage: param('leverage')
     margin_mode: param('marginMode', 'margin_mode')
+  position: {symbol: param('symbol'), kind: "'futures'"}
 params:
   # WOO X does not know the parameters in ignored. Some clients send them nevertheless.
   ignored: stopLossPrice takeProfitPrice triggerDirection hedged leverage
@@ -132,7 +133,7 @@ endpoints:
     effect: setting
     attributes: setting
     params: +position
-  - {methods: [POST], paths: [/v3/isolatedMargin/margin, /v1/client/isolated_margin], class: trade, effect: setting, attributes: symbol, params: +margin}
+  - {methods: [POST], paths: [/v3/isolatedMargin/margin, /v1/client/isolated_margin], class: trade, effect: setting, attributes: position, params: +margin}
   - {methods: [POST], paths: [/v1/client/account_mode, /v1/client/leverage], class: trade, effect: setting, scope: account, attributes: setting, params: +account_v1}
   - {methods: [POST], paths: [/v1/client/position_mode, /v1/client/futures_leverage], class: trade, effect: setting, attributes: setting, params: +account_v1}
   - {methods: [POST], paths: [/v3/convert/rft], class: trade, effect: increases, value: none, params: quoteId}

@@ -40,12 +40,13 @@ attributes:
     kind: "'futures'"
     reduce_only: all(is('algo_type', 'STOP'), eq(opt(param('reduce_only')), 'true'))
     at_market: all(is('algo_type', 'STOP'), is('type', 'MARKET'))
-  algo_edit: {qty: param('quantity'), price: param('price'), amends: yes}
+  algo_edit: {qty: param('quantity'), price: param('price'), kind: "'futures'", amends: yes}
   symbol: {symbol: "param('symbol', 'balance_token')"}
   cancel: {symbol: param('symbol')}
   # The amount is in the token's smallest unit.
   message: {symbol: param('token'), qty: param('amount')}
   setting: {symbol: param('symbol'), kind: "'futures'", leverage: param('leverage'), margin_mode: "param('margin_mode', 'default_margin_mode')"}
+  any_futures: {kind: "'futures'"}
 params:
   # Some clients also send parameters that the broker does not know and ignores.
   ignored: stopLossPrice takeProfitPrice trailingPercent trailingAmount trailingTriggerPrice hedged marginMode leverage stopPrice
@@ -80,7 +81,7 @@ endpoints:
     params: symbol leverage margin_mode default_margin_mode amount type
   # The parameters of these endpoints were not verified, so Warder refuses requests that have any.
   - {methods: [POST], paths: [/v1/client/maintenance_config], class: trade, effect: setting, scope: account, params: ""}
-  - {methods: [POST], paths: [/v1/liquidation, /v1/claim_insurance_fund], class: trade, effect: increases, value: none, params: ""}
+  - {methods: [POST], paths: [/v1/liquidation, /v1/claim_insurance_fund], class: trade, effect: increases, value: none, attributes: any_futures, params: ""}
   - methods: [DELETE]
     paths:
       - /v1/order

@@ -57,7 +57,7 @@ attributes:
     kind: "'futures'"
     reduce_only: any(all(is('orderSide', 'SELL'), eq(opt(param('positionSide')), 'LONG')), all(is('orderSide', 'BUY'), eq(opt(param('positionSide')), 'SHORT')))
     at_market: all(is('price', ''), any(is('orderType', 'MARKET'), contains('entrustType', '_MARKET')))
-  amend: {qty: "param('quantity', 'origQty')", price: param('price'), amends: yes}
+  amend: {qty: "param('quantity', 'origQty')", price: param('price'), kind: "if(starts_with(path, '/future/'), 'futures', '')", amends: yes}
   symbol: {symbol: param('symbol')}
   read: {symbol: "param('symbol', 'currency', 'coin')"}
   amount: {symbol: param('currency'), qty: param('amount')}
@@ -66,6 +66,7 @@ attributes:
     kind: "'futures'"
     leverage: param('leverage')
     margin_mode: if(is('positionType', 'ISOLATED'), 'isolated', if(is('positionType', 'CROSSED'), 'cross', opt(param('positionType'))))
+  position: {symbol: param('symbol'), kind: "'futures'"}
 params:
   # XT does not know the parameters in ignored. Some clients send them nevertheless.
   ignored: stopLossPrice takeProfitPrice triggerDirection reduceOnly marginMode leverage stopLoss{stop} takeProfit{stop}
@@ -89,10 +90,10 @@ endpoints:
     params: +futures
   - {methods: [POST], paths: [/future/trade/v1/order/create-batch], class: trade, effect: increases, value: none, attributes: "list[futures]", params: "list[futures] clientMedia"}
   - {methods: [POST], paths: [/future/trade/v1/order/update], class: trade, effect: increases, value: none, attributes: amend, params: orderId price origQty triggerProfitPrice triggerStopPrice}
-  - {methods: [POST], paths: [/future/trade/v1/entrust/update-profit-stop], class: trade, effect: reduces, params: profitId triggerProfitPrice triggerStopPrice}
-  - {methods: [POST], paths: [/future/user/v1/position/close-all], class: trade, effect: reduces, attributes: symbol, params: symbol}
-  - {methods: [POST], paths: [/future/copytrade/order/v1/copy-trade/close], class: trade, effect: reduces, attributes: symbol, params: trackNo leaderOrder}
-  - {methods: [POST], paths: [/future/copytrade/order/v1/copy-trade/close-all], class: trade, effect: reduces, attributes: symbol, params: symbol closeLongShortType}
+  - {methods: [POST], paths: [/future/trade/v1/entrust/update-profit-stop], class: trade, effect: reduces, attributes: position, params: profitId triggerProfitPrice triggerStopPrice}
+  - {methods: [POST], paths: [/future/user/v1/position/close-all], class: trade, effect: reduces, attributes: position, params: symbol}
+  - {methods: [POST], paths: [/future/copytrade/order/v1/copy-trade/close], class: trade, effect: reduces, attributes: position, params: trackNo leaderOrder}
+  - {methods: [POST], paths: [/future/copytrade/order/v1/copy-trade/close-all], class: trade, effect: reduces, attributes: position, params: symbol closeLongShortType}
   # This GET ends the account's role as a leader in copy trading.
   - {methods: [GET], paths: [/future/copytrade/user/v1/copy-trade/cancel-leader], class: trade, effect: setting, scope: account, params: ""}
   - methods: [POST]

@@ -33,6 +33,7 @@ attributes:
   symbol: {symbol: "param('currency_pair', 'currency')"}
   amount: {symbol: param('currency'), qty: param('amount')}
   take_profit: {price: param('limit')}
+  position: {kind: "if(is('type', 'futures'), 'futures', 'margin')"}
 params:
   signed: method nonce
   # Zaif does not know the parameters in the last line. Some clients send them nevertheless.
@@ -54,8 +55,8 @@ endpoints:
     params: +history
   # Margin trading. The parameters limit and stop are the prices at which Zaif closes the position.
   - {methods: [POST], paths: [/tlapi], rpc_methods: [create_position], class: trade, effect: increases, value: stated, attributes: order, params: +order type group_id leverage stop}
-  - {methods: [POST], paths: [/tlapi], rpc_methods: [change_position], class: trade, effect: increases, value: none, params: +position price limit stop}
-  - {methods: [POST], paths: [/tlapi], rpc_methods: [cancel_position], class: trade, effect: reduces, params: +position} # can close a position
+  - {methods: [POST], paths: [/tlapi], rpc_methods: [change_position], class: trade, effect: increases, value: none, attributes: position, params: +position price limit stop}
+  - {methods: [POST], paths: [/tlapi], rpc_methods: [cancel_position], class: trade, effect: reduces, attributes: position, params: +position} # can close a position
   - {methods: [POST], paths: [/tlapi], rpc_methods: [get_positions, position_history, active_positions], class: read, attributes: symbol, params: +history +position}
   # Invoices ask customers for money.
   - {methods: [POST], paths: [/ecapi], rpc_methods: [createInvoice], class: transfer, attributes: amount, params: +signed currency amount itemName orderNumber successUrl failureUrl referenceNumber}

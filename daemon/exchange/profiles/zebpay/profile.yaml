@@ -44,9 +44,9 @@ attributes:
     price: if(is('type', 'LIMIT', 'STOP_LIMIT'), param('price'), '')
     qty_in_coins: all(is('stopLossPrice', ''), is('takeProfitPrice', ''))
     kind: "'futures'"
-  stop: {symbol: param('symbol'), side: param('side'), qty: param('amount')}
-  edit: {qty: param('amount'), price: param('price'), amends: yes}
-  close: {symbol: param('symbol')}
+  stop: {symbol: param('symbol'), side: param('side'), qty: param('amount'), kind: "'futures'"}
+  edit: {qty: param('amount'), price: param('price'), kind: "'futures'", amends: yes}
+  position: {symbol: param('symbol'), kind: "'futures'"}
   symbol: {symbol: param('symbol')}
   leverage: {symbol: param('symbol'), kind: "'futures'", leverage: param('leverage')}
 params:
@@ -63,8 +63,8 @@ endpoints:
   - {methods: [POST], paths: [/api/v1/trade/order], class: trade, effect: increases, value: stated, attributes: futures, params: +futures}
   - {methods: [POST], paths: [/api/v1/trade/order/addTPSL], class: trade, effect: increases, value: none, attributes: stop, params: +futures positionId}
   - {methods: [PATCH], paths: [/api/v1/trade/order], class: trade, effect: increases, value: none, attributes: edit, params: clientOrderId price amount triggerPrice timestamp}
-  - {methods: [POST], paths: [/api/v1/trade/position/close], class: trade, effect: reduces, attributes: close, params: +position}
-  - {methods: [POST], paths: [/api/v1/trade/addMargin, /api/v1/trade/reduceMargin], class: trade, effect: setting, attributes: symbol, params: +position}
+  - {methods: [POST], paths: [/api/v1/trade/position/close], class: trade, effect: reduces, attributes: position, params: +position}
+  - {methods: [POST], paths: [/api/v1/trade/addMargin, /api/v1/trade/reduceMargin], class: trade, effect: setting, attributes: position, params: +position}
   - {methods: [POST], paths: [/api/v1/trade/update/userLeverage], class: trade, effect: setting, attributes: leverage, params: symbol leverage timestamp}
   - methods: [DELETE]
     paths:
