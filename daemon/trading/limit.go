@@ -64,7 +64,8 @@ func completeLimit(
 		return limit, nil
 	}
 	bot.AddDefaults(profile, &limit, request.GetDefaults()...)
-	if slices.Contains(request.GetDefaults(), "sell_in_doubt") && limit.CheckNoNewCredit(previous, others, profile) != nil {
+	mayDropDoubt := slices.Contains(request.GetDefaults(), "sell_in_doubt") && !others.HaveCredit(profile) // that would end their credit
+	if mayDropDoubt && limit.CheckNoNewCredit(previous, others, profile) != nil {
 		limit.SellInDoubt = false
 	}
 	return limit, nil

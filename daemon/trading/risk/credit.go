@@ -39,38 +39,57 @@ func (l *Limit) doubtIsCredit(p *broker.Profile) bool {
 	return !l.needsReading() && (IsGuarded(p) || isCountedSince0100(p))
 }
 
-// withCredit returns a limit that has credit, or nil. The limits must be of one credential.
-func (all Limits) withCredit(p *broker.Profile) *Limit {
-	shared := slicesx.First(all, func(l *Limit) bool { return l.Identity == identity.Principal{} })
-	return slicesx.First(all, func(l *Limit) bool { return l.hasCredit(p, shared) })
+// shared returns the limit for all identities together, or nil. The limits must be of one credential.
+func (all Limits) shared() *Limit {
+	return slicesx.First(all, func(l *Limit) bool { return l.Identity == identity.Principal{} })
 }
 
 // HaveCredit reports whether one of a credential's limits lets a bot sell what it has ordered.
-func (all Limits) HaveCredit(p *broker.Profile) bool { return all.withCredit(p) != nil }
+func (all Limits) HaveCredit(p *broker.Profile) bool {
+	shared := all.shared()
+	return slices.ContainsFunc(all, func(l *Limit) bool { return l.hasCredit(p, shared) })
+}
 
-// CheckNoNewCredit refuses a limit that gives credit to a credential without any. previous is the limit that it replaces, or the zero
-// value. others are the further limits of the credential.
+// CheckNoNewCredit refuses a limit through which a limit of the credential, or a symbol, gets credit that it does not have. previous is the
+// limit that it replaces, or the zero value. others are the further limits of the credential.
 func (l *Limit) CheckNoNewCredit(previous *Limit, others Limits, p *broker.Profile) error {
-	before := others
-	if previous.Revision != 0 {
-		before = slices.Concat(others, Limits{previous})
-	}
-	if before.HaveCredit(p) {
-		return nil
-	}
+	const onlyStored = "which only a limit from before 0.10.0 keeps"
 	step := "use --dedicated-account"
 	if isCountedSince0100(p) {
 		step = "use --max-position"
 	}
-	if l.hasLowestPrices() && !previous.hasLowestPrices() {
-		return invalid("--lowest-price gives credit for sales, which only an unchanged limit from before 0.10.0 keeps; "+
-			"leave it and --sell-in-doubt out, and %s", step)
+	for _, name := range l.Symbols {
+		if !l.BySymbol[name].LowestPrice.IsZero() && previous.boundsOf(name, "").LowestPrice.IsZero() {
+			return invalid("--lowest-price gives credit for sales of %s, %s; leave it and --sell-in-doubt out, and %s",
+				name, onlyStored, step)
+		}
 	}
-	if giver := slices.Concat(others, Limits{l}).withCredit(p); giver != nil {
-		return invalid("at %s, --sell-in-doubt in the limit of %s would give credit for sales, "+
-			"which only an unchanged limit from before 0.10.0 keeps; set --sell-in-doubt=false, or %s", p.Title, giver.limitScope(), step)
+	before, after := slices.Concat(others, Limits{previous}), slices.Concat(others, Limits{l})
+	for i, changed := range after {
+		if changed.hasCredit(p, after.shared()) && !before[i].hasCredit(p, before.shared()) {
+			return invalid("at %s, --sell-in-doubt in the limit of %s would give credit for sales, %s; "+
+				"%s, or set --sell-in-doubt=false, which leaves its bots no credit", p.Title, changed.limitScope(), onlyStored, step)
+		}
+	}
+	if added := l.symbolBeyond(previous); added != "" && l.hasCredit(p, after.shared()) {
+		return invalid("this would give credit for sales of %s, %s, for its own symbols; first take the step that `warder status` prints",
+			added, onlyStored)
 	}
 	return nil
+}
+
+// symbolBeyond returns a symbol that the limit allows and an earlier one does not, or "".
+func (l *Limit) symbolBeyond(earlier *Limit) string {
+	switch {
+	case len(earlier.Symbols) == 0:
+		return ""
+	case len(l.Symbols) == 0:
+		return "all symbols"
+	}
+	return slicesx.First(l.Symbols, func(name string) bool {
+		_, isAllowed := earlier.find(name, "")
+		return !isAllowed
+	})
 }
 
 func needsLowestPrices(p *broker.Profile) bool {
@@ -124,7 +143,8 @@ func (a *admission) noteLowestPrice(o *order) {
 		return
 	}
 	o.lowestPrice = Limits(a.limits).LowestPrice(o.Symbol, o.Kind)
-	if o.Side == book.Sell && needsLowestPrices(a.request.Profile) && a.isOutsideLimits(o) { // the coins keep their exit
+	lacksPrices := needsLowestPrices(a.request.Profile) || a.distrustsPrices()
+	if o.Side == book.Sell && lacksPrices && a.isOutsideLimits(o) { // the coins keep their exit
 		o.lowestPrice = a.accounts.ledger.Known(a.request.Credential).CreditPrice(a.request.Principal, o.Symbol)
 	}
 }
@@ -141,21 +161,34 @@ func (a *admission) isPlainAndUnread(o *order) bool {
 	return !p.Account.FollowsSpot() || (!o.canFollow(p) && Limits(a.limits).HaveCredit(p))
 }
 
-// sellsBeyondCredit reports whether a bot lacks the coins for a sale, under a limit from a time without prices. Such a sale had no value
-// then, so the limit refused it. It must not pass as an entry now that Warder knows the price.
-func (l *Limit) sellsBeyondCredit(o *order) bool {
-	bounds := l.boundsOf(o.Symbol, o.Kind)
-	return o.notOwn != nil && !bounds.LowestPrice.IsZero() && bounds.MinPrice.IsZero()
+// distrustsPrices reports whether the market's prices must allow no sale of coins that may be the owner's. Release 0.9.0 had no prices at
+// these brokers, and a limit that it has stored looks like a new one until it counts coins, or declares the account dedicated.
+func (a *admission) distrustsPrices() bool {
+	if name := a.request.Profile.Name; name != "bingx" && name != "bitvavo" {
+		return false
+	}
+	return !Limits(a.limits).AreDedicated() && !slices.ContainsFunc(a.limits, (*Limit).needsReading)
+}
+
+// hasOnlyStatedValue reports whether an entry can sell the owner's coins, and must be valued without the market's price.
+func (a *admission) hasOnlyStatedValue(o *order) bool {
+	return o.Side != book.Buy && o.countsAsCoins() && a.distrustsPrices()
+}
+
+// lacksLowestPrice reports whether an order's coins need a lowest price for credit and doubt, although the market has a price.
+func (a *admission) lacksLowestPrice(o *order) bool {
+	return a.distrustsPrices() && Limits(a.limits).LowestPrice(o.Symbol, o.Kind).IsZero()
 }
 
 // isForPricedCoins reports whether an order is for coins that have a market price or a lowest price.
-func (o *order) isForPricedCoins() bool {
-	return o.countsAsCoins() && (o.Market != nil || !o.lowestPrice.IsZero())
+func (a *admission) isForPricedCoins(o *order) bool {
+	hasMarketPrice := o.Market != nil && !a.lacksLowestPrice(o)
+	return o.countsAsCoins() && (hasMarketPrice || !o.lowestPrice.IsZero())
 }
 
 // usesCredit reports whether the bot may sell what it has ordered, because Warder cannot find out what was filled.
 func (a *admission) usesCredit(o *order) bool {
-	return o.isForPricedCoins() && a.isPlainAndUnread(o) && allowDoubt(a.limits)
+	return a.isForPricedCoins(o) && a.isPlainAndUnread(o) && allowDoubt(a.limits)
 }
 
 // creditFactor is how many more coins a purchase can credit than its value buys at the last price. Without this bound, a bid far below the
@@ -167,7 +200,7 @@ var creditFactor = money.FromUnits(1.1e8)
 func (a *admission) creditPurchases(ctx context.Context) {
 	for i := range a.orders {
 		o := &a.orders[i]
-		if o.Effect != trade.Increases || o.Side != "buy" || !o.isForPricedCoins() {
+		if o.Effect != trade.Increases || o.Side != "buy" || !a.isForPricedCoins(o) {
 			continue
 		}
 		hasNoRoom := a.needsExit(o) && a.accounts.ledger.IsFull(a.request.Credential)

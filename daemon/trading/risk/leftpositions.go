@@ -65,8 +65,11 @@ func (a *admission) isOutsideLimits(o *order) bool {
 // leewayFor returns the leeway of a sale. Outside the limits, it gets no coins in doubt.
 func (a *admission) leewayFor(sale *order) book.Leeway {
 	leeway := a.leeway()
-	if a.isOutsideLimits(sale) {
+	if a.isOutsideLimits(sale) || a.lacksLowestPrice(sale) {
 		leeway.Doubt = nil
+	}
+	if a.distrustsPrices() {
+		leeway.Price = Limits(a.limits).LowestPrice(sale.Symbol, sale.Kind)
 	}
 	return leeway
 }

@@ -60,7 +60,11 @@ func (a *admission) checkPricesAndValues(ctx context.Context) (entries []trade.O
 
 // setValue sets an entry's Notional and Slippage, and returns an error if a limit refuses its value.
 func (a *admission) setValue(ctx context.Context, o *order, margin money.Amount) error {
-	value, err := a.accounts.market.Value(ctx, o.OrderFacts, margin)
+	valued, hasOnlyStatedValue := o.OrderFacts, a.hasOnlyStatedValue(o)
+	if hasOnlyStatedValue {
+		valued.Market = nil
+	}
+	value, err := a.accounts.market.Value(ctx, valued, margin)
 	statesValue := errors.Is(err, market.ErrNoMarketPrice) && !o.Notional.IsZero() && len(o.Alternatives) == 0
 	if statesValue && !Limits(a.limits).lowestInRange(o.Symbol, o.Kind).IsZero() {
 		value, err = o.Notional, nil
@@ -72,7 +76,12 @@ func (a *admission) setValue(ctx context.Context, o *order, margin money.Amount)
 	for _, l := range a.limits {
 		switch {
 		case !l.needsOrderValues():
-		case l.sellsBeyondCredit(o), err != nil && o.notOwn != nil && !o.lowestPrice.IsZero():
+		case err != nil && hasOnlyStatedValue && o.notOwn != nil:
+			return l.exceededError("a bot may sell only what it has ordered: %w", o.whyNotOwnCoins())
+		case err != nil && hasOnlyStatedValue:
+			return l.exceededError("the value of orders is limited, and this order may sell what the bot has not ordered; " +
+				"send a plain order, unless an operator sets --max-position")
+		case err != nil && o.notOwn != nil && !o.lowestPrice.IsZero():
 			return l.exceededError("a bot may sell only what it has ordered, and a cancelled sale counts as sold: %w",
 				o.whyNotOwnCoins())
 		case errors.Is(err, market.ErrNoMarketPrice):
@@ -88,7 +97,11 @@ func (a *admission) setValue(ctx context.Context, o *order, margin money.Amount)
 }
 
 // canSlip reports whether an order can cost more than at the last price. Only in futures can one for an amount of money do so.
+// A spot sale is an entry only if it can take the owner's coins, so all of its margin must fit into the limits.
 func canSlip(o *trade.OrderFacts) bool {
+	if o.Kind == trade.Spot && o.Side == book.Sell {
+		return false
+	}
 	return isAtMarket(o) && (!o.Qty.IsZero() || o.Kind == trade.Futures)
 }
 

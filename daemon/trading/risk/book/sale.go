@@ -32,6 +32,8 @@ type Leeway struct {
 	NeedsCoins bool
 	// Doubt bounds [Book.Doubt]. Without a bound, coins in doubt cannot be sold.
 	Doubt []Bound
+	// Price values the coins in doubt in place of the market's price, unless it is 0.
+	Price money.Amount
 }
 
 // NotOwnError means that a sale is for more coins than the bot has.

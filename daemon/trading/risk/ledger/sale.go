@@ -218,6 +218,9 @@ func (l *Ledger) SalePrice(ctx context.Context, o Order) money.Amount {
 // priceForDoubt returns the market's price of a sale's coin, or else the last one at which the book has valued the bot's coins, or else 0.
 // The bot's own limit prices never count: a low one would make many coins look cheap.
 func (r *replica) priceForDoubt(ctx context.Context, s *Sale) money.Amount {
+	if !s.Leeway.Price.IsZero() {
+		return s.Leeway.Price
+	}
 	last, wait := r.current().LastPrice(book.Slot{Owner: s.Owner, Symbol: s.Facts.Symbol}), timing.Exit
 	if s.price != nil { // a lookup may have found the coins since
 		return cmp.Or(*s.price, last)
