@@ -3,7 +3,7 @@
 import { act, done, outdated, readLatest, showFailure } from "./action.js";
 import { Failure, ignoreMissing, reasonOf, send } from "./api.js";
 import { ask } from "./dialog.js";
-import { address, button, code, facts, field, h, input, note, show, textArea, warning } from "./dom.js";
+import { address, button, code, facts, field, h, input, note, textArea, warning } from "./dom.js";
 import { FieldRow } from "./fieldrow.js";
 import { dateAndClock, fullName } from "./format.js";
 import { may } from "./rights.js";

@@ -205,8 +205,10 @@ func (e *ending) restored() {
 	}
 	e.restore(step{})
 	e.pass(recovery)
-	e.want(e.says("may have sold") == isOld, "the owner hears: %q", e.cluster.leader().notices())
-	e.want(isOld || e.says("were sold since") == hasSold, "the owner hears: %q", e.cluster.leader().notices())
+	mayBeOthers := hasSold && e.truth.holding(1, 0).coins > 0 // the history does not say which bot has sold
+	staysInDoubt := isOld || mayBeOthers
+	e.want(e.says("may have sold") == staysInDoubt, "the owner hears: %q", e.cluster.leader().notices())
+	e.want(staysInDoubt || e.says("were sold since") == hasSold, "the owner hears: %q", e.cluster.leader().notices())
 	e.want(e.try(step{}, sell, e.truth.holding(0, 0).coins) == nil, "the bot cannot sell its coins")
 }
 

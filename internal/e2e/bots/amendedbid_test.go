@@ -74,7 +74,8 @@ func TestBotCannotAmendTheOwnersBid(t *testing.T) {
 	t.Parallel()
 	for _, m := range loadTwinMarkets(t) {
 		replaces := m.exchange.name == "binance" || m.exchange.name == "bingx" // that is a cancellation, and an order of the bot's own
-		if !amendsBids(m) || replaces || (testing.Short() && m.exchange.name != "coinbase") {
+		isLeftOut := testing.Short() && m.exchange.name != "coinbase"
+		if !amendsBids(m) || replaces || isLeftOut {
 			continue
 		}
 		t.Run(m.title, func(t *testing.T) {

@@ -191,7 +191,7 @@ func TestMovedInStopTakesTheAdoptedCoins(t *testing.T) {
 }
 
 func TestMovedInStopCanBeReplacedAndClosed(t *testing.T) {
-	forClosingMarkets(t, followsSpot, func(_ *testing.T, w *twin) {
+	forClosingMarkets(t, followsSpotStops, func(_ *testing.T, w *twin) {
 		m := newMovingBot(w, 3)
 		m.openTrade()
 		m.account.Rest(engine.Order{Instrument: m.instrument, Side: engine.Sell, Qty: m.amount, Price: 2 * m.account.Price(m.instrument)})

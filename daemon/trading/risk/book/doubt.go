@@ -137,7 +137,7 @@ func (b *Book) NoteRestore(now time.Time) {
 		if len(b.HoldingAt(at).Unmerged) == 0 { // otherwise a separated node may have sold them at any time before the backup
 			from = later(from, later(b.Reading.Began, c.Traded).Add(-b.Reading.Lag-timing.Idle)) // the balance needs that long to prove such a sale
 		}
-		b.restored = append(b.restored, &restoredCoins{gap: gap{Key: key, Place: at, From: from, Until: now}, Qty: qty})
+		b.restored = append(b.restored, &restoredCoins{Key: key, Place: at, From: from, Until: now, Qty: qty})
 		b.addDoubt(at, zero)
 	}
 }
