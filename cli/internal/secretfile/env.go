@@ -81,7 +81,8 @@ func IsAmbiguousInEnv(value string) bool {
 	return strings.Contains(value, "${") || strings.Contains(value, `\\`) || strings.HasSuffix(value, `\`)
 }
 
-var errVariable = errors.New("the value refers to a variable or a command, and Warder replaces none; write the result, or put the text in single quotes")
+var errVariable = errors.New("the value refers to a variable or a command, and Warder replaces none; " +
+	"write the result, or put the text in single quotes")
 
 // parseValue returns the value at the start of text, and the text after its last line. earlier has the names before it.
 func parseValue(text string, isAfterSpace bool, earlier map[string]bool) (value, rest string, err error) {

@@ -76,7 +76,9 @@ func (p *Profile) TradesOnlyFutures() bool {
 		x := row.Attributes.Expressions
 		return row.Effect == trade.Increases && x != nil && x.Amends.Source == ""
 	}
-	isOther := func(row Endpoint) bool { return placesOrders(row) && row.Attributes.Expressions.Kind.Source != "'futures'" }
+	isOther := func(row Endpoint) bool {
+		return placesOrders(row) && row.Attributes.Expressions.Kind.Source != "'futures'"
+	}
 	return slices.ContainsFunc(p.Endpoints, placesOrders) && !slices.ContainsFunc(p.Endpoints, isOther)
 }
 

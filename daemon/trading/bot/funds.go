@@ -56,7 +56,8 @@ func (c *Checker) whyDayIsUsedUp(least money.Amount) string {
 		}{{risk.ValuePerDay, least}, {risk.OrdersPerDay, money.Int(1)}} {
 			most, used := l.Rates[needed.rate], l.Used[needed.rate]
 			if used.Sign() > 0 && most.Sub(used).Less(needed.amount) {
-				return fmt.Sprintf("it has used %s of today's %s; wait until midnight UTC, or run: %s --%s AMOUNT", used, most, l.SetCommand(), needed.rate)
+				return fmt.Sprintf("it has used %s of today's %s; wait until midnight UTC, or run: %s --%s AMOUNT",
+					used, most, l.SetCommand(), needed.rate)
 			}
 		}
 	}

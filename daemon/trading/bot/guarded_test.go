@@ -130,7 +130,11 @@ func TestGuardedBotKeepsToItsMarket(t *testing.T) {
 		{"xt", futures, xtCloseAll, `{"symbol":"btc_usdt"}`, true},
 	} {
 		err := addBot(t, builtinProfile(t, c.exchange), c.symbol).sendRequest(c.target, c.body)
-		if (c.passes && err != nil) || (!c.passes && !errors.Is(err, risk.ErrLimit)) {
+		want := risk.ErrLimit
+		if c.passes {
+			want = nil
+		}
+		if !errors.Is(err, want) {
 			t.Errorf("a bot for %s sends %s %s: %v", c.symbol, c.target, c.body, err)
 		}
 	}

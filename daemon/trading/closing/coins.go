@@ -97,7 +97,7 @@ func (r *run) sellCoins(ctx context.Context) (result Result) {
 	return result
 }
 
-// uncountedCoins says where the selected bots may have coins that the book lacks. In a dedicated account, the balances show those on credit.
+// uncountedCoins says where the selected bots may have coins that the book lacks. A dedicated account's balances show those on credit.
 func (r *run) uncountedCoins() []string {
 	known := r.cfg.Controls.Accounts.Ledger().Book(r.Credential)
 	problems := slicesx.Map(known.UnknownPurchases(r.Scope.HasSymbol), error.Error)

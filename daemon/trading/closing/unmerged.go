@@ -65,8 +65,9 @@ func (c *coins) withholdSinceBackup() {
 		return
 	}
 	ids := strings.Join(slicesx.Map(sales, func(o account.Open) string { return o.ID }), ",")
-	why := fmt.Sprintf(`the restored backup lacks the open sale %s; if it is the bot's, run "warder limit assign %s --identity %s --orders %[1]s", `+
-		"or else cancel it at the exchange, and repeat the command", ids, c.Credential, c.Owner)
+	why := fmt.Sprintf(`the restored backup lacks the open sale %s; if it is the bot's, `+
+		`run "warder limit assign %s --identity %s --orders %[1]s", or else cancel it at the exchange, and repeat the command`,
+		ids, c.Credential, c.Owner)
 	if c.withheld.Sign() > 0 {
 		why = c.whyWithheld + ". Also, " + why
 	}

@@ -56,7 +56,7 @@ func TestBotAmendsItsSpotBid(t *testing.T) {
 					b.t.Fatal("an amendment has passed beyond the limit")
 				}
 
-				bid = b.mustChangeBid(bid, 500, 1.001)
+				b.mustChangeBid(bid, 500, 1.001)
 				b.wantHeld(engine.Buy, 500)
 				b.awaitReading()
 				b.submit(exiting, b.Exit, engine.Sell, b.held(engine.Buy), 0.999)

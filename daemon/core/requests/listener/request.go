@@ -100,7 +100,7 @@ type trackedResponseWriter struct {
 	deadline     time.Time     // of the request; zero if the response is a stream
 }
 
-// begin limits the time for sending the response. A handler that had to finish its work after the deadline still gets a second to report it.
+// begin limits the time for sending the response. A handler that ends after the deadline still gets a second for that.
 func (a *trackedResponseWriter) begin() {
 	if !a.begun && !a.deadline.IsZero() {
 		_ = a.controller().SetWriteDeadline(time.Now().Add(max(0, time.Until(a.deadline)) + time.Second))
