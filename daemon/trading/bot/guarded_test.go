@@ -93,6 +93,8 @@ func TestHaltOfEntriesRefusesWhatOnlyLooksLikeASpotSale(t *testing.T) {
 		{"bitflyer", "POST api.bitflyer.com/v1/me/sendchildorder", `{"product_code":"FX_BTC_JPY","side":"SELL","size":1}`},
 		{"bitstamp", "POST www.bitstamp.net/api/v2/sell/btcusd/", "amount=1&price=9&limit_price=8"},
 		{"btse", "POST api.btse.com/futures/api/v2.3/order", `{"symbol":"BTC-USDT","side":"SELL","type":"MARKET"}`},
+		{"deepcoin", "POST api.deepcoin.com/deepcoin/trade/trigger-order",
+			`{"instId":"BTC-USDT","productGroup":"Swap","side":"sell","sz":"1","tdMode":"cross","orderType":"market","triggerPrice":"4"}`},
 		{"whitebit", "POST whitebit.com/api/v4/order/collateral/market", `{"market":"BTC_USDT","side":"sell","amount":"1"}`},
 		{"zebpay", "POST futuresbe.zebpay.com/api/v1/trade/order/addTPSL", `{"symbol":"BTCUSDT","side":"SELL","amount":1}`},
 	} {

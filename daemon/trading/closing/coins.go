@@ -276,7 +276,15 @@ func (c *coins) isDust(qty money.Amount) bool { return c.market.IsDust(qty, c.ma
 
 // mayHaveMore reports whether the bot may have coins beyond those that amount has counted.
 func (c *coins) mayHaveMore() bool {
-	return c.lacksBalance || c.holding.HasPurchases() || !c.holding.Unconfirmed.IsZero() || !c.isDust(c.withheld)
+	hasOrdered := c.holding.HasPurchases() || !c.holding.Unconfirmed.IsZero() || c.hasCredit()
+	return hasOrdered || c.lacksBalance || !c.isDust(c.withheld)
+}
+
+// hasCredit reports whether the bot has ordered coins while Warder saw no fills, and only an operator can say what it holds.
+func (c *coins) hasCredit() bool {
+	holders := c.cfg.Controls.Accounts.Ledger().Book(c.Credential).CreditHolders()
+	isOwn := func(at book.Slot) bool { return at.Owner == c.Owner && book.IsSamePair(at.Symbol, c.Symbol) }
+	return !c.limits.areDedicated() && slices.ContainsFunc(holders, isOwn)
 }
 
 // inExits returns how many coins the open sales are for. The two orders of a pair are for the same coins.

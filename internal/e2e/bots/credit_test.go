@@ -80,6 +80,25 @@ func TestCreditLastsAtAnExchangeThatHasBecomeCounted(t *testing.T) {
 	}
 }
 
+//suite:slow
+func TestCloseLeavesTheExitOfCoinsOnCredit(t *testing.T) {
+	t.Parallel()
+	m := twinMarketNamed(t, "bitvavo-spot")
+	memnet.TestAt(t, noon, func(t *testing.T) {
+		s := &simulatedTrader{twin: newTwin(t, m)}
+		half := roundQuantity(s.quantityFor(0.3*budget), s.instrument)
+		s.account.SetBalance(s.instrument.Wallet, s.instrument.Base, 50*half)
+		s.connectThrough(startVirtualNode(t, 1, s.stub), false)
+		s.storeCreditOf090(half, 999)
+		must(t, s.submit(s.Exit, s.Cancel, s.orderFor(engine.Sell, half, 1.02)))
+
+		s.node.closingOperator().close(scopeOfBot(), false, "saw no fills")
+		if open := s.account.Open(engine.Filter{}); len(open) != 1 {
+			t.Errorf("want the bot's sale, got %+v", open)
+		}
+	})
+}
+
 // storeCreditOf090 replaces the bot's limit and book. The bot has bought twice the quantity of its open sale.
 func (s *simulatedTrader) storeCreditOf090(sold float64, id int) {
 	was, name, price := creditIn090[s.exchange.name], s.Symbols[0], s.account.Price(s.instrument)

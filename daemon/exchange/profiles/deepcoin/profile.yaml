@@ -35,7 +35,7 @@ attributes:
     price: if(is('orderType', 'limit'), param('price'), '')
     qty_in_coins: all(not(contains('instId', '-SWAP')), is('productGroup', 'Spot'))
     # ccxt sends the mode cross with every trigger order for spot, so that mode shows no market here.
-    kind: if(contains('instId', '-SWAP'), 'futures', if(is('tdMode', '', 'cash'), 'spot', if(is('tdMode', 'cross'), '', 'margin')))
+    kind: if(any(contains('instId', '-SWAP'), is('productGroup', 'Swap')), 'futures', if(is('tdMode', '', 'cash'), 'spot', if(is('tdMode', 'cross'), '', 'margin')))
     parts:
       - {role: attached, attributes: take_profit}
       - {role: attached, attributes: stop_loss}

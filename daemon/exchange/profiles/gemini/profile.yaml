@@ -8,6 +8,7 @@ hosts: [api.gemini.com, api.sandbox.gemini.com]
 public_hosts: [docs.gemini.com, exchange.gemini.com]
 spelling: {futures: "{base}{quote}PERP"}
 secret_fields: {api_key: utf8, secret: utf8}
+lease_key: account-{lease} # ccxt signs only with the key of an account
 clock: {unit: any, window: 60s}
 untyped_body: json
 payload_header: X-GEMINI-PAYLOAD
@@ -40,7 +41,7 @@ attributes:
     qty_in_coins: yes
     borrows: on('margin_order')
   wrap: {symbol: "part(path, '/', '3')", side: param('side'), qty: param('amount')}
-  clearing: {symbol: param('symbol'), side: param('side'), qty: param('amount'), price: param('price'), qty_in_coins: yes}
+  clearing: {symbol: param('symbol'), qty: param('amount')}
   instant: {symbol: param('symbol'), side: param('side')} # not verified in which currency the quantity is
   contracts: {symbol: param('symbol'), side: param('side'), qty: param('quantity'), price: param('price')}
   symbol: {symbol: param('symbol')}
@@ -60,8 +61,9 @@ params:
 endpoints:
   - {methods: [POST], paths: [/v1/order/new], class: trade, effect: increases, value: stated, attributes: order, params: +order}
   - {methods: [POST], paths: ["/v1/wrap/*"], class: trade, effect: increases, value: none, attributes: wrap, params: amount side client_order_id account}
-  - {methods: [POST], paths: [/v1/clearing/new, /v1/clearing/broker/new], class: trade, effect: increases, value: stated, attributes: clearing, params: +clearing}
-  - {methods: [POST], paths: [/v1/clearing/confirm], class: trade, effect: increases, value: stated, attributes: clearing, params: clearing_id symbol amount price side account}
+  # A cleared trade has any price and a chosen counterparty, so it can give coins away.
+  - {methods: [POST], paths: [/v1/clearing/new, /v1/clearing/broker/new], class: withdraw, attributes: clearing, params: +clearing}
+  - {methods: [POST], paths: [/v1/clearing/confirm], class: withdraw, attributes: clearing, params: clearing_id symbol amount price side account}
   - {methods: [POST], paths: [/v1/instant/execute], class: trade, effect: increases, value: none, attributes: instant, params: symbol side quantity price fee quoteId account}
   - {methods: [POST], paths: [/v1/prediction-markets/order], class: trade, effect: increases, value: none, attributes: contracts, params: +contracts}
   - {methods: [POST], paths: [/v1/prediction-markets/order/batch], class: trade, effect: increases, value: none, attributes: "orders[contracts]", params: "account orders[contracts]"}
