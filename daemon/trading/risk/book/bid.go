@@ -1,17 +1,17 @@
 package book
 
 import (
-	"errors"
 	"time"
 
 	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/requests/problem"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk/timing"
 )
 
 // ErrBidChanged means that a bid has changed or ended since its amendment was checked.
-var ErrBidChanged = errors.New("the bid has changed")
+var ErrBidChanged = problem.Internal("the bid has changed")
 
 // amendments is what the amendments of a bid leave in the book. A bid is an open spot purchase of a quantity, without a trigger.
 type amendments struct {
