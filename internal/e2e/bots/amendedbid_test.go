@@ -136,3 +136,24 @@ func TestAmendedSpotBidKeepsItsWorstCaseUntilTheExchangeShowsIt(t *testing.T) {
 		b.wantTurnoverLeft(850)
 	})
 }
+
+//suite:slow
+func TestShrunkSaleFreesItsCoins(t *testing.T) {
+	inEveryRun(t, "bitvavo-spot", func(b *ordinaryBot) {
+		b.bid(900, 1.001)
+		coins := b.held(engine.Buy)
+		b.tradeByHand(b.instrument, engine.Buy, b.lots(2000))
+		resize := func(sale engine.Order, qty float64) botReply {
+			o := b.newOrder(engine.Sell, qty, 1.04*b.price())
+			o.existing = sale
+			return b.send(b.Amend, o)
+		}
+		sale := b.submit(exiting, b.Exit, engine.Sell, coins, 1.04)
+		resize(sale, b.lots(400))
+		b.poll(4 * time.Minute)
+
+		b.submit(exiting, b.MarketExit, engine.Sell, b.lots(400), 0.99)
+		b.wantAllPassed()
+		b.wantRefused(resize(sale, coins), "only its own coins")
+	})
+}

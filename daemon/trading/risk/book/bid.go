@@ -80,9 +80,16 @@ func (o *Order) mayHaveShrunkTo(listed *trade.ListedOrder) bool {
 	return !o.Amended.IsZero() && listed.Qty.Sign() > 0 && listed.Qty.Less(o.Qty)
 }
 
-// lowerToListed replaces the worst case of an amended bid by its state in a report, once no amendment can still change that state.
+// lowerToListed replaces the worst case of an amended order by its state in a report, once no amendment can still change that state.
 func (o *Order) lowerToListed(state *trade.ListedOrder, p *Report) {
 	if o.Amended.IsZero() || p.Began.Before(o.Amended.Add(timing.Delivery+p.Lag)) {
+		return
+	}
+	if o.isSale() {
+		o.Amended = time.Time{}
+		if o.Filled.Less(state.Qty) {
+			o.Qty = money.Min(o.Qty, state.Qty)
+		}
 		return
 	}
 	if state.Ended || state.Price.IsZero() || state.Filled != o.Filled {

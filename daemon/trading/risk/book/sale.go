@@ -59,6 +59,7 @@ func (b *Book) Sell(s *Sale, leeway Leeway, asked *Inquiry, now time.Time) (isIn
 	switch {
 	case resized != nil && slices.Contains(sales, resized) && resized.IsOwnSale && !resized.HasTwoIDs:
 		if added = rest(sale.Qty, resized.Qty); added.IsZero() { // the larger quantity counts, because the exchange may refuse the change
+			resized.Amended = later(resized.Amended, now)
 			return false, nil
 		}
 	case sale.ID != "" && (s.Listed.IsZero() || b.Knows(sale.Symbol, sale.ID)):
@@ -92,7 +93,7 @@ func (b *Book) Sell(s *Sale, leeway Leeway, asked *Inquiry, now time.Time) (isIn
 	}
 	switch {
 	case resized != nil:
-		resized.Qty = sale.Qty
+		resized.Qty, resized.Amended = sale.Qty, later(resized.Amended, now)
 	case s.IsOnCredit:
 		c.sellOnCredit(sale)
 	default:

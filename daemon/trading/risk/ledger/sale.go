@@ -47,7 +47,7 @@ func (l *Ledger) Sell(ctx context.Context, s Sale) (t *Ticket, err error) {
 	switch {
 	case f.AmendedID != "" && !f.GetsNewID:
 		o.ID, o.Amends, s.Leeway.Doubt = f.AmendedID, false, nil
-		if r.hasSale(o) {
+		if r.hasSale(o, s.IsAlone) {
 			return nil, nil
 		}
 	case s.IsAlone:
@@ -68,12 +68,17 @@ func (l *Ledger) Sell(ctx context.Context, s Sale) (t *Ticket, err error) {
 	return t, nil
 }
 
-// hasSale reports whether this node knows an open sale of a bot with an ID and at least its quantity.
-func (r *replica) hasSale(wanted *book.Order) bool {
+// hasSale reports whether this node knows an open sale of a bot with an ID and at least its quantity. With quorum, it reports false if
+// the quantity changes or has just changed, because the book must then learn the amendment's time.
+func (r *replica) hasSale(wanted *book.Order, isAlone bool) bool {
 	isIt := func(o *book.Order) bool {
 		return o.Owner == wanted.Owner && o.IsOwnSale && !o.HasTwoIDs && o.HasID(wanted.Symbol, wanted.ID) && !o.Qty.Less(wanted.Qty)
 	}
-	return slices.ContainsFunc(r.current().Orders, isIt) ||
+	needsNoWrite := func(o *book.Order) bool {
+		keepsSize := o.Qty == wanted.Qty && o.Amended.IsZero()
+		return isIt(o) && (keepsSize || isAlone)
+	}
+	return slices.ContainsFunc(r.current().Orders, needsNoWrite) ||
 		slices.ContainsFunc(r.localSales(), func(s book.LocalSale) bool { return !s.HasEnded && isIt(&s.Order) })
 }
 
