@@ -2486,6 +2486,25 @@ components:
       title: ContextAttribute
       additionalProperties: false
       description: ContextAttribute is an attribute of a request that policies can use as context.NAME.
+    warder.v1.CopySource:
+      type: object
+      properties:
+        secret:
+          type: string
+          title: secret
+          maxLength: 127
+          description: As "namespace/name".
+        tag:
+          type: string
+          title: tag
+          maxLength: 64
+          format: byte
+          description: RevealCredentialResponse.tag, which proves that the caller has read the version.
+      title: CopySource
+      additionalProperties: false
+      description: |-
+        CopySource says from which secret a caller has read the fields that it stores. Destroying such a value in one of the two secrets
+         then names the other.
     warder.v1.CountDependentDevicesRequest:
       type: object
       properties:
@@ -3574,6 +3593,10 @@ components:
             type: string
           title: warnings
           description: What still works at the secret's source.
+        ending:
+          title: ending
+          description: With destroy.
+          $ref: '#/components/schemas/warder.v1.Ending'
       title: DeleteCredentialResponse
       additionalProperties: false
     warder.v1.DeleteDatabaseRequest:
@@ -3907,7 +3930,10 @@ components:
           items:
             type: string
           title: warnings
-          description: 'For people: what still keeps a copy of the value, and until when.'
+          description: 'For people: the same as Ending.holders.'
+        ending:
+          title: ending
+          $ref: '#/components/schemas/warder.v1.Ending'
       title: DestroyCredentialVersionResponse
       additionalProperties: false
     warder.v1.DestroyKeyVersionRequest:
@@ -4447,6 +4473,24 @@ components:
       type: object
       title: EndSessionResponse
       additionalProperties: false
+    warder.v1.Ending:
+      type: object
+      properties:
+        alsoDestroyed:
+          type: array
+          items:
+            type: integer
+          title: also_destroyed
+          description: The other versions under the same name that had one of the values, and are destroyed too.
+        holders:
+          type: array
+          items:
+            type: string
+          title: holders
+          description: 'For people: what still has one of the values, such as a copy in another secret, and how to end it there.'
+      title: Ending
+      additionalProperties: false
+      description: Ending says what has become of the values that a request has destroyed. Backups are not changed.
     warder.v1.EndingCertificate:
       type: object
       properties:
@@ -10281,6 +10325,9 @@ components:
         metadata:
           title: metadata
           $ref: '#/components/schemas/warder.v1.SecretMetadata'
+        copiedFrom:
+          title: copied_from
+          $ref: '#/components/schemas/warder.v1.CopySource'
       title: PutCredentialRequest
       additionalProperties: false
     warder.v1.PutCredentialResponse:
@@ -11789,6 +11836,10 @@ components:
           title: if_revision
           format: int64
           description: If set, the request fails with CONFLICT if somebody has changed the credential since this revision. 0 means that it must not exist.
+        partial:
+          type: boolean
+          title: partial
+          description: Restore the value even if it has a revoked database login, or if the secret's source cannot come back.
       title: RestoreSecretRequest
       additionalProperties: false
     warder.v1.RestoreSecretResponse:
@@ -11810,7 +11861,7 @@ components:
           items:
             type: string
           title: warnings
-          description: 'For people: what has become of the deleted secret''s source.'
+          description: 'With partial: what does not work.'
       title: RestoreSecretResponse
       additionalProperties: false
     warder.v1.ResumeTradingRequest:
@@ -11880,6 +11931,10 @@ components:
             Optional, such as "secret/prod/db": a version with another path in Vault counts as missing. Policies see this path, so a missing
              secret in a permitted folder gives NOT_FOUND.
             string.max_bytes = 4096
+        forCopy:
+          type: boolean
+          title: for_copy
+          description: Asks for the tag, which a CopySource needs.
       title: RevealCredentialRequest
       additionalProperties: false
     warder.v1.RevealCredentialResponse:
@@ -11906,7 +11961,7 @@ components:
             - "null"
           title: tag
           format: byte
-          description: Stands for this version in ConsumerService. Only a request with the header Warder-Consumer gets it.
+          description: Stands for this version in ConsumerService. Only a request with for_copy or the header Warder-Consumer gets it.
         createdAt:
           title: created_at
           description: When the version was stored. It comes with the tag.
@@ -12345,6 +12400,9 @@ components:
           title: if_vault
           description: With this, the field warder.vault gives only the keys and types. The new version keeps the rest of the active one's.
           $ref: '#/components/schemas/warder.v1.VaultCondition'
+        copiedFrom:
+          title: copied_from
+          $ref: '#/components/schemas/warder.v1.CopySource'
       title: RotateCredentialRequest
       additionalProperties: false
     warder.v1.RotateCredentialResponse:
@@ -12374,6 +12432,10 @@ components:
           title: vault_version
           format: int64
           description: 'With if_vault: the number that Vault''s clients see for the new version.'
+        ending:
+          title: ending
+          description: With a grace of 0.
+          $ref: '#/components/schemas/warder.v1.Ending'
       title: RotateCredentialResponse
       additionalProperties: false
     warder.v1.RotateDataRequest:
@@ -17258,7 +17320,8 @@ paths:
       summary: DestroyCredentialVersion
       description: |-
         DestroyCredentialVersion destroys the secret of one version at once, without waiting for its grace period to end.
-         It also reaches a version that is kept for the recovery window. It refuses the active version of the profile "static".
+         It also destroys the other versions with a value of it that the active version lacks.
+         It reaches versions that are kept for the recovery window, and refuses the active version of the profile "static".
       operationId: CredentialService_DestroyCredentialVersion
       parameters:
         - name: Connect-Protocol-Version

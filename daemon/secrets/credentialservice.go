@@ -66,7 +66,7 @@ func NewCredentialService(
 	return rpc.NewService[warderv1connect.CredentialServiceHandler](warderv1connect.RegisterCredentialServiceHandler, s, rpc.Rows{
 		"PutCredential": {
 			Action: policy.CredentialWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: newSecretTarget, HasVaultPath: true,
-			Judge: access.Both(judgeProfile, judgeVaultPath), JudgedFields: 13, Asks: access.Asks{access.Shows: {policy.CredentialRead}},
+			Judge: access.Both(judgeProfile, judgeVaultPath), JudgedFields: 16, Asks: access.Asks{access.Shows: {policy.CredentialRead}},
 		},
 		"ListCredentials": {
 			Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: rpc.NamespaceTarget,
@@ -85,7 +85,7 @@ func NewCredentialService(
 		},
 		"RotateCredential": {
 			Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.conditionalTarget,
-			Judge: access.Both(access.Both(rotatesSecret, judgeKeptExpiry(clock)), withHistory(clock, judgeReplacement)), JudgedFields: 20,
+			Judge: access.Both(access.Both(rotatesSecret, judgeKeptExpiry(clock)), withHistory(clock, judgeReplacement)), JudgedFields: 23,
 			HasVaultPath: true, Asks: access.Asks{
 				access.Shows: {policy.CredentialRead}, access.Prepares: {policy.CredentialReveal}, access.MayNeed: {policy.CredentialRotate},
 			},

@@ -61,7 +61,7 @@ func secretParts(n *feature.Node, credentials *credential.Store, sources *rotati
 		},
 		"RestoreSecret": {
 			Action: credentialRestore, Callers: access.Registered, Limit: ratelimit.Write, Resolve: byName,
-			Judge: access.Both(withHistory(n.Clock, judgeRestore), s.judgeRestoredSource), JudgedFields: 5,
+			Judge: access.Both(withHistory(n.Clock, judgeRestore), s.judgeRestoredSource), JudgedFields: 6,
 			Asks: access.Asks{access.MayNeed: {policy.CredentialRotate, rotationConfigure}, access.MayNeedElsewhere: {databaseWrite}},
 		},
 		"GetRecoveryWindow": {Open: true, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.OperatorTarget},

@@ -549,6 +549,117 @@ func (*SecretMetadata_ExpiresAt) isSecretMetadata_Expiry() {}
 
 func (*SecretMetadata_NeverExpires) isSecretMetadata_Expiry() {}
 
+// CopySource says from which secret a caller has read the fields that it stores. Destroying such a value in one of the two secrets
+// then names the other.
+type CopySource struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// As "namespace/name".
+	Secret string `protobuf:"bytes,1,opt,name=secret,proto3" json:"secret,omitempty"`
+	// RevealCredentialResponse.tag, which proves that the caller has read the version.
+	Tag           []byte `protobuf:"bytes,2,opt,name=tag,proto3" json:"tag,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CopySource) Reset() {
+	*x = CopySource{}
+	mi := &file_warder_v1_credential_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CopySource) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CopySource) ProtoMessage() {}
+
+func (x *CopySource) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_credential_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CopySource.ProtoReflect.Descriptor instead.
+func (*CopySource) Descriptor() ([]byte, []int) {
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *CopySource) GetSecret() string {
+	if x != nil {
+		return x.Secret
+	}
+	return ""
+}
+
+func (x *CopySource) GetTag() []byte {
+	if x != nil {
+		return x.Tag
+	}
+	return nil
+}
+
+// Ending says what has become of the values that a request has destroyed. Backups are not changed.
+type Ending struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The other versions under the same name that had one of the values, and are destroyed too.
+	AlsoDestroyed []uint32 `protobuf:"varint,1,rep,packed,name=also_destroyed,json=alsoDestroyed,proto3" json:"also_destroyed,omitempty"`
+	// For people: what still has one of the values, such as a copy in another secret, and how to end it there.
+	Holders       []string `protobuf:"bytes,2,rep,name=holders,proto3" json:"holders,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Ending) Reset() {
+	*x = Ending{}
+	mi := &file_warder_v1_credential_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Ending) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Ending) ProtoMessage() {}
+
+func (x *Ending) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_credential_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Ending.ProtoReflect.Descriptor instead.
+func (*Ending) Descriptor() ([]byte, []int) {
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *Ending) GetAlsoDestroyed() []uint32 {
+	if x != nil {
+		return x.AlsoDestroyed
+	}
+	return nil
+}
+
+func (x *Ending) GetHolders() []string {
+	if x != nil {
+		return x.Holders
+	}
+	return nil
+}
+
 type PutCredentialRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
@@ -561,13 +672,14 @@ type PutCredentialRequest struct {
 	// After storing the key, ask the exchange about it, and add warnings. Otherwise the leader asks within minutes.
 	CheckKey      bool            `protobuf:"varint,15,opt,name=check_key,json=checkKey,proto3" json:"check_key,omitempty"`
 	Metadata      *SecretMetadata `protobuf:"bytes,6,opt,name=metadata,proto3" json:"metadata,omitempty"`
+	CopiedFrom    *CopySource     `protobuf:"bytes,7,opt,name=copied_from,json=copiedFrom,proto3" json:"copied_from,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PutCredentialRequest) Reset() {
 	*x = PutCredentialRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[4]
+	mi := &file_warder_v1_credential_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -579,7 +691,7 @@ func (x *PutCredentialRequest) String() string {
 func (*PutCredentialRequest) ProtoMessage() {}
 
 func (x *PutCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[4]
+	mi := &file_warder_v1_credential_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -592,7 +704,7 @@ func (x *PutCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutCredentialRequest.ProtoReflect.Descriptor instead.
 func (*PutCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{4}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *PutCredentialRequest) GetNamespace() string {
@@ -644,6 +756,13 @@ func (x *PutCredentialRequest) GetMetadata() *SecretMetadata {
 	return nil
 }
 
+func (x *PutCredentialRequest) GetCopiedFrom() *CopySource {
+	if x != nil {
+		return x.CopiedFrom
+	}
+	return nil
+}
+
 type PutCredentialResponse struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	Credential *Credential            `protobuf:"bytes,1,opt,name=credential,proto3" json:"credential,omitempty"`
@@ -657,7 +776,7 @@ type PutCredentialResponse struct {
 
 func (x *PutCredentialResponse) Reset() {
 	*x = PutCredentialResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[5]
+	mi := &file_warder_v1_credential_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -669,7 +788,7 @@ func (x *PutCredentialResponse) String() string {
 func (*PutCredentialResponse) ProtoMessage() {}
 
 func (x *PutCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[5]
+	mi := &file_warder_v1_credential_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -682,7 +801,7 @@ func (x *PutCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutCredentialResponse.ProtoReflect.Descriptor instead.
 func (*PutCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{5}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *PutCredentialResponse) GetCredential() *Credential {
@@ -721,7 +840,7 @@ type ListCredentialsRequest struct {
 
 func (x *ListCredentialsRequest) Reset() {
 	*x = ListCredentialsRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[6]
+	mi := &file_warder_v1_credential_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -733,7 +852,7 @@ func (x *ListCredentialsRequest) String() string {
 func (*ListCredentialsRequest) ProtoMessage() {}
 
 func (x *ListCredentialsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[6]
+	mi := &file_warder_v1_credential_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -746,7 +865,7 @@ func (x *ListCredentialsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCredentialsRequest.ProtoReflect.Descriptor instead.
 func (*ListCredentialsRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{6}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ListCredentialsRequest) GetNamespace() string {
@@ -796,7 +915,7 @@ type ListCredentialsResponse struct {
 
 func (x *ListCredentialsResponse) Reset() {
 	*x = ListCredentialsResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[7]
+	mi := &file_warder_v1_credential_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -808,7 +927,7 @@ func (x *ListCredentialsResponse) String() string {
 func (*ListCredentialsResponse) ProtoMessage() {}
 
 func (x *ListCredentialsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[7]
+	mi := &file_warder_v1_credential_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -821,7 +940,7 @@ func (x *ListCredentialsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCredentialsResponse.ProtoReflect.Descriptor instead.
 func (*ListCredentialsResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{7}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ListCredentialsResponse) GetCredentials() []*Credential {
@@ -862,7 +981,7 @@ type ListVaultFolderRequest struct {
 
 func (x *ListVaultFolderRequest) Reset() {
 	*x = ListVaultFolderRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[8]
+	mi := &file_warder_v1_credential_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -874,7 +993,7 @@ func (x *ListVaultFolderRequest) String() string {
 func (*ListVaultFolderRequest) ProtoMessage() {}
 
 func (x *ListVaultFolderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[8]
+	mi := &file_warder_v1_credential_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -887,7 +1006,7 @@ func (x *ListVaultFolderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVaultFolderRequest.ProtoReflect.Descriptor instead.
 func (*ListVaultFolderRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{8}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ListVaultFolderRequest) GetNamespace() string {
@@ -943,7 +1062,7 @@ type ListVaultFolderResponse struct {
 
 func (x *ListVaultFolderResponse) Reset() {
 	*x = ListVaultFolderResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[9]
+	mi := &file_warder_v1_credential_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -955,7 +1074,7 @@ func (x *ListVaultFolderResponse) String() string {
 func (*ListVaultFolderResponse) ProtoMessage() {}
 
 func (x *ListVaultFolderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[9]
+	mi := &file_warder_v1_credential_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -968,7 +1087,7 @@ func (x *ListVaultFolderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVaultFolderResponse.ProtoReflect.Descriptor instead.
 func (*ListVaultFolderResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{9}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ListVaultFolderResponse) GetKeys() []string {
@@ -995,7 +1114,7 @@ type GetCredentialRequest struct {
 
 func (x *GetCredentialRequest) Reset() {
 	*x = GetCredentialRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[10]
+	mi := &file_warder_v1_credential_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1007,7 +1126,7 @@ func (x *GetCredentialRequest) String() string {
 func (*GetCredentialRequest) ProtoMessage() {}
 
 func (x *GetCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[10]
+	mi := &file_warder_v1_credential_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1020,7 +1139,7 @@ func (x *GetCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCredentialRequest.ProtoReflect.Descriptor instead.
 func (*GetCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{10}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *GetCredentialRequest) GetNamespace() string {
@@ -1046,7 +1165,7 @@ type GetCredentialResponse struct {
 
 func (x *GetCredentialResponse) Reset() {
 	*x = GetCredentialResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[11]
+	mi := &file_warder_v1_credential_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1058,7 +1177,7 @@ func (x *GetCredentialResponse) String() string {
 func (*GetCredentialResponse) ProtoMessage() {}
 
 func (x *GetCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[11]
+	mi := &file_warder_v1_credential_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1071,7 +1190,7 @@ func (x *GetCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCredentialResponse.ProtoReflect.Descriptor instead.
 func (*GetCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{11}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *GetCredentialResponse) GetCredential() *Credential {
@@ -1089,14 +1208,16 @@ type RevealCredentialRequest struct {
 	Version uint32 `protobuf:"varint,3,opt,name=version,proto3" json:"version,omitempty"`
 	// Optional, such as "secret/prod/db": a version with another path in Vault counts as missing. Policies see this path, so a missing
 	// secret in a permitted folder gives NOT_FOUND.
-	VaultPath     string `protobuf:"bytes,4,opt,name=vault_path,json=vaultPath,proto3" json:"vault_path,omitempty"`
+	VaultPath string `protobuf:"bytes,4,opt,name=vault_path,json=vaultPath,proto3" json:"vault_path,omitempty"`
+	// Asks for the tag, which a CopySource needs.
+	ForCopy       bool `protobuf:"varint,5,opt,name=for_copy,json=forCopy,proto3" json:"for_copy,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RevealCredentialRequest) Reset() {
 	*x = RevealCredentialRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[12]
+	mi := &file_warder_v1_credential_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1108,7 +1229,7 @@ func (x *RevealCredentialRequest) String() string {
 func (*RevealCredentialRequest) ProtoMessage() {}
 
 func (x *RevealCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[12]
+	mi := &file_warder_v1_credential_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1121,7 +1242,7 @@ func (x *RevealCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevealCredentialRequest.ProtoReflect.Descriptor instead.
 func (*RevealCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{12}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *RevealCredentialRequest) GetNamespace() string {
@@ -1152,6 +1273,13 @@ func (x *RevealCredentialRequest) GetVaultPath() string {
 	return ""
 }
 
+func (x *RevealCredentialRequest) GetForCopy() bool {
+	if x != nil {
+		return x.ForCopy
+	}
+	return false
+}
+
 type RevealCredentialResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Fields  []*SecretField         `protobuf:"bytes,1,rep,name=fields,proto3" json:"fields,omitempty"`
@@ -1159,7 +1287,7 @@ type RevealCredentialResponse struct {
 	State   VersionState           `protobuf:"varint,3,opt,name=state,proto3,enum=warder.v1.VersionState" json:"state,omitempty"`
 	// What is left of a retired version's grace period.
 	EndsIn *durationpb.Duration `protobuf:"bytes,4,opt,name=ends_in,json=endsIn,proto3" json:"ends_in,omitempty"`
-	// Stands for this version in ConsumerService. Only a request with the header Warder-Consumer gets it.
+	// Stands for this version in ConsumerService. Only a request with for_copy or the header Warder-Consumer gets it.
 	Tag []byte `protobuf:"bytes,5,opt,name=tag,proto3,oneof" json:"tag,omitempty"`
 	// When the version was stored. It comes with the tag.
 	CreatedAt     *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"`
@@ -1169,7 +1297,7 @@ type RevealCredentialResponse struct {
 
 func (x *RevealCredentialResponse) Reset() {
 	*x = RevealCredentialResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[13]
+	mi := &file_warder_v1_credential_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1181,7 +1309,7 @@ func (x *RevealCredentialResponse) String() string {
 func (*RevealCredentialResponse) ProtoMessage() {}
 
 func (x *RevealCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[13]
+	mi := &file_warder_v1_credential_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1194,7 +1322,7 @@ func (x *RevealCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevealCredentialResponse.ProtoReflect.Descriptor instead.
 func (*RevealCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{13}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *RevealCredentialResponse) GetFields() []*SecretField {
@@ -1252,7 +1380,7 @@ type VaultCondition struct {
 
 func (x *VaultCondition) Reset() {
 	*x = VaultCondition{}
-	mi := &file_warder_v1_credential_proto_msgTypes[14]
+	mi := &file_warder_v1_credential_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1264,7 +1392,7 @@ func (x *VaultCondition) String() string {
 func (*VaultCondition) ProtoMessage() {}
 
 func (x *VaultCondition) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[14]
+	mi := &file_warder_v1_credential_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1277,7 +1405,7 @@ func (x *VaultCondition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VaultCondition.ProtoReflect.Descriptor instead.
 func (*VaultCondition) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{14}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *VaultCondition) GetPath() string {
@@ -1318,13 +1446,14 @@ type RotateCredentialRequest struct {
 	Metadata   *SecretMetadata `protobuf:"bytes,11,opt,name=metadata,proto3" json:"metadata,omitempty"`
 	// With this, the field warder.vault gives only the keys and types. The new version keeps the rest of the active one's.
 	IfVault       *VaultCondition `protobuf:"bytes,12,opt,name=if_vault,json=ifVault,proto3" json:"if_vault,omitempty"`
+	CopiedFrom    *CopySource     `protobuf:"bytes,13,opt,name=copied_from,json=copiedFrom,proto3" json:"copied_from,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RotateCredentialRequest) Reset() {
 	*x = RotateCredentialRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[15]
+	mi := &file_warder_v1_credential_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1336,7 +1465,7 @@ func (x *RotateCredentialRequest) String() string {
 func (*RotateCredentialRequest) ProtoMessage() {}
 
 func (x *RotateCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[15]
+	mi := &file_warder_v1_credential_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1349,7 +1478,7 @@ func (x *RotateCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateCredentialRequest.ProtoReflect.Descriptor instead.
 func (*RotateCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{15}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *RotateCredentialRequest) GetNamespace() string {
@@ -1436,6 +1565,13 @@ func (x *RotateCredentialRequest) GetIfVault() *VaultCondition {
 	return nil
 }
 
+func (x *RotateCredentialRequest) GetCopiedFrom() *CopySource {
+	if x != nil {
+		return x.CopiedFrom
+	}
+	return nil
+}
+
 type RotateCredentialResponse struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	Credential *Credential            `protobuf:"bytes,1,opt,name=credential,proto3" json:"credential,omitempty"`
@@ -1446,14 +1582,16 @@ type RotateCredentialResponse struct {
 	// For the profile "static": until when RestoreSecret can bring the previous version back. Absent if it cannot.
 	RestorableUntil *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=restorable_until,json=restorableUntil,proto3" json:"restorable_until,omitempty"`
 	// With if_vault: the number that Vault's clients see for the new version.
-	VaultVersion  int64 `protobuf:"varint,5,opt,name=vault_version,json=vaultVersion,proto3" json:"vault_version,omitempty"`
+	VaultVersion int64 `protobuf:"varint,5,opt,name=vault_version,json=vaultVersion,proto3" json:"vault_version,omitempty"`
+	// With a grace of 0.
+	Ending        *Ending `protobuf:"bytes,6,opt,name=ending,proto3" json:"ending,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RotateCredentialResponse) Reset() {
 	*x = RotateCredentialResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[16]
+	mi := &file_warder_v1_credential_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1465,7 +1603,7 @@ func (x *RotateCredentialResponse) String() string {
 func (*RotateCredentialResponse) ProtoMessage() {}
 
 func (x *RotateCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[16]
+	mi := &file_warder_v1_credential_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1478,7 +1616,7 @@ func (x *RotateCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateCredentialResponse.ProtoReflect.Descriptor instead.
 func (*RotateCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{16}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RotateCredentialResponse) GetCredential() *Credential {
@@ -1516,6 +1654,13 @@ func (x *RotateCredentialResponse) GetVaultVersion() int64 {
 	return 0
 }
 
+func (x *RotateCredentialResponse) GetEnding() *Ending {
+	if x != nil {
+		return x.Ending
+	}
+	return nil
+}
+
 type SetCredentialEnvironmentRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
@@ -1528,7 +1673,7 @@ type SetCredentialEnvironmentRequest struct {
 
 func (x *SetCredentialEnvironmentRequest) Reset() {
 	*x = SetCredentialEnvironmentRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[17]
+	mi := &file_warder_v1_credential_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1540,7 +1685,7 @@ func (x *SetCredentialEnvironmentRequest) String() string {
 func (*SetCredentialEnvironmentRequest) ProtoMessage() {}
 
 func (x *SetCredentialEnvironmentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[17]
+	mi := &file_warder_v1_credential_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1553,7 +1698,7 @@ func (x *SetCredentialEnvironmentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetCredentialEnvironmentRequest.ProtoReflect.Descriptor instead.
 func (*SetCredentialEnvironmentRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{17}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *SetCredentialEnvironmentRequest) GetNamespace() string {
@@ -1586,7 +1731,7 @@ type SetCredentialEnvironmentResponse struct {
 
 func (x *SetCredentialEnvironmentResponse) Reset() {
 	*x = SetCredentialEnvironmentResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[18]
+	mi := &file_warder_v1_credential_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1598,7 +1743,7 @@ func (x *SetCredentialEnvironmentResponse) String() string {
 func (*SetCredentialEnvironmentResponse) ProtoMessage() {}
 
 func (x *SetCredentialEnvironmentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[18]
+	mi := &file_warder_v1_credential_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1611,7 +1756,7 @@ func (x *SetCredentialEnvironmentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetCredentialEnvironmentResponse.ProtoReflect.Descriptor instead.
 func (*SetCredentialEnvironmentResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{18}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SetCredentialEnvironmentResponse) GetCredential() *Credential {
@@ -1633,7 +1778,7 @@ type HttpHeader struct {
 
 func (x *HttpHeader) Reset() {
 	*x = HttpHeader{}
-	mi := &file_warder_v1_credential_proto_msgTypes[19]
+	mi := &file_warder_v1_credential_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1645,7 +1790,7 @@ func (x *HttpHeader) String() string {
 func (*HttpHeader) ProtoMessage() {}
 
 func (x *HttpHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[19]
+	mi := &file_warder_v1_credential_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1658,7 +1803,7 @@ func (x *HttpHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HttpHeader.ProtoReflect.Descriptor instead.
 func (*HttpHeader) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{19}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *HttpHeader) GetName() string {
@@ -1688,7 +1833,7 @@ type HttpRequest struct {
 
 func (x *HttpRequest) Reset() {
 	*x = HttpRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[20]
+	mi := &file_warder_v1_credential_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1700,7 +1845,7 @@ func (x *HttpRequest) String() string {
 func (*HttpRequest) ProtoMessage() {}
 
 func (x *HttpRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[20]
+	mi := &file_warder_v1_credential_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1713,7 +1858,7 @@ func (x *HttpRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HttpRequest.ProtoReflect.Descriptor instead.
 func (*HttpRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{20}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *HttpRequest) GetMethod() HttpMethod {
@@ -1755,7 +1900,7 @@ type SignWithCredentialRequest struct {
 
 func (x *SignWithCredentialRequest) Reset() {
 	*x = SignWithCredentialRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[21]
+	mi := &file_warder_v1_credential_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1767,7 +1912,7 @@ func (x *SignWithCredentialRequest) String() string {
 func (*SignWithCredentialRequest) ProtoMessage() {}
 
 func (x *SignWithCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[21]
+	mi := &file_warder_v1_credential_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1780,7 +1925,7 @@ func (x *SignWithCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignWithCredentialRequest.ProtoReflect.Descriptor instead.
 func (*SignWithCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{21}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SignWithCredentialRequest) GetNamespace() string {
@@ -1816,7 +1961,7 @@ type SignWithCredentialResponse struct {
 
 func (x *SignWithCredentialResponse) Reset() {
 	*x = SignWithCredentialResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[22]
+	mi := &file_warder_v1_credential_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1828,7 +1973,7 @@ func (x *SignWithCredentialResponse) String() string {
 func (*SignWithCredentialResponse) ProtoMessage() {}
 
 func (x *SignWithCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[22]
+	mi := &file_warder_v1_credential_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1841,7 +1986,7 @@ func (x *SignWithCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignWithCredentialResponse.ProtoReflect.Descriptor instead.
 func (*SignWithCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{22}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *SignWithCredentialResponse) GetRequest() *HttpRequest {
@@ -1879,7 +2024,7 @@ type DestroyCredentialVersionRequest struct {
 
 func (x *DestroyCredentialVersionRequest) Reset() {
 	*x = DestroyCredentialVersionRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[23]
+	mi := &file_warder_v1_credential_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1891,7 +2036,7 @@ func (x *DestroyCredentialVersionRequest) String() string {
 func (*DestroyCredentialVersionRequest) ProtoMessage() {}
 
 func (x *DestroyCredentialVersionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[23]
+	mi := &file_warder_v1_credential_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1904,7 +2049,7 @@ func (x *DestroyCredentialVersionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DestroyCredentialVersionRequest.ProtoReflect.Descriptor instead.
 func (*DestroyCredentialVersionRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{23}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *DestroyCredentialVersionRequest) GetNamespace() string {
@@ -1938,15 +2083,16 @@ func (x *DestroyCredentialVersionRequest) GetKeptId() string {
 type DestroyCredentialVersionResponse struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	Credential *Credential            `protobuf:"bytes,1,opt,name=credential,proto3" json:"credential,omitempty"`
-	// For people: what still keeps a copy of the value, and until when.
+	// For people: the same as Ending.holders.
 	Warnings      []string `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	Ending        *Ending  `protobuf:"bytes,3,opt,name=ending,proto3" json:"ending,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DestroyCredentialVersionResponse) Reset() {
 	*x = DestroyCredentialVersionResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[24]
+	mi := &file_warder_v1_credential_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1958,7 +2104,7 @@ func (x *DestroyCredentialVersionResponse) String() string {
 func (*DestroyCredentialVersionResponse) ProtoMessage() {}
 
 func (x *DestroyCredentialVersionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[24]
+	mi := &file_warder_v1_credential_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1971,7 +2117,7 @@ func (x *DestroyCredentialVersionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DestroyCredentialVersionResponse.ProtoReflect.Descriptor instead.
 func (*DestroyCredentialVersionResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{24}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *DestroyCredentialVersionResponse) GetCredential() *Credential {
@@ -1984,6 +2130,13 @@ func (x *DestroyCredentialVersionResponse) GetCredential() *Credential {
 func (x *DestroyCredentialVersionResponse) GetWarnings() []string {
 	if x != nil {
 		return x.Warnings
+	}
+	return nil
+}
+
+func (x *DestroyCredentialVersionResponse) GetEnding() *Ending {
+	if x != nil {
+		return x.Ending
 	}
 	return nil
 }
@@ -2003,7 +2156,7 @@ type DeleteCredentialRequest struct {
 
 func (x *DeleteCredentialRequest) Reset() {
 	*x = DeleteCredentialRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[25]
+	mi := &file_warder_v1_credential_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2015,7 +2168,7 @@ func (x *DeleteCredentialRequest) String() string {
 func (*DeleteCredentialRequest) ProtoMessage() {}
 
 func (x *DeleteCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[25]
+	mi := &file_warder_v1_credential_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2028,7 +2181,7 @@ func (x *DeleteCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteCredentialRequest.ProtoReflect.Descriptor instead.
 func (*DeleteCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{25}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *DeleteCredentialRequest) GetNamespace() string {
@@ -2071,14 +2224,16 @@ type DeleteCredentialResponse struct {
 	// Until when RestoreSecret can undo the deletion. Absent if it cannot.
 	RestorableUntil *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=restorable_until,json=restorableUntil,proto3" json:"restorable_until,omitempty"`
 	// What still works at the secret's source.
-	Warnings      []string `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	Warnings []string `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// With destroy.
+	Ending        *Ending `protobuf:"bytes,3,opt,name=ending,proto3" json:"ending,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DeleteCredentialResponse) Reset() {
 	*x = DeleteCredentialResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[26]
+	mi := &file_warder_v1_credential_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2090,7 +2245,7 @@ func (x *DeleteCredentialResponse) String() string {
 func (*DeleteCredentialResponse) ProtoMessage() {}
 
 func (x *DeleteCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[26]
+	mi := &file_warder_v1_credential_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2103,7 +2258,7 @@ func (x *DeleteCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteCredentialResponse.ProtoReflect.Descriptor instead.
 func (*DeleteCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{26}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *DeleteCredentialResponse) GetRestorableUntil() *timestamppb.Timestamp {
@@ -2116,6 +2271,13 @@ func (x *DeleteCredentialResponse) GetRestorableUntil() *timestamppb.Timestamp {
 func (x *DeleteCredentialResponse) GetWarnings() []string {
 	if x != nil {
 		return x.Warnings
+	}
+	return nil
+}
+
+func (x *DeleteCredentialResponse) GetEnding() *Ending {
+	if x != nil {
+		return x.Ending
 	}
 	return nil
 }
@@ -2167,7 +2329,14 @@ const file_warder_v1_credential_proto_rawDesc = "" +
 	"\rnever_expires\x18\x04 \x01(\bH\x00R\fneverExpiresB\b\n" +
 	"\x06expiryB\x0e\n" +
 	"\f_descriptionB\b\n" +
-	"\x06_owner\"\x94\x03\n" +
+	"\x06_owner\"H\n" +
+	"\n" +
+	"CopySource\x12\x1f\n" +
+	"\x06secret\x18\x01 \x01(\tB\a\xbaH\x04r\x02\x18\x7fR\x06secret\x12\x19\n" +
+	"\x03tag\x18\x02 \x01(\fB\a\xbaH\x04z\x02\x18@R\x03tag\"I\n" +
+	"\x06Ending\x12%\n" +
+	"\x0ealso_destroyed\x18\x01 \x03(\rR\ralsoDestroyed\x12\x18\n" +
+	"\aholders\x18\x02 \x03(\tR\aholders\"\xcc\x03\n" +
 	"\x14PutCredentialRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12H\n" +
@@ -2175,7 +2344,9 @@ const file_warder_v1_credential_proto_rawDesc = "" +
 	"\x06fields\x18\x04 \x03(\v2\x16.warder.v1.SecretFieldB\v\xbaH\b\x92\x01\x05\b\x01\x10\xf4\x03R\x06fields\x12)\n" +
 	"\venvironment\x18\x05 \x01(\tB\a\xbaH\x04r\x02\x18?R\venvironment\x12\x1b\n" +
 	"\tcheck_key\x18\x0f \x01(\bR\bcheckKey\x125\n" +
-	"\bmetadata\x18\x06 \x01(\v2\x19.warder.v1.SecretMetadataR\bmetadata\"\x8d\x01\n" +
+	"\bmetadata\x18\x06 \x01(\v2\x19.warder.v1.SecretMetadataR\bmetadata\x126\n" +
+	"\vcopied_from\x18\a \x01(\v2\x15.warder.v1.CopySourceR\n" +
+	"copiedFrom\"\x8d\x01\n" +
 	"\x15PutCredentialResponse\x125\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x15.warder.v1.CredentialR\n" +
@@ -2211,13 +2382,14 @@ const file_warder_v1_credential_proto_rawDesc = "" +
 	"\x15GetCredentialResponse\x125\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x15.warder.v1.CredentialR\n" +
-	"credential\"\xd4\x01\n" +
+	"credential\"\xef\x01\n" +
 	"\x17RevealCredentialRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12\x18\n" +
 	"\aversion\x18\x03 \x01(\rR\aversion\x12'\n" +
 	"\n" +
-	"vault_path\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x80 R\tvaultPath\"\xa1\x02\n" +
+	"vault_path\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x80 R\tvaultPath\x12\x19\n" +
+	"\bfor_copy\x18\x05 \x01(\bR\aforCopy\"\xa1\x02\n" +
 	"\x18RevealCredentialResponse\x12.\n" +
 	"\x06fields\x18\x01 \x03(\v2\x16.warder.v1.SecretFieldR\x06fields\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\rR\aversion\x12-\n" +
@@ -2230,7 +2402,7 @@ const file_warder_v1_credential_proto_rawDesc = "" +
 	"\x0eVaultCondition\x12\x1e\n" +
 	"\x04path\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05 \x01(\x80 R\x04path\x12%\n" +
-	"\bversions\x18\x02 \x03(\rB\t\xbaH\x06\x92\x01\x03\x10\xe8\aR\bversions\"\x81\x05\n" +
+	"\bversions\x18\x02 \x03(\rB\t\xbaH\x06\x92\x01\x03\x10\xe8\aR\bversions\"\xb9\x05\n" +
 	"\x17RotateCredentialRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x129\n" +
@@ -2245,8 +2417,10 @@ const file_warder_v1_credential_proto_rawDesc = "" +
 	" \x01(\x04H\x00R\n" +
 	"ifRevision\x88\x01\x01\x125\n" +
 	"\bmetadata\x18\v \x01(\v2\x19.warder.v1.SecretMetadataR\bmetadata\x124\n" +
-	"\bif_vault\x18\f \x01(\v2\x19.warder.v1.VaultConditionR\aifVaultB\x0e\n" +
-	"\f_if_revision\"\xfc\x01\n" +
+	"\bif_vault\x18\f \x01(\v2\x19.warder.v1.VaultConditionR\aifVault\x126\n" +
+	"\vcopied_from\x18\r \x01(\v2\x15.warder.v1.CopySourceR\n" +
+	"copiedFromB\x0e\n" +
+	"\f_if_revision\"\xa7\x02\n" +
 	"\x18RotateCredentialResponse\x125\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x15.warder.v1.CredentialR\n" +
@@ -2254,7 +2428,8 @@ const file_warder_v1_credential_proto_rawDesc = "" +
 	"\bwarnings\x18\x02 \x03(\tR\bwarnings\x12!\n" +
 	"\fkey_unproven\x18\x03 \x01(\bR\vkeyUnproven\x12E\n" +
 	"\x10restorable_until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x0frestorableUntil\x12#\n" +
-	"\rvault_version\x18\x05 \x01(\x03R\fvaultVersion\"\xc4\x01\n" +
+	"\rvault_version\x18\x05 \x01(\x03R\fvaultVersion\x12)\n" +
+	"\x06ending\x18\x06 \x01(\v2\x11.warder.v1.EndingR\x06ending\"\xc4\x01\n" +
 	"\x1fSetCredentialEnvironmentRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12)\n" +
@@ -2285,12 +2460,13 @@ const file_warder_v1_credential_proto_rawDesc = "" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12\x18\n" +
 	"\aversion\x18\x03 \x01(\rR\aversion\x12 \n" +
-	"\akept_id\x18\x04 \x01(\tB\a\xbaH\x04r\x02\x18 R\x06keptId\"u\n" +
+	"\akept_id\x18\x04 \x01(\tB\a\xbaH\x04r\x02\x18 R\x06keptId\"\xa0\x01\n" +
 	" DestroyCredentialVersionResponse\x125\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x15.warder.v1.CredentialR\n" +
 	"credential\x12\x1a\n" +
-	"\bwarnings\x18\x02 \x03(\tR\bwarnings\"\x97\x02\n" +
+	"\bwarnings\x18\x02 \x03(\tR\bwarnings\x12)\n" +
+	"\x06ending\x18\x03 \x01(\v2\x11.warder.v1.EndingR\x06ending\"\x97\x02\n" +
 	"\x17DeleteCredentialRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12\x18\n" +
@@ -2298,10 +2474,11 @@ const file_warder_v1_credential_proto_rawDesc = "" +
 	"\vif_revision\x18\x04 \x01(\x04H\x00R\n" +
 	"ifRevision\x88\x01\x01\x124\n" +
 	"\bif_vault\x18\x05 \x01(\v2\x19.warder.v1.VaultConditionR\aifVaultB\x0e\n" +
-	"\f_if_revision\"}\n" +
+	"\f_if_revision\"\xa8\x01\n" +
 	"\x18DeleteCredentialResponse\x12E\n" +
 	"\x10restorable_until\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x0frestorableUntil\x12\x1a\n" +
-	"\bwarnings\x18\x02 \x03(\tR\bwarnings*\x98\x01\n" +
+	"\bwarnings\x18\x02 \x03(\tR\bwarnings\x12)\n" +
+	"\x06ending\x18\x03 \x01(\v2\x11.warder.v1.EndingR\x06ending*\x98\x01\n" +
 	"\n" +
 	"HttpMethod\x12\x1b\n" +
 	"\x17HTTP_METHOD_UNSPECIFIED\x10\x00\x12\x13\n" +
@@ -2344,7 +2521,7 @@ func file_warder_v1_credential_proto_rawDescGZIP() []byte {
 }
 
 var file_warder_v1_credential_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_warder_v1_credential_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
+var file_warder_v1_credential_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
 var file_warder_v1_credential_proto_goTypes = []any{
 	(HttpMethod)(0),                          // 0: warder.v1.HttpMethod
 	(EndpointClass)(0),                       // 1: warder.v1.EndpointClass
@@ -2352,92 +2529,99 @@ var file_warder_v1_credential_proto_goTypes = []any{
 	(*CredentialVersion)(nil),                // 3: warder.v1.CredentialVersion
 	(*Credential)(nil),                       // 4: warder.v1.Credential
 	(*SecretMetadata)(nil),                   // 5: warder.v1.SecretMetadata
-	(*PutCredentialRequest)(nil),             // 6: warder.v1.PutCredentialRequest
-	(*PutCredentialResponse)(nil),            // 7: warder.v1.PutCredentialResponse
-	(*ListCredentialsRequest)(nil),           // 8: warder.v1.ListCredentialsRequest
-	(*ListCredentialsResponse)(nil),          // 9: warder.v1.ListCredentialsResponse
-	(*ListVaultFolderRequest)(nil),           // 10: warder.v1.ListVaultFolderRequest
-	(*ListVaultFolderResponse)(nil),          // 11: warder.v1.ListVaultFolderResponse
-	(*GetCredentialRequest)(nil),             // 12: warder.v1.GetCredentialRequest
-	(*GetCredentialResponse)(nil),            // 13: warder.v1.GetCredentialResponse
-	(*RevealCredentialRequest)(nil),          // 14: warder.v1.RevealCredentialRequest
-	(*RevealCredentialResponse)(nil),         // 15: warder.v1.RevealCredentialResponse
-	(*VaultCondition)(nil),                   // 16: warder.v1.VaultCondition
-	(*RotateCredentialRequest)(nil),          // 17: warder.v1.RotateCredentialRequest
-	(*RotateCredentialResponse)(nil),         // 18: warder.v1.RotateCredentialResponse
-	(*SetCredentialEnvironmentRequest)(nil),  // 19: warder.v1.SetCredentialEnvironmentRequest
-	(*SetCredentialEnvironmentResponse)(nil), // 20: warder.v1.SetCredentialEnvironmentResponse
-	(*HttpHeader)(nil),                       // 21: warder.v1.HttpHeader
-	(*HttpRequest)(nil),                      // 22: warder.v1.HttpRequest
-	(*SignWithCredentialRequest)(nil),        // 23: warder.v1.SignWithCredentialRequest
-	(*SignWithCredentialResponse)(nil),       // 24: warder.v1.SignWithCredentialResponse
-	(*DestroyCredentialVersionRequest)(nil),  // 25: warder.v1.DestroyCredentialVersionRequest
-	(*DestroyCredentialVersionResponse)(nil), // 26: warder.v1.DestroyCredentialVersionResponse
-	(*DeleteCredentialRequest)(nil),          // 27: warder.v1.DeleteCredentialRequest
-	(*DeleteCredentialResponse)(nil),         // 28: warder.v1.DeleteCredentialResponse
-	(VersionState)(0),                        // 29: warder.v1.VersionState
-	(*timestamppb.Timestamp)(nil),            // 30: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),              // 31: google.protobuf.Duration
+	(*CopySource)(nil),                       // 6: warder.v1.CopySource
+	(*Ending)(nil),                           // 7: warder.v1.Ending
+	(*PutCredentialRequest)(nil),             // 8: warder.v1.PutCredentialRequest
+	(*PutCredentialResponse)(nil),            // 9: warder.v1.PutCredentialResponse
+	(*ListCredentialsRequest)(nil),           // 10: warder.v1.ListCredentialsRequest
+	(*ListCredentialsResponse)(nil),          // 11: warder.v1.ListCredentialsResponse
+	(*ListVaultFolderRequest)(nil),           // 12: warder.v1.ListVaultFolderRequest
+	(*ListVaultFolderResponse)(nil),          // 13: warder.v1.ListVaultFolderResponse
+	(*GetCredentialRequest)(nil),             // 14: warder.v1.GetCredentialRequest
+	(*GetCredentialResponse)(nil),            // 15: warder.v1.GetCredentialResponse
+	(*RevealCredentialRequest)(nil),          // 16: warder.v1.RevealCredentialRequest
+	(*RevealCredentialResponse)(nil),         // 17: warder.v1.RevealCredentialResponse
+	(*VaultCondition)(nil),                   // 18: warder.v1.VaultCondition
+	(*RotateCredentialRequest)(nil),          // 19: warder.v1.RotateCredentialRequest
+	(*RotateCredentialResponse)(nil),         // 20: warder.v1.RotateCredentialResponse
+	(*SetCredentialEnvironmentRequest)(nil),  // 21: warder.v1.SetCredentialEnvironmentRequest
+	(*SetCredentialEnvironmentResponse)(nil), // 22: warder.v1.SetCredentialEnvironmentResponse
+	(*HttpHeader)(nil),                       // 23: warder.v1.HttpHeader
+	(*HttpRequest)(nil),                      // 24: warder.v1.HttpRequest
+	(*SignWithCredentialRequest)(nil),        // 25: warder.v1.SignWithCredentialRequest
+	(*SignWithCredentialResponse)(nil),       // 26: warder.v1.SignWithCredentialResponse
+	(*DestroyCredentialVersionRequest)(nil),  // 27: warder.v1.DestroyCredentialVersionRequest
+	(*DestroyCredentialVersionResponse)(nil), // 28: warder.v1.DestroyCredentialVersionResponse
+	(*DeleteCredentialRequest)(nil),          // 29: warder.v1.DeleteCredentialRequest
+	(*DeleteCredentialResponse)(nil),         // 30: warder.v1.DeleteCredentialResponse
+	(VersionState)(0),                        // 31: warder.v1.VersionState
+	(*timestamppb.Timestamp)(nil),            // 32: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),              // 33: google.protobuf.Duration
 }
 var file_warder_v1_credential_proto_depIdxs = []int32{
-	29, // 0: warder.v1.CredentialVersion.state:type_name -> warder.v1.VersionState
-	30, // 1: warder.v1.CredentialVersion.created_at:type_name -> google.protobuf.Timestamp
-	30, // 2: warder.v1.CredentialVersion.retired_at:type_name -> google.protobuf.Timestamp
-	30, // 3: warder.v1.CredentialVersion.destroy_at:type_name -> google.protobuf.Timestamp
-	30, // 4: warder.v1.CredentialVersion.expires_at:type_name -> google.protobuf.Timestamp
+	31, // 0: warder.v1.CredentialVersion.state:type_name -> warder.v1.VersionState
+	32, // 1: warder.v1.CredentialVersion.created_at:type_name -> google.protobuf.Timestamp
+	32, // 2: warder.v1.CredentialVersion.retired_at:type_name -> google.protobuf.Timestamp
+	32, // 3: warder.v1.CredentialVersion.destroy_at:type_name -> google.protobuf.Timestamp
+	32, // 4: warder.v1.CredentialVersion.expires_at:type_name -> google.protobuf.Timestamp
 	3,  // 5: warder.v1.Credential.versions:type_name -> warder.v1.CredentialVersion
-	30, // 6: warder.v1.Credential.created_at:type_name -> google.protobuf.Timestamp
-	30, // 7: warder.v1.Credential.expires_at:type_name -> google.protobuf.Timestamp
-	30, // 8: warder.v1.SecretMetadata.expires_at:type_name -> google.protobuf.Timestamp
+	32, // 6: warder.v1.Credential.created_at:type_name -> google.protobuf.Timestamp
+	32, // 7: warder.v1.Credential.expires_at:type_name -> google.protobuf.Timestamp
+	32, // 8: warder.v1.SecretMetadata.expires_at:type_name -> google.protobuf.Timestamp
 	2,  // 9: warder.v1.PutCredentialRequest.fields:type_name -> warder.v1.SecretField
 	5,  // 10: warder.v1.PutCredentialRequest.metadata:type_name -> warder.v1.SecretMetadata
-	4,  // 11: warder.v1.PutCredentialResponse.credential:type_name -> warder.v1.Credential
-	4,  // 12: warder.v1.ListCredentialsResponse.credentials:type_name -> warder.v1.Credential
-	4,  // 13: warder.v1.GetCredentialResponse.credential:type_name -> warder.v1.Credential
-	2,  // 14: warder.v1.RevealCredentialResponse.fields:type_name -> warder.v1.SecretField
-	29, // 15: warder.v1.RevealCredentialResponse.state:type_name -> warder.v1.VersionState
-	31, // 16: warder.v1.RevealCredentialResponse.ends_in:type_name -> google.protobuf.Duration
-	30, // 17: warder.v1.RevealCredentialResponse.created_at:type_name -> google.protobuf.Timestamp
-	2,  // 18: warder.v1.RotateCredentialRequest.fields:type_name -> warder.v1.SecretField
-	31, // 19: warder.v1.RotateCredentialRequest.grace:type_name -> google.protobuf.Duration
-	5,  // 20: warder.v1.RotateCredentialRequest.metadata:type_name -> warder.v1.SecretMetadata
-	16, // 21: warder.v1.RotateCredentialRequest.if_vault:type_name -> warder.v1.VaultCondition
-	4,  // 22: warder.v1.RotateCredentialResponse.credential:type_name -> warder.v1.Credential
-	30, // 23: warder.v1.RotateCredentialResponse.restorable_until:type_name -> google.protobuf.Timestamp
-	4,  // 24: warder.v1.SetCredentialEnvironmentResponse.credential:type_name -> warder.v1.Credential
-	0,  // 25: warder.v1.HttpRequest.method:type_name -> warder.v1.HttpMethod
-	21, // 26: warder.v1.HttpRequest.headers:type_name -> warder.v1.HttpHeader
-	22, // 27: warder.v1.SignWithCredentialRequest.request:type_name -> warder.v1.HttpRequest
-	22, // 28: warder.v1.SignWithCredentialResponse.request:type_name -> warder.v1.HttpRequest
-	1,  // 29: warder.v1.SignWithCredentialResponse.endpoint_class:type_name -> warder.v1.EndpointClass
-	4,  // 30: warder.v1.DestroyCredentialVersionResponse.credential:type_name -> warder.v1.Credential
-	16, // 31: warder.v1.DeleteCredentialRequest.if_vault:type_name -> warder.v1.VaultCondition
-	30, // 32: warder.v1.DeleteCredentialResponse.restorable_until:type_name -> google.protobuf.Timestamp
-	6,  // 33: warder.v1.CredentialService.PutCredential:input_type -> warder.v1.PutCredentialRequest
-	8,  // 34: warder.v1.CredentialService.ListCredentials:input_type -> warder.v1.ListCredentialsRequest
-	10, // 35: warder.v1.CredentialService.ListVaultFolder:input_type -> warder.v1.ListVaultFolderRequest
-	12, // 36: warder.v1.CredentialService.GetCredential:input_type -> warder.v1.GetCredentialRequest
-	14, // 37: warder.v1.CredentialService.RevealCredential:input_type -> warder.v1.RevealCredentialRequest
-	17, // 38: warder.v1.CredentialService.RotateCredential:input_type -> warder.v1.RotateCredentialRequest
-	19, // 39: warder.v1.CredentialService.SetCredentialEnvironment:input_type -> warder.v1.SetCredentialEnvironmentRequest
-	23, // 40: warder.v1.CredentialService.SignWithCredential:input_type -> warder.v1.SignWithCredentialRequest
-	25, // 41: warder.v1.CredentialService.DestroyCredentialVersion:input_type -> warder.v1.DestroyCredentialVersionRequest
-	27, // 42: warder.v1.CredentialService.DeleteCredential:input_type -> warder.v1.DeleteCredentialRequest
-	7,  // 43: warder.v1.CredentialService.PutCredential:output_type -> warder.v1.PutCredentialResponse
-	9,  // 44: warder.v1.CredentialService.ListCredentials:output_type -> warder.v1.ListCredentialsResponse
-	11, // 45: warder.v1.CredentialService.ListVaultFolder:output_type -> warder.v1.ListVaultFolderResponse
-	13, // 46: warder.v1.CredentialService.GetCredential:output_type -> warder.v1.GetCredentialResponse
-	15, // 47: warder.v1.CredentialService.RevealCredential:output_type -> warder.v1.RevealCredentialResponse
-	18, // 48: warder.v1.CredentialService.RotateCredential:output_type -> warder.v1.RotateCredentialResponse
-	20, // 49: warder.v1.CredentialService.SetCredentialEnvironment:output_type -> warder.v1.SetCredentialEnvironmentResponse
-	24, // 50: warder.v1.CredentialService.SignWithCredential:output_type -> warder.v1.SignWithCredentialResponse
-	26, // 51: warder.v1.CredentialService.DestroyCredentialVersion:output_type -> warder.v1.DestroyCredentialVersionResponse
-	28, // 52: warder.v1.CredentialService.DeleteCredential:output_type -> warder.v1.DeleteCredentialResponse
-	43, // [43:53] is the sub-list for method output_type
-	33, // [33:43] is the sub-list for method input_type
-	33, // [33:33] is the sub-list for extension type_name
-	33, // [33:33] is the sub-list for extension extendee
-	0,  // [0:33] is the sub-list for field type_name
+	6,  // 11: warder.v1.PutCredentialRequest.copied_from:type_name -> warder.v1.CopySource
+	4,  // 12: warder.v1.PutCredentialResponse.credential:type_name -> warder.v1.Credential
+	4,  // 13: warder.v1.ListCredentialsResponse.credentials:type_name -> warder.v1.Credential
+	4,  // 14: warder.v1.GetCredentialResponse.credential:type_name -> warder.v1.Credential
+	2,  // 15: warder.v1.RevealCredentialResponse.fields:type_name -> warder.v1.SecretField
+	31, // 16: warder.v1.RevealCredentialResponse.state:type_name -> warder.v1.VersionState
+	33, // 17: warder.v1.RevealCredentialResponse.ends_in:type_name -> google.protobuf.Duration
+	32, // 18: warder.v1.RevealCredentialResponse.created_at:type_name -> google.protobuf.Timestamp
+	2,  // 19: warder.v1.RotateCredentialRequest.fields:type_name -> warder.v1.SecretField
+	33, // 20: warder.v1.RotateCredentialRequest.grace:type_name -> google.protobuf.Duration
+	5,  // 21: warder.v1.RotateCredentialRequest.metadata:type_name -> warder.v1.SecretMetadata
+	18, // 22: warder.v1.RotateCredentialRequest.if_vault:type_name -> warder.v1.VaultCondition
+	6,  // 23: warder.v1.RotateCredentialRequest.copied_from:type_name -> warder.v1.CopySource
+	4,  // 24: warder.v1.RotateCredentialResponse.credential:type_name -> warder.v1.Credential
+	32, // 25: warder.v1.RotateCredentialResponse.restorable_until:type_name -> google.protobuf.Timestamp
+	7,  // 26: warder.v1.RotateCredentialResponse.ending:type_name -> warder.v1.Ending
+	4,  // 27: warder.v1.SetCredentialEnvironmentResponse.credential:type_name -> warder.v1.Credential
+	0,  // 28: warder.v1.HttpRequest.method:type_name -> warder.v1.HttpMethod
+	23, // 29: warder.v1.HttpRequest.headers:type_name -> warder.v1.HttpHeader
+	24, // 30: warder.v1.SignWithCredentialRequest.request:type_name -> warder.v1.HttpRequest
+	24, // 31: warder.v1.SignWithCredentialResponse.request:type_name -> warder.v1.HttpRequest
+	1,  // 32: warder.v1.SignWithCredentialResponse.endpoint_class:type_name -> warder.v1.EndpointClass
+	4,  // 33: warder.v1.DestroyCredentialVersionResponse.credential:type_name -> warder.v1.Credential
+	7,  // 34: warder.v1.DestroyCredentialVersionResponse.ending:type_name -> warder.v1.Ending
+	18, // 35: warder.v1.DeleteCredentialRequest.if_vault:type_name -> warder.v1.VaultCondition
+	32, // 36: warder.v1.DeleteCredentialResponse.restorable_until:type_name -> google.protobuf.Timestamp
+	7,  // 37: warder.v1.DeleteCredentialResponse.ending:type_name -> warder.v1.Ending
+	8,  // 38: warder.v1.CredentialService.PutCredential:input_type -> warder.v1.PutCredentialRequest
+	10, // 39: warder.v1.CredentialService.ListCredentials:input_type -> warder.v1.ListCredentialsRequest
+	12, // 40: warder.v1.CredentialService.ListVaultFolder:input_type -> warder.v1.ListVaultFolderRequest
+	14, // 41: warder.v1.CredentialService.GetCredential:input_type -> warder.v1.GetCredentialRequest
+	16, // 42: warder.v1.CredentialService.RevealCredential:input_type -> warder.v1.RevealCredentialRequest
+	19, // 43: warder.v1.CredentialService.RotateCredential:input_type -> warder.v1.RotateCredentialRequest
+	21, // 44: warder.v1.CredentialService.SetCredentialEnvironment:input_type -> warder.v1.SetCredentialEnvironmentRequest
+	25, // 45: warder.v1.CredentialService.SignWithCredential:input_type -> warder.v1.SignWithCredentialRequest
+	27, // 46: warder.v1.CredentialService.DestroyCredentialVersion:input_type -> warder.v1.DestroyCredentialVersionRequest
+	29, // 47: warder.v1.CredentialService.DeleteCredential:input_type -> warder.v1.DeleteCredentialRequest
+	9,  // 48: warder.v1.CredentialService.PutCredential:output_type -> warder.v1.PutCredentialResponse
+	11, // 49: warder.v1.CredentialService.ListCredentials:output_type -> warder.v1.ListCredentialsResponse
+	13, // 50: warder.v1.CredentialService.ListVaultFolder:output_type -> warder.v1.ListVaultFolderResponse
+	15, // 51: warder.v1.CredentialService.GetCredential:output_type -> warder.v1.GetCredentialResponse
+	17, // 52: warder.v1.CredentialService.RevealCredential:output_type -> warder.v1.RevealCredentialResponse
+	20, // 53: warder.v1.CredentialService.RotateCredential:output_type -> warder.v1.RotateCredentialResponse
+	22, // 54: warder.v1.CredentialService.SetCredentialEnvironment:output_type -> warder.v1.SetCredentialEnvironmentResponse
+	26, // 55: warder.v1.CredentialService.SignWithCredential:output_type -> warder.v1.SignWithCredentialResponse
+	28, // 56: warder.v1.CredentialService.DestroyCredentialVersion:output_type -> warder.v1.DestroyCredentialVersionResponse
+	30, // 57: warder.v1.CredentialService.DeleteCredential:output_type -> warder.v1.DeleteCredentialResponse
+	48, // [48:58] is the sub-list for method output_type
+	38, // [38:48] is the sub-list for method input_type
+	38, // [38:38] is the sub-list for extension type_name
+	38, // [38:38] is the sub-list for extension extendee
+	0,  // [0:38] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_credential_proto_init() }
@@ -2450,16 +2634,16 @@ func file_warder_v1_credential_proto_init() {
 		(*SecretMetadata_ExpiresAt)(nil),
 		(*SecretMetadata_NeverExpires)(nil),
 	}
-	file_warder_v1_credential_proto_msgTypes[13].OneofWrappers = []any{}
 	file_warder_v1_credential_proto_msgTypes[15].OneofWrappers = []any{}
-	file_warder_v1_credential_proto_msgTypes[25].OneofWrappers = []any{}
+	file_warder_v1_credential_proto_msgTypes[17].OneofWrappers = []any{}
+	file_warder_v1_credential_proto_msgTypes[27].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_credential_proto_rawDesc), len(file_warder_v1_credential_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   27,
+			NumMessages:   29,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -716,7 +716,9 @@ type RestoreSecretRequest struct {
 	// See SecretVersion.kept_id.
 	KeptId string `protobuf:"bytes,4,opt,name=kept_id,json=keptId,proto3" json:"kept_id,omitempty"`
 	// If set, the request fails with CONFLICT if somebody has changed the credential since this revision. 0 means that it must not exist.
-	IfRevision    *uint64 `protobuf:"varint,5,opt,name=if_revision,json=ifRevision,proto3,oneof" json:"if_revision,omitempty"`
+	IfRevision *uint64 `protobuf:"varint,5,opt,name=if_revision,json=ifRevision,proto3,oneof" json:"if_revision,omitempty"`
+	// Restore the value even if it has a revoked database login, or if the secret's source cannot come back.
+	Partial       bool `protobuf:"varint,6,opt,name=partial,proto3" json:"partial,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -786,6 +788,13 @@ func (x *RestoreSecretRequest) GetIfRevision() uint64 {
 	return 0
 }
 
+func (x *RestoreSecretRequest) GetPartial() bool {
+	if x != nil {
+		return x.Partial
+	}
+	return false
+}
+
 type RestoreSecretResponse struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	Credential *Credential            `protobuf:"bytes,1,opt,name=credential,proto3" json:"credential,omitempty"`
@@ -793,7 +802,7 @@ type RestoreSecretResponse struct {
 	Source *CredentialVersion `protobuf:"bytes,2,opt,name=source,proto3" json:"source,omitempty"`
 	// Until when the version that was active before can be restored. Absent if there was none.
 	RestorableUntil *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=restorable_until,json=restorableUntil,proto3" json:"restorable_until,omitempty"`
-	// For people: what has become of the deleted secret's source.
+	// With partial: what does not work.
 	Warnings      []string `protobuf:"bytes,4,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1089,14 +1098,15 @@ const file_warder_v1_secret_proto_rawDesc = "" +
 	"\x16AnnotateSecretResponse\x125\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x15.warder.v1.CredentialR\n" +
-	"credential\"\x80\x02\n" +
+	"credential\"\x9a\x02\n" +
 	"\x14RestoreSecretRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12\x18\n" +
 	"\aversion\x18\x03 \x01(\rR\aversion\x12 \n" +
 	"\akept_id\x18\x04 \x01(\tB\a\xbaH\x04r\x02\x18 R\x06keptId\x12$\n" +
 	"\vif_revision\x18\x05 \x01(\x04H\x00R\n" +
-	"ifRevision\x88\x01\x01B\x0e\n" +
+	"ifRevision\x88\x01\x01\x12\x18\n" +
+	"\apartial\x18\x06 \x01(\bR\apartialB\x0e\n" +
 	"\f_if_revision\"\xe7\x01\n" +
 	"\x15RestoreSecretResponse\x125\n" +
 	"\n" +

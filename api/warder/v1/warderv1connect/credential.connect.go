@@ -159,7 +159,8 @@ type CredentialServiceClient interface {
 	// caller that got no answer may repeat the call.
 	SignWithCredential(context.Context, *v1.SignWithCredentialRequest) (*v1.SignWithCredentialResponse, error)
 	// DestroyCredentialVersion destroys the secret of one version at once, without waiting for its grace period to end.
-	// It also reaches a version that is kept for the recovery window. It refuses the active version of the profile "static".
+	// It also destroys the other versions with a value of it that the active version lacks.
+	// It reaches versions that are kept for the recovery window, and refuses the active version of the profile "static".
 	DestroyCredentialVersion(context.Context, *v1.DestroyCredentialVersionRequest) (*v1.DestroyCredentialVersionResponse, error)
 	// DeleteCredential deletes a credential and destroys all its versions. Those of the profile "static" are first kept for the
 	// recovery window: see SecretService. A workload can make only a deletion that can be undone.
@@ -195,7 +196,8 @@ type CredentialServiceHandler interface {
 	// caller that got no answer may repeat the call.
 	SignWithCredential(context.Context, *v1.SignWithCredentialRequest) (*v1.SignWithCredentialResponse, error)
 	// DestroyCredentialVersion destroys the secret of one version at once, without waiting for its grace period to end.
-	// It also reaches a version that is kept for the recovery window. It refuses the active version of the profile "static".
+	// It also destroys the other versions with a value of it that the active version lacks.
+	// It reaches versions that are kept for the recovery window, and refuses the active version of the profile "static".
 	DestroyCredentialVersion(context.Context, *v1.DestroyCredentialVersionRequest) (*v1.DestroyCredentialVersionResponse, error)
 	// DeleteCredential deletes a credential and destroys all its versions. Those of the profile "static" are first kept for the
 	// recovery window: see SecretService. A workload can make only a deletion that can be undone.
