@@ -91,18 +91,6 @@ func judgeNewKey(_ context.Context, _ *kv.Tx, change *access.Change) error {
 	return nil
 }
 
-func (s encryptionService) judgeMinVersion(_ context.Context, tx *kv.Tx, change *access.Change) error {
-	version := change.Message.(*warderv1.SetMinKeyVersionRequest).GetMinVersion()
-	key, err := s.keys.Read(tx, change.Target.Resource.Namespace, change.Target.Resource.Name) // Resolve has found it
-	change.Replaces(key.Spec.MinVersion)
-	if version < key.Spec.MinVersion {
-		change.Add(effect.Loosens("lets versions from %d on decrypt again", version).AsTyped())
-	} else {
-		change.Add(effect.Interrupts("data of versions below %d can no longer be decrypted", version))
-	}
-	return err
-}
-
 func judgeDeleteDatabase(ctx context.Context, tx *kv.Tx, change *access.Change) error {
 	if change.Message.(*warderv1.DeleteDatabaseRequest).GetAbandonUsers() {
 		change.Add(effect.Loosens("leaves users in the database that Warder will not end"))

@@ -92,7 +92,7 @@ func TestKeysThatEncrypt(t *testing.T) {
 		f.Says("key rotate cards", `active version +2`, "warder backup create")
 		store("two", f.ReadFile("one"), "key rewrap cards --associated-data row-7", `^vault:v2:`)
 		f.Fails("key min-version cards 3", "above the newest")
-		f.Warder("key min-version cards 2", `lowest version +2`)
+		f.Warder("key min-version cards 2 --stop-programs", `lowest version +2`)
 		f.Fails("key decrypt cards $DIR/one --associated-data row-7", "below the key's lowest version")
 		f.Says("key destroy cards 1 --yes", "all data that version 1 has encrypted is lost")
 		f.Fails("key destroy cards 1 --yes", "version 1 of key default/cards")

@@ -28,11 +28,12 @@ const (
 type encryptionService struct {
 	keys       *signingkey.Keys
 	encrypting *encryption.Service
+	clock      func() time.Time
 }
 
 // encryptionParts serves warder.v1.EncryptionService, and counts the uses of its keys.
 func encryptionParts(n *feature.Node, keys *signingkey.Keys, encrypting *encryption.Service) feature.Parts {
-	s := encryptionService{keys, encrypting}
+	s := encryptionService{keys, encrypting, n.Clock}
 	use := func(action policy.Action, resolve rpc.TargetResolver) access.Operation {
 		return access.Operation{Action: action, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: resolve}
 	}
@@ -58,7 +59,10 @@ func encryptionParts(n *feature.Node, keys *signingkey.Keys, encrypting *encrypt
 		WithFastPaths(rpc.NewFastPath("Encrypt", s.Encrypt), rpc.NewFastPath("Decrypt", s.Decrypt), rpc.NewFastPath("GenerateDataKey", s.GenerateDataKey))
 	return feature.Parts{
 		Name: "encryption", Services: []*rpc.Service{service}, Loops: []func(context.Context) error{encrypting.Run}, Seal: encrypting.ClearCache,
-		Jobs: []feature.Job{{Every: 10 * time.Second, When: n.Current, Run: encrypting.Report}},
+		Jobs: []feature.Job{
+{Every: 10 * time.Second, When: n.Current, Run: encrypting.Report},
+			{Every: 10 * time.Second, When: n.Current, Run: keys.StoreUses},
+		},
 	}
 }
 
@@ -98,14 +102,22 @@ func (s encryptionService) Encrypt(ctx context.Context, request *warderv1.Encryp
 	at := rpc.AuthorizedResource(ctx)
 	version := encryption.VersionRef{Namespace: at.Namespace, Name: at.Name, Number: request.GetKeyVersion()}
 	ciphertext, err := s.encrypting.Encrypt(ctx, version, request.GetPlaintext(), request.GetAssociatedData())
-	return &warderv1.EncryptResponse{Ciphertext: ciphertext.String(), KeyVersion: ciphertext.Version}, err
+	if err != nil {
+		return nil, err
+	}
+	s.noteUse(ctx, signingkey.SignedOrEncrypted, ciphertext.Version)
+	return &warderv1.EncryptResponse{Ciphertext: ciphertext.String(), KeyVersion: ciphertext.Version}, nil
 }
 
 func (s encryptionService) GenerateDataKey(ctx context.Context, request *warderv1.GenerateDataKeyRequest) (*warderv1.GenerateDataKeyResponse, error) {
 	at, dataKey := rpc.AuthorizedResource(ctx), make([]byte, dataKeySize)
 	_, _ = rand.Read(dataKey) // never returns an error: if it fails, crypto/rand ends the process
 	ciphertext, err := s.encrypting.Encrypt(ctx, encryption.VersionRef{Namespace: at.Namespace, Name: at.Name}, dataKey, request.GetAssociatedData())
-	return &warderv1.GenerateDataKeyResponse{Plaintext: dataKey, Ciphertext: ciphertext.String(), KeyVersion: ciphertext.Version}, err
+	if err != nil {
+		return nil, err
+	}
+	s.noteUse(ctx, signingkey.SignedOrEncrypted, ciphertext.Version)
+	return &warderv1.GenerateDataKeyResponse{Plaintext: dataKey, Ciphertext: ciphertext.String(), KeyVersion: ciphertext.Version}, nil
 }
 
 // ciphertextTarget parses a request's ciphertext into the Object. The audit log gets its version, which shows who still uses an old one.
@@ -122,7 +134,11 @@ func ciphertextTarget(_ context.Context, _ access.Caller, message any) (access.T
 func (s encryptionService) Decrypt(ctx context.Context, request *warderv1.DecryptRequest) (*warderv1.DecryptResponse, error) {
 	at, ciphertext := rpc.AuthorizedResource(ctx), rpc.AuthorizedObject[encryption.Ciphertext](ctx)
 	plaintext, err := s.encrypting.Decrypt(ctx, at.Namespace, at.Name, ciphertext, request.GetAssociatedData())
-	return &warderv1.DecryptResponse{Plaintext: plaintext, KeyVersion: ciphertext.Version}, err
+	if err != nil {
+		return nil, err
+	}
+	s.noteUse(ctx, signingkey.Decrypted, ciphertext.Version)
+	return &warderv1.DecryptResponse{Plaintext: plaintext, KeyVersion: ciphertext.Version}, nil
 }
 
 func (s encryptionService) Rewrap(ctx context.Context, request *warderv1.RewrapRequest) (*warderv1.RewrapResponse, error) {

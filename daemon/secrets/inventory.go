@@ -110,7 +110,7 @@ func exposedVersion(key signingkey.Key, v signingkey.KeyVersion, e *inventory.Ke
 	case encrypts && v.State == keystore.Active:
 		e.Next, e.Automatic = "warder key rotate "+e.Name, warderv1.AutomaticStep_AUTOMATIC_STEP_ROTATE_KEY
 	case encrypts:
-		e.Next = fmt.Sprintf("rewrap its ciphertexts; then warder key min-version %s %d", e.Name, v.Number+1)
+		e.Next = fmt.Sprintf("rewrap its ciphertexts; then warder key min-version %s %d --stop-programs", e.Name, v.Number+1)
 	case v.State == keystore.Active:
 		e.Next, e.Affected = "warder key rotate "+e.Name, []string{"whoever verifies the signatures of " + key.Spec.Owner.String()}
 	default:

@@ -95,6 +95,9 @@ func (s keyService) GetKey(ctx context.Context, _ *warderv1.GetKeyRequest) (*war
 	at := rpc.AuthorizedResource(ctx)
 	key, err := s.keys.Get(ctx, at.Namespace, at.Name)
 	message := fromKey(key)
+	if err == nil {
+		err = s.addUses(ctx, key, message)
+	}
 	for _, version := range message.GetVersions() {
 		if err == nil && key.Spec.Purpose == signingkey.PurposeFirmware {
 			version.CertificatePem, err = s.keys.Certificate(ctx, key, version.GetNumber())

@@ -326,7 +326,7 @@ type Effect struct {
 	Text string `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
 	// A wrong or old file easily has this effect, so "warder apply" needs --accept-risks.
 	NeedsAcceptance bool `protobuf:"varint,3,opt,name=needs_acceptance,json=needsAcceptance,proto3" json:"needs_acceptance,omitempty"`
-	// A consumer that reports now would be denied a secret that it holds, so commands need --stop-programs.
+	// A program that runs now would lose a secret or a key version that it uses, so commands need --stop-programs.
 	StopsPrograms bool `protobuf:"varint,4,opt,name=stops_programs,json=stopsPrograms,proto3" json:"stops_programs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -234,9 +234,14 @@ type KeyVersion struct {
 	// The key's code-signing certificate, followed by its issuers; see FirmwareService.CertifyKey.
 	CertificatePem string `protobuf:"bytes,7,opt,name=certificate_pem,json=certificatePem,proto3" json:"certificate_pem,omitempty"`
 	// In GetKey, for a key that encrypts: the encryptions that the nodes have reported. They report every ten seconds.
-	Encryptions   uint64 `protobuf:"varint,8,opt,name=encryptions,proto3" json:"encryptions,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Encryptions uint64 `protobuf:"varint,8,opt,name=encryptions,proto3" json:"encryptions,omitempty"`
+	// In GetKey: the last signature or encryption, and the last decryption. A rewrap is neither.
+	LastUse        *KeyUse `protobuf:"bytes,9,opt,name=last_use,json=lastUse,proto3" json:"last_use,omitempty"`
+	LastDecryption *KeyUse `protobuf:"bytes,10,opt,name=last_decryption,json=lastDecryption,proto3" json:"last_decryption,omitempty"`
+	// In GetKey: until this time, the version could be used without a record. That is before an import, an upgrade or a restore.
+	UnrecordedUntil *timestamppb.Timestamp `protobuf:"bytes,11,opt,name=unrecorded_until,json=unrecordedUntil,proto3" json:"unrecorded_until,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *KeyVersion) Reset() {
@@ -325,6 +330,80 @@ func (x *KeyVersion) GetEncryptions() uint64 {
 	return 0
 }
 
+func (x *KeyVersion) GetLastUse() *KeyUse {
+	if x != nil {
+		return x.LastUse
+	}
+	return nil
+}
+
+func (x *KeyVersion) GetLastDecryption() *KeyUse {
+	if x != nil {
+		return x.LastDecryption
+	}
+	return nil
+}
+
+func (x *KeyVersion) GetUnrecordedUntil() *timestamppb.Timestamp {
+	if x != nil {
+		return x.UnrecordedUntil
+	}
+	return nil
+}
+
+// KeyUse says who used a version, and when. Nodes report every ten seconds. While one identity goes on, the time advances every ten minutes.
+type KeyUse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Identity      *Principal             `protobuf:"bytes,1,opt,name=identity,proto3" json:"identity,omitempty"`
+	Time          *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=time,proto3" json:"time,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KeyUse) Reset() {
+	*x = KeyUse{}
+	mi := &file_warder_v1_key_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KeyUse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KeyUse) ProtoMessage() {}
+
+func (x *KeyUse) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_key_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KeyUse.ProtoReflect.Descriptor instead.
+func (*KeyUse) Descriptor() ([]byte, []int) {
+	return file_warder_v1_key_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *KeyUse) GetIdentity() *Principal {
+	if x != nil {
+		return x.Identity
+	}
+	return nil
+}
+
+func (x *KeyUse) GetTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Time
+	}
+	return nil
+}
+
 type Key struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
@@ -350,7 +429,7 @@ type Key struct {
 
 func (x *Key) Reset() {
 	*x = Key{}
-	mi := &file_warder_v1_key_proto_msgTypes[1]
+	mi := &file_warder_v1_key_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -362,7 +441,7 @@ func (x *Key) String() string {
 func (*Key) ProtoMessage() {}
 
 func (x *Key) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_key_proto_msgTypes[1]
+	mi := &file_warder_v1_key_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -375,7 +454,7 @@ func (x *Key) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Key.ProtoReflect.Descriptor instead.
 func (*Key) Descriptor() ([]byte, []int) {
-	return file_warder_v1_key_proto_rawDescGZIP(), []int{1}
+	return file_warder_v1_key_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *Key) GetNamespace() string {
@@ -488,7 +567,7 @@ type CreateKeyRequest struct {
 
 func (x *CreateKeyRequest) Reset() {
 	*x = CreateKeyRequest{}
-	mi := &file_warder_v1_key_proto_msgTypes[2]
+	mi := &file_warder_v1_key_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -500,7 +579,7 @@ func (x *CreateKeyRequest) String() string {
 func (*CreateKeyRequest) ProtoMessage() {}
 
 func (x *CreateKeyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_key_proto_msgTypes[2]
+	mi := &file_warder_v1_key_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -513,7 +592,7 @@ func (x *CreateKeyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateKeyRequest.ProtoReflect.Descriptor instead.
 func (*CreateKeyRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_key_proto_rawDescGZIP(), []int{2}
+	return file_warder_v1_key_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *CreateKeyRequest) GetNamespace() string {
@@ -583,7 +662,7 @@ type CreateKeyResponse struct {
 
 func (x *CreateKeyResponse) Reset() {
 	*x = CreateKeyResponse{}
-	mi := &file_warder_v1_key_proto_msgTypes[3]
+	mi := &file_warder_v1_key_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -595,7 +674,7 @@ func (x *CreateKeyResponse) String() string {
 func (*CreateKeyResponse) ProtoMessage() {}
 
 func (x *CreateKeyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_key_proto_msgTypes[3]
+	mi := &file_warder_v1_key_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -608,7 +687,7 @@ func (x *CreateKeyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateKeyResponse.ProtoReflect.Descriptor instead.
 func (*CreateKeyResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_key_proto_rawDescGZIP(), []int{3}
+	return file_warder_v1_key_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *CreateKeyResponse) GetKey() *Key {
@@ -638,7 +717,7 @@ type ListKeysRequest struct {
 
 func (x *ListKeysRequest) Reset() {
 	*x = ListKeysRequest{}
-	mi := &file_warder_v1_key_proto_msgTypes[4]
+	mi := &file_warder_v1_key_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -650,7 +729,7 @@ func (x *ListKeysRequest) String() string {
 func (*ListKeysRequest) ProtoMessage() {}
 
 func (x *ListKeysRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_key_proto_msgTypes[4]
+	mi := &file_warder_v1_key_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -663,7 +742,7 @@ func (x *ListKeysRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListKeysRequest.ProtoReflect.Descriptor instead.
 func (*ListKeysRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_key_proto_rawDescGZIP(), []int{4}
+	return file_warder_v1_key_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ListKeysRequest) GetNamespace() string {
@@ -706,7 +785,7 @@ type ListKeysResponse struct {
 
 func (x *ListKeysResponse) Reset() {
 	*x = ListKeysResponse{}
-	mi := &file_warder_v1_key_proto_msgTypes[5]
+	mi := &file_warder_v1_key_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -718,7 +797,7 @@ func (x *ListKeysResponse) String() string {
 func (*ListKeysResponse) ProtoMessage() {}
 
 func (x *ListKeysResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_key_proto_msgTypes[5]
+	mi := &file_warder_v1_key_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -731,7 +810,7 @@ func (x *ListKeysResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListKeysResponse.ProtoReflect.Descriptor instead.
 func (*ListKeysResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_key_proto_rawDescGZIP(), []int{5}
+	return file_warder_v1_key_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ListKeysResponse) GetKeys() []*Key {
@@ -765,7 +844,7 @@ type GetKeyRequest struct {
 
 func (x *GetKeyRequest) Reset() {
 	*x = GetKeyRequest{}
-	mi := &file_warder_v1_key_proto_msgTypes[6]
+	mi := &file_warder_v1_key_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -777,7 +856,7 @@ func (x *GetKeyRequest) String() string {
 func (*GetKeyRequest) ProtoMessage() {}
 
 func (x *GetKeyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_key_proto_msgTypes[6]
+	mi := &file_warder_v1_key_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -790,7 +869,7 @@ func (x *GetKeyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetKeyRequest.ProtoReflect.Descriptor instead.
 func (*GetKeyRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_key_proto_rawDescGZIP(), []int{6}
+	return file_warder_v1_key_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *GetKeyRequest) GetNamespace() string {
@@ -816,7 +895,7 @@ type GetKeyResponse struct {
 
 func (x *GetKeyResponse) Reset() {
 	*x = GetKeyResponse{}
-	mi := &file_warder_v1_key_proto_msgTypes[7]
+	mi := &file_warder_v1_key_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -828,7 +907,7 @@ func (x *GetKeyResponse) String() string {
 func (*GetKeyResponse) ProtoMessage() {}
 
 func (x *GetKeyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_key_proto_msgTypes[7]
+	mi := &file_warder_v1_key_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -841,7 +920,7 @@ func (x *GetKeyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetKeyResponse.ProtoReflect.Descriptor instead.
 func (*GetKeyResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_key_proto_rawDescGZIP(), []int{7}
+	return file_warder_v1_key_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *GetKeyResponse) GetKey() *Key {
@@ -861,7 +940,7 @@ type RotateKeyRequest struct {
 
 func (x *RotateKeyRequest) Reset() {
 	*x = RotateKeyRequest{}
-	mi := &file_warder_v1_key_proto_msgTypes[8]
+	mi := &file_warder_v1_key_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -873,7 +952,7 @@ func (x *RotateKeyRequest) String() string {
 func (*RotateKeyRequest) ProtoMessage() {}
 
 func (x *RotateKeyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_key_proto_msgTypes[8]
+	mi := &file_warder_v1_key_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -886,7 +965,7 @@ func (x *RotateKeyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateKeyRequest.ProtoReflect.Descriptor instead.
 func (*RotateKeyRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_key_proto_rawDescGZIP(), []int{8}
+	return file_warder_v1_key_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *RotateKeyRequest) GetNamespace() string {
@@ -912,7 +991,7 @@ type RotateKeyResponse struct {
 
 func (x *RotateKeyResponse) Reset() {
 	*x = RotateKeyResponse{}
-	mi := &file_warder_v1_key_proto_msgTypes[9]
+	mi := &file_warder_v1_key_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -924,7 +1003,7 @@ func (x *RotateKeyResponse) String() string {
 func (*RotateKeyResponse) ProtoMessage() {}
 
 func (x *RotateKeyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_key_proto_msgTypes[9]
+	mi := &file_warder_v1_key_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -937,7 +1016,7 @@ func (x *RotateKeyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateKeyResponse.ProtoReflect.Descriptor instead.
 func (*RotateKeyResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_key_proto_rawDescGZIP(), []int{9}
+	return file_warder_v1_key_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *RotateKeyResponse) GetKey() *Key {
@@ -969,7 +1048,7 @@ type SignWithKeyRequest struct {
 
 func (x *SignWithKeyRequest) Reset() {
 	*x = SignWithKeyRequest{}
-	mi := &file_warder_v1_key_proto_msgTypes[10]
+	mi := &file_warder_v1_key_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -981,7 +1060,7 @@ func (x *SignWithKeyRequest) String() string {
 func (*SignWithKeyRequest) ProtoMessage() {}
 
 func (x *SignWithKeyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_key_proto_msgTypes[10]
+	mi := &file_warder_v1_key_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -994,7 +1073,7 @@ func (x *SignWithKeyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignWithKeyRequest.ProtoReflect.Descriptor instead.
 func (*SignWithKeyRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_key_proto_rawDescGZIP(), []int{10}
+	return file_warder_v1_key_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SignWithKeyRequest) GetNamespace() string {
@@ -1104,7 +1183,7 @@ type SignWithKeyResponse struct {
 
 func (x *SignWithKeyResponse) Reset() {
 	*x = SignWithKeyResponse{}
-	mi := &file_warder_v1_key_proto_msgTypes[11]
+	mi := &file_warder_v1_key_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1116,7 +1195,7 @@ func (x *SignWithKeyResponse) String() string {
 func (*SignWithKeyResponse) ProtoMessage() {}
 
 func (x *SignWithKeyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_key_proto_msgTypes[11]
+	mi := &file_warder_v1_key_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1129,7 +1208,7 @@ func (x *SignWithKeyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignWithKeyResponse.ProtoReflect.Descriptor instead.
 func (*SignWithKeyResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_key_proto_rawDescGZIP(), []int{11}
+	return file_warder_v1_key_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SignWithKeyResponse) GetSignature() []byte {
@@ -1178,7 +1257,7 @@ type DestroyKeyVersionRequest struct {
 
 func (x *DestroyKeyVersionRequest) Reset() {
 	*x = DestroyKeyVersionRequest{}
-	mi := &file_warder_v1_key_proto_msgTypes[12]
+	mi := &file_warder_v1_key_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1190,7 +1269,7 @@ func (x *DestroyKeyVersionRequest) String() string {
 func (*DestroyKeyVersionRequest) ProtoMessage() {}
 
 func (x *DestroyKeyVersionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_key_proto_msgTypes[12]
+	mi := &file_warder_v1_key_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1203,7 +1282,7 @@ func (x *DestroyKeyVersionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DestroyKeyVersionRequest.ProtoReflect.Descriptor instead.
 func (*DestroyKeyVersionRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_key_proto_rawDescGZIP(), []int{12}
+	return file_warder_v1_key_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *DestroyKeyVersionRequest) GetNamespace() string {
@@ -1236,7 +1315,7 @@ type DestroyKeyVersionResponse struct {
 
 func (x *DestroyKeyVersionResponse) Reset() {
 	*x = DestroyKeyVersionResponse{}
-	mi := &file_warder_v1_key_proto_msgTypes[13]
+	mi := &file_warder_v1_key_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1248,7 +1327,7 @@ func (x *DestroyKeyVersionResponse) String() string {
 func (*DestroyKeyVersionResponse) ProtoMessage() {}
 
 func (x *DestroyKeyVersionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_key_proto_msgTypes[13]
+	mi := &file_warder_v1_key_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1261,7 +1340,7 @@ func (x *DestroyKeyVersionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DestroyKeyVersionResponse.ProtoReflect.Descriptor instead.
 func (*DestroyKeyVersionResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_key_proto_rawDescGZIP(), []int{13}
+	return file_warder_v1_key_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *DestroyKeyVersionResponse) GetKey() *Key {
@@ -1275,7 +1354,7 @@ var File_warder_v1_key_proto protoreflect.FileDescriptor
 
 const file_warder_v1_key_proto_rawDesc = "" +
 	"\n" +
-	"\x13warder/v1/key.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\"\xcf\x02\n" +
+	"\x13warder/v1/key.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\"\x80\x04\n" +
 	"\n" +
 	"KeyVersion\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x12-\n" +
@@ -1288,7 +1367,14 @@ const file_warder_v1_key_proto_rawDesc = "" +
 	"retired_at\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\tretiredAt\x12\x1a\n" +
 	"\bimported\x18\x06 \x01(\bR\bimported\x12'\n" +
 	"\x0fcertificate_pem\x18\a \x01(\tR\x0ecertificatePem\x12 \n" +
-	"\vencryptions\x18\b \x01(\x04R\vencryptions\"\x93\x04\n" +
+	"\vencryptions\x18\b \x01(\x04R\vencryptions\x12,\n" +
+	"\blast_use\x18\t \x01(\v2\x11.warder.v1.KeyUseR\alastUse\x12:\n" +
+	"\x0flast_decryption\x18\n" +
+	" \x01(\v2\x11.warder.v1.KeyUseR\x0elastDecryption\x12E\n" +
+	"\x10unrecorded_until\x18\v \x01(\v2\x1a.google.protobuf.TimestampR\x0funrecordedUntil\"j\n" +
+	"\x06KeyUse\x120\n" +
+	"\bidentity\x18\x01 \x01(\v2\x14.warder.v1.PrincipalR\bidentity\x12.\n" +
+	"\x04time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\"\x93\x04\n" +
 	"\x03Key\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x125\n" +
@@ -1416,68 +1502,74 @@ func file_warder_v1_key_proto_rawDescGZIP() []byte {
 }
 
 var file_warder_v1_key_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_warder_v1_key_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
+var file_warder_v1_key_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
 var file_warder_v1_key_proto_goTypes = []any{
 	(KeyAlgorithm)(0),                 // 0: warder.v1.KeyAlgorithm
 	(KeyCustody)(0),                   // 1: warder.v1.KeyCustody
 	(KeyPurpose)(0),                   // 2: warder.v1.KeyPurpose
 	(*KeyVersion)(nil),                // 3: warder.v1.KeyVersion
-	(*Key)(nil),                       // 4: warder.v1.Key
-	(*CreateKeyRequest)(nil),          // 5: warder.v1.CreateKeyRequest
-	(*CreateKeyResponse)(nil),         // 6: warder.v1.CreateKeyResponse
-	(*ListKeysRequest)(nil),           // 7: warder.v1.ListKeysRequest
-	(*ListKeysResponse)(nil),          // 8: warder.v1.ListKeysResponse
-	(*GetKeyRequest)(nil),             // 9: warder.v1.GetKeyRequest
-	(*GetKeyResponse)(nil),            // 10: warder.v1.GetKeyResponse
-	(*RotateKeyRequest)(nil),          // 11: warder.v1.RotateKeyRequest
-	(*RotateKeyResponse)(nil),         // 12: warder.v1.RotateKeyResponse
-	(*SignWithKeyRequest)(nil),        // 13: warder.v1.SignWithKeyRequest
-	(*SignWithKeyResponse)(nil),       // 14: warder.v1.SignWithKeyResponse
-	(*DestroyKeyVersionRequest)(nil),  // 15: warder.v1.DestroyKeyVersionRequest
-	(*DestroyKeyVersionResponse)(nil), // 16: warder.v1.DestroyKeyVersionResponse
-	(VersionState)(0),                 // 17: warder.v1.VersionState
-	(*timestamppb.Timestamp)(nil),     // 18: google.protobuf.Timestamp
-	(*Principal)(nil),                 // 19: warder.v1.Principal
+	(*KeyUse)(nil),                    // 4: warder.v1.KeyUse
+	(*Key)(nil),                       // 5: warder.v1.Key
+	(*CreateKeyRequest)(nil),          // 6: warder.v1.CreateKeyRequest
+	(*CreateKeyResponse)(nil),         // 7: warder.v1.CreateKeyResponse
+	(*ListKeysRequest)(nil),           // 8: warder.v1.ListKeysRequest
+	(*ListKeysResponse)(nil),          // 9: warder.v1.ListKeysResponse
+	(*GetKeyRequest)(nil),             // 10: warder.v1.GetKeyRequest
+	(*GetKeyResponse)(nil),            // 11: warder.v1.GetKeyResponse
+	(*RotateKeyRequest)(nil),          // 12: warder.v1.RotateKeyRequest
+	(*RotateKeyResponse)(nil),         // 13: warder.v1.RotateKeyResponse
+	(*SignWithKeyRequest)(nil),        // 14: warder.v1.SignWithKeyRequest
+	(*SignWithKeyResponse)(nil),       // 15: warder.v1.SignWithKeyResponse
+	(*DestroyKeyVersionRequest)(nil),  // 16: warder.v1.DestroyKeyVersionRequest
+	(*DestroyKeyVersionResponse)(nil), // 17: warder.v1.DestroyKeyVersionResponse
+	(VersionState)(0),                 // 18: warder.v1.VersionState
+	(*timestamppb.Timestamp)(nil),     // 19: google.protobuf.Timestamp
+	(*Principal)(nil),                 // 20: warder.v1.Principal
 }
 var file_warder_v1_key_proto_depIdxs = []int32{
-	17, // 0: warder.v1.KeyVersion.state:type_name -> warder.v1.VersionState
-	18, // 1: warder.v1.KeyVersion.created_at:type_name -> google.protobuf.Timestamp
-	18, // 2: warder.v1.KeyVersion.retired_at:type_name -> google.protobuf.Timestamp
-	0,  // 3: warder.v1.Key.algorithm:type_name -> warder.v1.KeyAlgorithm
-	1,  // 4: warder.v1.Key.custody:type_name -> warder.v1.KeyCustody
-	2,  // 5: warder.v1.Key.purpose:type_name -> warder.v1.KeyPurpose
-	19, // 6: warder.v1.Key.owner:type_name -> warder.v1.Principal
-	3,  // 7: warder.v1.Key.versions:type_name -> warder.v1.KeyVersion
-	18, // 8: warder.v1.Key.created_at:type_name -> google.protobuf.Timestamp
-	0,  // 9: warder.v1.CreateKeyRequest.algorithm:type_name -> warder.v1.KeyAlgorithm
-	1,  // 10: warder.v1.CreateKeyRequest.custody:type_name -> warder.v1.KeyCustody
-	2,  // 11: warder.v1.CreateKeyRequest.purpose:type_name -> warder.v1.KeyPurpose
-	19, // 12: warder.v1.CreateKeyRequest.owner:type_name -> warder.v1.Principal
-	4,  // 13: warder.v1.CreateKeyResponse.key:type_name -> warder.v1.Key
-	4,  // 14: warder.v1.ListKeysResponse.keys:type_name -> warder.v1.Key
-	4,  // 15: warder.v1.GetKeyResponse.key:type_name -> warder.v1.Key
-	4,  // 16: warder.v1.RotateKeyResponse.key:type_name -> warder.v1.Key
-	0,  // 17: warder.v1.SignWithKeyRequest.algorithm:type_name -> warder.v1.KeyAlgorithm
-	0,  // 18: warder.v1.SignWithKeyResponse.algorithm:type_name -> warder.v1.KeyAlgorithm
-	1,  // 19: warder.v1.SignWithKeyResponse.custody:type_name -> warder.v1.KeyCustody
-	4,  // 20: warder.v1.DestroyKeyVersionResponse.key:type_name -> warder.v1.Key
-	5,  // 21: warder.v1.KeyService.CreateKey:input_type -> warder.v1.CreateKeyRequest
-	7,  // 22: warder.v1.KeyService.ListKeys:input_type -> warder.v1.ListKeysRequest
-	9,  // 23: warder.v1.KeyService.GetKey:input_type -> warder.v1.GetKeyRequest
-	11, // 24: warder.v1.KeyService.RotateKey:input_type -> warder.v1.RotateKeyRequest
-	13, // 25: warder.v1.KeyService.SignWithKey:input_type -> warder.v1.SignWithKeyRequest
-	15, // 26: warder.v1.KeyService.DestroyKeyVersion:input_type -> warder.v1.DestroyKeyVersionRequest
-	6,  // 27: warder.v1.KeyService.CreateKey:output_type -> warder.v1.CreateKeyResponse
-	8,  // 28: warder.v1.KeyService.ListKeys:output_type -> warder.v1.ListKeysResponse
-	10, // 29: warder.v1.KeyService.GetKey:output_type -> warder.v1.GetKeyResponse
-	12, // 30: warder.v1.KeyService.RotateKey:output_type -> warder.v1.RotateKeyResponse
-	14, // 31: warder.v1.KeyService.SignWithKey:output_type -> warder.v1.SignWithKeyResponse
-	16, // 32: warder.v1.KeyService.DestroyKeyVersion:output_type -> warder.v1.DestroyKeyVersionResponse
-	27, // [27:33] is the sub-list for method output_type
-	21, // [21:27] is the sub-list for method input_type
-	21, // [21:21] is the sub-list for extension type_name
-	21, // [21:21] is the sub-list for extension extendee
-	0,  // [0:21] is the sub-list for field type_name
+	18, // 0: warder.v1.KeyVersion.state:type_name -> warder.v1.VersionState
+	19, // 1: warder.v1.KeyVersion.created_at:type_name -> google.protobuf.Timestamp
+	19, // 2: warder.v1.KeyVersion.retired_at:type_name -> google.protobuf.Timestamp
+	4,  // 3: warder.v1.KeyVersion.last_use:type_name -> warder.v1.KeyUse
+	4,  // 4: warder.v1.KeyVersion.last_decryption:type_name -> warder.v1.KeyUse
+	19, // 5: warder.v1.KeyVersion.unrecorded_until:type_name -> google.protobuf.Timestamp
+	20, // 6: warder.v1.KeyUse.identity:type_name -> warder.v1.Principal
+	19, // 7: warder.v1.KeyUse.time:type_name -> google.protobuf.Timestamp
+	0,  // 8: warder.v1.Key.algorithm:type_name -> warder.v1.KeyAlgorithm
+	1,  // 9: warder.v1.Key.custody:type_name -> warder.v1.KeyCustody
+	2,  // 10: warder.v1.Key.purpose:type_name -> warder.v1.KeyPurpose
+	20, // 11: warder.v1.Key.owner:type_name -> warder.v1.Principal
+	3,  // 12: warder.v1.Key.versions:type_name -> warder.v1.KeyVersion
+	19, // 13: warder.v1.Key.created_at:type_name -> google.protobuf.Timestamp
+	0,  // 14: warder.v1.CreateKeyRequest.algorithm:type_name -> warder.v1.KeyAlgorithm
+	1,  // 15: warder.v1.CreateKeyRequest.custody:type_name -> warder.v1.KeyCustody
+	2,  // 16: warder.v1.CreateKeyRequest.purpose:type_name -> warder.v1.KeyPurpose
+	20, // 17: warder.v1.CreateKeyRequest.owner:type_name -> warder.v1.Principal
+	5,  // 18: warder.v1.CreateKeyResponse.key:type_name -> warder.v1.Key
+	5,  // 19: warder.v1.ListKeysResponse.keys:type_name -> warder.v1.Key
+	5,  // 20: warder.v1.GetKeyResponse.key:type_name -> warder.v1.Key
+	5,  // 21: warder.v1.RotateKeyResponse.key:type_name -> warder.v1.Key
+	0,  // 22: warder.v1.SignWithKeyRequest.algorithm:type_name -> warder.v1.KeyAlgorithm
+	0,  // 23: warder.v1.SignWithKeyResponse.algorithm:type_name -> warder.v1.KeyAlgorithm
+	1,  // 24: warder.v1.SignWithKeyResponse.custody:type_name -> warder.v1.KeyCustody
+	5,  // 25: warder.v1.DestroyKeyVersionResponse.key:type_name -> warder.v1.Key
+	6,  // 26: warder.v1.KeyService.CreateKey:input_type -> warder.v1.CreateKeyRequest
+	8,  // 27: warder.v1.KeyService.ListKeys:input_type -> warder.v1.ListKeysRequest
+	10, // 28: warder.v1.KeyService.GetKey:input_type -> warder.v1.GetKeyRequest
+	12, // 29: warder.v1.KeyService.RotateKey:input_type -> warder.v1.RotateKeyRequest
+	14, // 30: warder.v1.KeyService.SignWithKey:input_type -> warder.v1.SignWithKeyRequest
+	16, // 31: warder.v1.KeyService.DestroyKeyVersion:input_type -> warder.v1.DestroyKeyVersionRequest
+	7,  // 32: warder.v1.KeyService.CreateKey:output_type -> warder.v1.CreateKeyResponse
+	9,  // 33: warder.v1.KeyService.ListKeys:output_type -> warder.v1.ListKeysResponse
+	11, // 34: warder.v1.KeyService.GetKey:output_type -> warder.v1.GetKeyResponse
+	13, // 35: warder.v1.KeyService.RotateKey:output_type -> warder.v1.RotateKeyResponse
+	15, // 36: warder.v1.KeyService.SignWithKey:output_type -> warder.v1.SignWithKeyResponse
+	17, // 37: warder.v1.KeyService.DestroyKeyVersion:output_type -> warder.v1.DestroyKeyVersionResponse
+	32, // [32:38] is the sub-list for method output_type
+	26, // [26:32] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_key_proto_init() }
@@ -1486,7 +1578,7 @@ func file_warder_v1_key_proto_init() {
 		return
 	}
 	file_warder_v1_common_proto_init()
-	file_warder_v1_key_proto_msgTypes[10].OneofWrappers = []any{
+	file_warder_v1_key_proto_msgTypes[11].OneofWrappers = []any{
 		(*SignWithKeyRequest_Digest)(nil),
 		(*SignWithKeyRequest_Message)(nil),
 		(*SignWithKeyRequest_Mu)(nil),
@@ -1497,7 +1589,7 @@ func file_warder_v1_key_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_key_proto_rawDesc), len(file_warder_v1_key_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   14,
+			NumMessages:   15,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -171,7 +171,7 @@ func newIdentityGroupsCmd(sess *session.Session) *cobra.Command {
 		},
 		RunE: sess.CallWithIdentity(0, func(c *session.Client, p *warderv1.Principal) error {
 			request := &warderv1.SetIdentityGroupsRequest{Principal: p, Groups: c.Args[1:]}
-			if err := c.CheckProgramsGoOn(request, stopsPrograms); err != nil {
+			if err := c.CheckProgramsGoOn(request, stopsPrograms, session.StopProgramsHint); err != nil {
 				return err
 			}
 			reply, err := c.Identities.SetIdentityGroups(c.Context(), request)

@@ -82,7 +82,7 @@ program, except by a forbid without "unless".`,
 				if len(text) > 0 { // the node refuses an empty policy, which a replay would take for a deletion
 					review.PrintSummary(c, "--help", &warderv1.PolicyChange{Namespace: namespace, Name: name, Text: request.GetText()})
 				}
-				if err := c.CheckProgramsGoOn(request, stopsPrograms); err != nil {
+				if err := c.CheckProgramsGoOn(request, stopsPrograms, session.StopProgramsHint); err != nil {
 					return err
 				}
 				reply, err := c.Policies.PutPolicy(c.Context(), request)

@@ -21,6 +21,8 @@ const (
 	maxPlaintext  = 1 << 20 // bytes, as in encryption.proto
 	rewrapWorkers = 16
 
+	stillDecryptsHint = "rewrap the data, and wait until 30 days have passed since then; if no program needs the version, add --stop-programs"
+
 	backUpNow = "a restore of an earlier backup cannot decrypt what the new version encrypts; to make a backup now, run: warder backup create"
 )
 
@@ -41,6 +43,17 @@ func addEncryptionRows(t *output.Table, k *warderv1.Key) {
 			text += fmt.Sprint(", encryptions: ", v.GetEncryptions())
 		}
 		t.Row(fmt.Sprintf("version %d", v.GetNumber()), text)
+		addUseRow(t, "last encrypted", v.GetLastUse())
+		addUseRow(t, "last decrypted", v.GetLastDecryption())
+		if until := v.GetUnrecordedUntil(); until != nil {
+			t.Row("  records begin", output.Time(until))
+		}
+	}
+}
+
+func addUseRow(t *output.Table, label string, use *warderv1.KeyUse) {
+	if use != nil {
+		t.Row("  "+label, output.Time(use.GetTime())+" by "+output.Principal(use.GetIdentity()))
 	}
 }
 
@@ -212,9 +225,14 @@ ciphertext beside the data. "warder key decrypt" returns the bytes. The command 
 }
 
 func newKeyMinVersionCmd(sess *session.Session) *cobra.Command {
-	return &cobra.Command{
+	var stopsPrograms bool
+	cmd := &cobra.Command{
 		Use: "min-version NAME VERSION", Short: "Set the lowest version of a key that may still decrypt",
-		Long:    `Refuse to decrypt and encrypt with lower versions. They are not destroyed, so you can allow them again. The command needs the action key.rotate.`,
+		Long: `Refuse to decrypt and encrypt with lower versions. They are not destroyed, so you can allow them again.
+
+The command refuses to pass a version that has decrypted within 30 days; "warder key show" says who used it. A rewrap does not count.
+Time without records counts as use: the time before the key's import, before the upgrade to 0.10.0, and before a restore.
+The command needs the action key.rotate.`,
 		Example: "  warder key min-version shop/cards 2",
 		RunE: func(_ *cobra.Command, args []string) error {
 			version, err := parseVersionNumber(args[1])
@@ -222,9 +240,15 @@ func newKeyMinVersionCmd(sess *session.Session) *cobra.Command {
 				return err
 			}
 			return sess.WithClientAndName(args[0], func(c *session.Client, namespace, name string) error {
-				reply, err := c.Encryption.SetMinKeyVersion(c.Context(), &warderv1.SetMinKeyVersionRequest{Namespace: namespace, Name: name, MinVersion: version})
+				request := &warderv1.SetMinKeyVersionRequest{Namespace: namespace, Name: name, MinVersion: version}
+				if err := c.CheckProgramsGoOn(request, stopsPrograms, stillDecryptsHint); err != nil {
+					return err
+				}
+				reply, err := c.Encryption.SetMinKeyVersion(c.Context(), request)
 				return c.ShowResponse(reply, err, func(t *output.Table) { addKeyRows(t, reply.GetKey()) })
 			})
 		},
 	}
+	cmd.Flags().BoolVar(&stopsPrograms, "stop-programs", false, "raise the minimum even if a lower version may have decrypted within 30 days")
+	return cmd
 }

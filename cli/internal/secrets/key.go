@@ -55,6 +55,7 @@ func addKeyRows(t *output.Table, k *warderv1.Key) {
 	for _, v := range k.GetVersions() {
 		t.Row(fmt.Sprintf("version %d", v.GetNumber()), fmt.Sprintf("%s, public key sha256:%x",
 			describeKeyVersion(v), sha256.Sum256(v.GetPublicKey())))
+		addUseRow(t, "last signed", v.GetLastUse())
 	}
 }
 

@@ -16,14 +16,14 @@ func AddStopProgramsFlag(cmd *cobra.Command, isAccepted *bool) {
 	cmd.Flags().BoolVar(isAccepted, "stop-programs", false, "make the change even if it takes a secret from a program that runs now")
 }
 
-// CheckProgramsGoOn refuses a request that would stop running programs, unless that is accepted.
-func (c *Client) CheckProgramsGoOn(request proto.Message, isAccepted bool) error {
+// CheckProgramsGoOn refuses a request that would stop running programs, unless that is accepted. hint names the next step.
+func (c *Client) CheckProgramsGoOn(request proto.Message, isAccepted bool, hint string) error {
 	if isAccepted {
 		return nil
 	}
 	for _, e := range c.DryRun(request).GetEffects() {
 		if e.GetStopsPrograms() {
-			return failure.Refusal(StopProgramsHint, "nothing was changed: the change %s", output.Safe(e.GetText()))
+			return failure.Refusal(hint, "nothing was changed: the change %s", output.Safe(e.GetText()))
 		}
 	}
 	return nil

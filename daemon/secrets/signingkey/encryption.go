@@ -59,6 +59,9 @@ type ImportedVersion struct {
 // CreateForEncryption creates a key that encrypts. It has the imported versions, whose numbers must ascend, or else one generated version.
 // With mayExtend, an import may add versions to an existing key.
 func (k *Keys) CreateForEncryption(ctx context.Context, namespace, name identity.Name, versions []ImportedVersion, mayExtend bool) (Key, error) {
+	if _, err := k.ensureRecording(ctx); err != nil { // in a new cluster, the job may not have run yet
+		return Key{}, err
+	}
 	if len(versions) == 0 {
 		pair := Pair{keys: k, spec: EncryptionSpec, material: newEncryptionKey()}
 		defer pair.Wipe()

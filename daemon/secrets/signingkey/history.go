@@ -41,19 +41,23 @@ type Signed struct {
 	Command         string             `json:"command,omitempty"`
 }
 
-// SignAndRecord is like [Keys.Sign]. For a firmware key, it completes record and stores it before it returns the signature.
+// SignAndRecord is like [Keys.Sign], and notes the use by record's signer. Only the cluster's own keys sign without a record.
+// For a firmware key, it completes record and stores it before it returns the signature.
 // admit, if set, runs in the same transaction, and can still refuse.
 func (k *Keys) SignAndRecord(
 	ctx context.Context, key Key, algorithm hsm.SigningAlgorithm, input []byte, record *Signed, admit func(*kv.Tx) error,
 ) (Signature, error) {
 	signature, err := k.Sign(ctx, key, algorithm, input)
-	if err != nil || key.Spec.Purpose != PurposeFirmware {
+	if err != nil || record == nil {
 		return signature, err
 	}
-	record.Version, record.Digest = signature.Version, cmp.Or(record.Digest, key.Digest(input))
-	if err := k.Record(ctx, key, record, admit); err != nil {
-		return Signature{}, err
+	if key.Spec.Purpose == PurposeFirmware {
+		record.Version, record.Digest = signature.Version, cmp.Or(record.Digest, key.Digest(input))
+		if err := k.Record(ctx, key, record, admit); err != nil {
+			return Signature{}, err
+		}
 	}
+	k.NoteUse(UseRef{key.Namespace, key.Name, signature.Version, SignedOrEncrypted}, record.Signer)
 	return signature, nil
 }
 

@@ -33,6 +33,7 @@ type Keys struct {
 	clock    func() time.Time
 	cache    *signerCache
 	recent   recentKeys
+	pending  pendingUses
 }
 
 // NewKeys returns the keys that are stored in db.

@@ -84,7 +84,7 @@ func TestSopsFileDecryptsAfterVaultIsGone(t *testing.T) {
 	run(decrypt, "password: secrets")
 
 	run("echo 'creation_rules: [{hc_vault_transit_uri: \""+address+"/v1/transit/keys/next\"}]' >.sops.yaml; "+strings.Replace(decrypt, "decrypt", "updatekeys --yes", 1), "synced")
-	run("warder key rotate shop/sops; warder key min-version shop/sops 4", "")
+	run("warder key rotate shop/sops; warder key min-version shop/sops 4 --stop-programs", "")
 	run(decrypt, "password: secrets")
 	run("! "+strings.Replace(decrypt, "secrets.yaml", "old.yaml", 1), "below the key's")
 }

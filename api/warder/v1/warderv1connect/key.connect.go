@@ -103,7 +103,7 @@ type KeyServiceClient interface {
 	// SignWithKey signs a digest or a message. Signing does not change anything, so a caller that got no answer may repeat the
 	// call. Each call counts as one use of the caller's token.
 	SignWithKey(context.Context, *v1.SignWithKeyRequest) (*v1.SignWithKeyResponse, error)
-	// DestroyKeyVersion permanently destroys the private key of one version. It refuses the active version of a key that encrypts.
+	// DestroyKeyVersion permanently destroys the private key of one version. If the key encrypts, the version must be below its minimum.
 	DestroyKeyVersion(context.Context, *v1.DestroyKeyVersionRequest) (*v1.DestroyKeyVersionResponse, error)
 }
 
@@ -127,7 +127,7 @@ type KeyServiceHandler interface {
 	// SignWithKey signs a digest or a message. Signing does not change anything, so a caller that got no answer may repeat the
 	// call. Each call counts as one use of the caller's token.
 	SignWithKey(context.Context, *v1.SignWithKeyRequest) (*v1.SignWithKeyResponse, error)
-	// DestroyKeyVersion permanently destroys the private key of one version. It refuses the active version of a key that encrypts.
+	// DestroyKeyVersion permanently destroys the private key of one version. If the key encrypts, the version must be below its minimum.
 	DestroyKeyVersion(context.Context, *v1.DestroyKeyVersionRequest) (*v1.DestroyKeyVersionResponse, error)
 }
 
