@@ -883,6 +883,17 @@ components:
             The bot's own coins from now on, such as "0.5" or "0".
             string.max_bytes = 32
             string.min_bytes = 1
+        orders:
+          type: array
+          items:
+            type: string
+            description: |
+              string.max_bytes = 128
+          title: orders
+          maxItems: 2000
+          description: |-
+            The symbol's open orders that the bot gets too: "all", "none", or their IDs.
+             It is required if the bot has credit from before 0.10.0, and Warder does not know an open order of the symbol.
       title: AssignCoinsRequest
       required:
         - identity
@@ -903,6 +914,12 @@ components:
             type: string
           title: warnings
           description: 'What the caller may not expect, in sentences for people: for example, that earlier fills can count a second time.'
+        orders:
+          type: array
+          items:
+            $ref: '#/components/schemas/warder.v1.OpenSpotOrder'
+          title: orders
+          description: The orders that the bot has got.
       title: AssignCoinsResponse
       additionalProperties: false
     warder.v1.AssignOrdersRequest:
@@ -4364,7 +4381,7 @@ components:
         stopsPrograms:
           type: boolean
           title: stops_programs
-          description: A consumer that reports now would be denied a secret that it holds, so commands need --stop-programs.
+          description: A program that runs now would lose a secret or a key version that it uses, so commands need --stop-programs.
       title: Effect
       additionalProperties: false
       description: Effect is one thing that a change does, as the node judges it.
@@ -7653,6 +7670,18 @@ components:
           $ref: '#/components/schemas/warder.v1.RotationFailure'
       title: KeySchedule
       additionalProperties: false
+    warder.v1.KeyUse:
+      type: object
+      properties:
+        identity:
+          title: identity
+          $ref: '#/components/schemas/warder.v1.Principal'
+        time:
+          title: time
+          $ref: '#/components/schemas/google.protobuf.Timestamp'
+      title: KeyUse
+      additionalProperties: false
+      description: KeyUse says who used a version, and when. Nodes report every ten seconds. While one identity goes on, the time advances every ten minutes.
     warder.v1.KeyVersion:
       type: object
       properties:
@@ -7688,6 +7717,17 @@ components:
           title: encryptions
           format: int64
           description: 'In GetKey, for a key that encrypts: the encryptions that the nodes have reported. They report every ten seconds.'
+        lastUse:
+          title: last_use
+          description: 'In GetKey: the last signature or encryption, and the last decryption. A rewrap is neither.'
+          $ref: '#/components/schemas/warder.v1.KeyUse'
+        lastDecryption:
+          title: last_decryption
+          $ref: '#/components/schemas/warder.v1.KeyUse'
+        unrecordedUntil:
+          title: unrecorded_until
+          description: 'In GetKey: until this time, the version could be used without a record. That is before an import, an upgrade or a restore.'
+          $ref: '#/components/schemas/google.protobuf.Timestamp'
       title: KeyVersion
       additionalProperties: false
     warder.v1.KeylessIdentity:
@@ -20632,7 +20672,7 @@ paths:
       tags:
         - KeyService
       summary: DestroyKeyVersion
-      description: DestroyKeyVersion permanently destroys the private key of one version. It refuses the active version of a key that encrypts.
+      description: DestroyKeyVersion permanently destroys the private key of one version. If the key encrypts, the version must be below its minimum.
       operationId: KeyService_DestroyKeyVersion
       parameters:
         - name: Connect-Protocol-Version

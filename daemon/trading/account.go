@@ -2,7 +2,6 @@ package trading
 
 import (
 	"context"
-	"fmt"
 	"strings"
 	"time"
 
@@ -10,18 +9,13 @@ import (
 	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/exchange/broker"
-	"warder/daemon/exchange/money"
-	"warder/daemon/exchange/symbol"
-	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/bot"
 	"warder/daemon/trading/reader"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/book"
-	"warder/daemon/trading/risk/ledger"
 	"warder/daemon/trading/risk/loss"
-	"warder/daemon/trading/risk/timing"
 	"warder/internal/slicesx"
 )
 
@@ -99,55 +93,6 @@ func (s riskService) worstCase(
 		message.Amount = worst.Amount.String()
 	}
 	return message
-}
-
-func (s riskService) AssignCoins(ctx context.Context, request *warderv1.AssignCoinsRequest) (*warderv1.AssignCoinsResponse, error) {
-	owner := rpc.AuthorizedObject[identity.Principal](ctx)
-	profile, err := profileOf(ctx, s.credentials, secrets.AuthorizedCredential(ctx))
-	if err != nil {
-		return nil, err
-	}
-	if err := s.selectors.CheckIdentity(ctx, owner, secrets.AuthorizedCredential(ctx).Namespace); err != nil {
-		return nil, err
-	}
-	quantity, err := risk.ParseAmount(request.GetQuantity())
-	if err != nil {
-		return nil, fmt.Errorf("quantity: %w", err)
-	}
-	done, err := s.assign(ctx, profile, book.Slot{Owner: owner, Symbol: request.GetSymbol()}, quantity)
-	return &warderv1.AssignCoinsResponse{Coins: fromCoins(done.Coins), PreviousQuantity: done.Before.String()}, err
-}
-
-func (s riskService) assign(ctx context.Context, profile *broker.Profile, slot book.Slot, qty money.Amount) (ledger.Assignment, error) {
-	of, books := secrets.AuthorizedCredential(ctx), s.controls.Accounts.Ledger()
-	lowest := s.controls.Rules.EnforcedLimits(of, slot.Owner).LowestPrice(slot.Symbol, "")
-	hasOwnCoins := profile.Account.FollowsSpot() && !symbol.Parse(slot.Symbol).IsContract
-	if !lowest.IsZero() && !hasOwnCoins {
-		return books.AssignCredit(ctx, of, slot, book.Credit{Coins: qty, Price: lowest})
-	}
-	if own, _ := books.Book(of).CoinsOf(slot.Owner, slot.Symbol); own.Qty.Less(qty) { // taking coins away must always work
-		if err := s.checkBalance(ctx, profile, slot, qty); err != nil {
-			return ledger.Assignment{}, err
-		}
-	}
-	return books.Assign(ctx, of, slot.Owner, slot.Symbol, qty)
-}
-
-// checkBalance refuses more coins than the account has, because a mistyped quantity lets a bot sell all of the owner's.
-// An exchange that does not answer must not keep a bot from its exit.
-func (s riskService) checkBalance(ctx context.Context, profile *broker.Profile, slot book.Slot, qty money.Amount) error {
-	ctx, cancel := context.WithTimeout(ctx, timing.Read)
-	defer cancel()
-	asset := profile.AssetIn(slot.Symbol, []string{slot.Symbol})
-	var funds map[string]trade.Balance
-	source, unread := s.controls.Accounts.Reader(secrets.AuthorizedCredential(ctx)).Open(ctx)
-	if unread == nil {
-		funds, unread = source.Funds(ctx, []string{asset})
-	}
-	if unread == nil && funds[asset].Amount.Less(qty) {
-		return fmt.Errorf("%w: cannot assign %s %s, because the account has only %s", rpc.ErrField, qty, asset, funds[asset].Amount)
-	}
-	return nil
 }
 
 func fromSample(s loss.Sample) *warderv1.LossSample {

@@ -14,6 +14,7 @@ import (
 	"warder/daemon/core/requests/effect"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/bot"
 	"warder/daemon/trading/limitchange"
 	"warder/daemon/trading/risk"
 	"warder/keystore/kv"
@@ -103,9 +104,13 @@ func judgeAssignment(_ context.Context, tx *kv.Tx, change *access.Change) error 
 		givesCoins = !quantity.IsZero()
 		change.Add(effect.Loosens("sets the coins that %s may sell in %s to %s", who, request.GetSymbol(),
 			request.GetQuantity()).AsTyped().Announce())
+		if orders := request.GetOrders(); len(orders) > 0 && !slices.Contains(orders, bot.NoOrders) {
+			givesCoins = true
+			change.Add(givesOrders(who, orders))
+		}
 	case *warderv1.AssignOrdersRequest:
 		orders := append(rpc.ConvertAll(request.GetOrders(), (*warderv1.SeenOrder).GetId), request.GetSelect()...)
-		change.Add(effect.Loosens("gives %s open orders and their coins: %.200s", who, strings.Join(orders, ", ")).Announce())
+		change.Add(givesOrders(who, orders))
 	}
 	all, err := risk.LimitsIn(tx, credentialOf(change))
 	if shared, _ := findLimit(all, identity.Principal{}); shared.CloseOnLoss && !shared.Dedicated && givesCoins {
@@ -113,6 +118,10 @@ func judgeAssignment(_ context.Context, tx *kv.Tx, change *access.Change) error 
 		needClosing(change)
 	}
 	return err
+}
+
+func givesOrders(who identity.Principal, orders []string) effect.Effect {
+	return effect.Loosens("gives %s open orders and their coins: %.200s", who, strings.Join(orders, ", ")).Announce()
 }
 
 func judgeHalt(_ context.Context, _ *kv.Tx, change *access.Change) error {

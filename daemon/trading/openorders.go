@@ -90,9 +90,7 @@ func (s riskService) AssignOrders(ctx context.Context, request *warderv1.AssignO
 		return nil, err
 	}
 	rpc.Release(ctx) // the exchange may be slow
-	limits := slices.DeleteFunc(s.controls.Rules.LimitsOf(of), func(l risk.Limit) bool {
-		return l.Identity != owner && l.Identity != identity.Principal{}
-	})
+	limits := s.limitsOfBot(of, owner)
 	seen, err := toSeenOrders(request.GetOrders(), bot.IsDedicated(limits))
 	if err != nil {
 		return nil, err
@@ -101,13 +99,10 @@ func (s riskService) AssignOrders(ctx context.Context, request *warderv1.AssignO
 	if err != nil {
 		return nil, err
 	}
-	response := &warderv1.AssignOrdersResponse{Warnings: bot.WarnOfUnfollowed(orders)}
-	orders = slices.DeleteFunc(orders, func(o *bot.OpenOrder) bool { return !o.IsAdopted })
-	if err := bot.AdoptOrders(ctx, s.controls, of, owner, orders); err != nil {
+	response := &warderv1.AssignOrdersResponse{}
+	if response.Orders, response.Warnings, err = s.adopt(ctx, of, owner, orders); err != nil {
 		return nil, err
 	}
-	response.Warnings = append(response.Warnings, bot.ConfirmAdoption(ctx, s.controls, of, owner, orders)...)
-	response.Orders = fromOpenOrders(slices.DeleteFunc(orders, func(o *bot.OpenOrder) bool { return !o.IsAdopted }))
 	ownCoins := slices.DeleteFunc(s.controls.Accounts.Ledger().CoinsOf(of), func(c book.Coins) bool { return c.Owner != owner })
 	response.Coins = rpc.ConvertAll(ownCoins, fromCoins)
 	return response, nil

@@ -78,7 +78,7 @@ func NewRiskService(
 		},
 		"AssignCoins": {
 			Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: storedLimitTarget,
-			Judge: judgeAssignment, JudgedFields: 8,
+			Judge: judgeAssignment, JudgedFields: 9,
 		},
 		"AssignOrders": {
 			Action: policy.LimitWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: storedLimitTarget,

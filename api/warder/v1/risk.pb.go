@@ -2549,7 +2549,10 @@ type AssignCoinsRequest struct {
 	// As the broker writes it, or in another usual spelling.
 	Symbol string `protobuf:"bytes,4,opt,name=symbol,proto3" json:"symbol,omitempty"`
 	// The bot's own coins from now on, such as "0.5" or "0".
-	Quantity      string `protobuf:"bytes,5,opt,name=quantity,proto3" json:"quantity,omitempty"`
+	Quantity string `protobuf:"bytes,5,opt,name=quantity,proto3" json:"quantity,omitempty"`
+	// The symbol's open orders that the bot gets too: "all", "none", or their IDs.
+	// It is required if the bot has credit from before 0.10.0, and Warder does not know an open order of the symbol.
+	Orders        []string `protobuf:"bytes,6,rep,name=orders,proto3" json:"orders,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2619,13 +2622,22 @@ func (x *AssignCoinsRequest) GetQuantity() string {
 	return ""
 }
 
+func (x *AssignCoinsRequest) GetOrders() []string {
+	if x != nil {
+		return x.Orders
+	}
+	return nil
+}
+
 type AssignCoinsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Coins *OwnCoins              `protobuf:"bytes,1,opt,name=coins,proto3" json:"coins,omitempty"`
 	// The quantity before the call.
 	PreviousQuantity string `protobuf:"bytes,2,opt,name=previous_quantity,json=previousQuantity,proto3" json:"previous_quantity,omitempty"`
 	// What the caller may not expect, in sentences for people: for example, that earlier fills can count a second time.
-	Warnings      []string `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	Warnings []string `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// The orders that the bot has got.
+	Orders        []*OpenSpotOrder `protobuf:"bytes,4,rep,name=orders,proto3" json:"orders,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2677,6 +2689,13 @@ func (x *AssignCoinsResponse) GetPreviousQuantity() string {
 func (x *AssignCoinsResponse) GetWarnings() []string {
 	if x != nil {
 		return x.Warnings
+	}
+	return nil
+}
+
+func (x *AssignCoinsResponse) GetOrders() []*OpenSpotOrder {
+	if x != nil {
+		return x.Orders
 	}
 	return nil
 }
@@ -3211,17 +3230,20 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\x11unconfirmed_value\x18\x05 \x01(\tR\x10unconfirmedValue\x12\x1a\n" +
 	"\boversold\x18\x06 \x01(\tR\boversold\x12\x16\n" +
 	"\x06credit\x18\" \x01(\tR\x06credit\x12\x19\n" +
-	"\bin_doubt\x18# \x01(\tR\ainDoubt\"\x90\x02\n" +
+	"\bin_doubt\x18# \x01(\tR\ainDoubt\"\xba\x02\n" +
 	"\x12AssignCoinsRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x128\n" +
 	"\bidentity\x18\x03 \x01(\v2\x14.warder.v1.PrincipalB\x06\xbaH\x03\xc8\x01\x01R\bidentity\x12!\n" +
 	"\x06symbol\x18\x04 \x01(\tB\t\xbaH\x06r\x04 \x01(@R\x06symbol\x12%\n" +
-	"\bquantity\x18\x05 \x01(\tB\t\xbaH\x06r\x04 \x01( R\bquantity\"\x89\x01\n" +
+	"\bquantity\x18\x05 \x01(\tB\t\xbaH\x06r\x04 \x01( R\bquantity\x12(\n" +
+	"\x06orders\x18\x06 \x03(\tB\x10\xbaH\r\x92\x01\n" +
+	"\x10\xd0\x0f\"\x05r\x03(\x80\x01R\x06orders\"\xbb\x01\n" +
 	"\x13AssignCoinsResponse\x12)\n" +
 	"\x05coins\x18\x01 \x01(\v2\x13.warder.v1.OwnCoinsR\x05coins\x12+\n" +
 	"\x11previous_quantity\x18\x02 \x01(\tR\x10previousQuantity\x12\x1a\n" +
-	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"\xaa\x02\n" +
+	"\bwarnings\x18\x03 \x03(\tR\bwarnings\x120\n" +
+	"\x06orders\x18\x04 \x03(\v2\x18.warder.v1.OpenSpotOrderR\x06orders\"\xaa\x02\n" +
 	"\x13AssignOrdersRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x128\n" +
@@ -3376,38 +3398,39 @@ var file_warder_v1_risk_proto_depIdxs = []int32{
 	37, // 38: warder.v1.OwnCoins.identity:type_name -> warder.v1.Principal
 	37, // 39: warder.v1.AssignCoinsRequest.identity:type_name -> warder.v1.Principal
 	30, // 40: warder.v1.AssignCoinsResponse.coins:type_name -> warder.v1.OwnCoins
-	37, // 41: warder.v1.AssignOrdersRequest.identity:type_name -> warder.v1.Principal
-	34, // 42: warder.v1.AssignOrdersRequest.orders:type_name -> warder.v1.SeenOrder
-	34, // 43: warder.v1.OpenSpotOrder.order:type_name -> warder.v1.SeenOrder
-	35, // 44: warder.v1.AssignOrdersResponse.orders:type_name -> warder.v1.OpenSpotOrder
-	30, // 45: warder.v1.AssignOrdersResponse.coins:type_name -> warder.v1.OwnCoins
-	4,  // 46: warder.v1.RiskService.HaltTrading:input_type -> warder.v1.HaltTradingRequest
-	6,  // 47: warder.v1.RiskService.CancelOpenOrders:input_type -> warder.v1.CancelOpenOrdersRequest
-	9,  // 48: warder.v1.RiskService.ResumeTrading:input_type -> warder.v1.ResumeTradingRequest
-	11, // 49: warder.v1.RiskService.ListHalts:input_type -> warder.v1.ListHaltsRequest
-	16, // 50: warder.v1.RiskService.SetLimit:input_type -> warder.v1.SetLimitRequest
-	18, // 51: warder.v1.RiskService.ListLimits:input_type -> warder.v1.ListLimitsRequest
-	20, // 52: warder.v1.RiskService.GetLimit:input_type -> warder.v1.GetLimitRequest
-	22, // 53: warder.v1.RiskService.DeleteLimit:input_type -> warder.v1.DeleteLimitRequest
-	24, // 54: warder.v1.RiskService.GetAccount:input_type -> warder.v1.GetAccountRequest
-	31, // 55: warder.v1.RiskService.AssignCoins:input_type -> warder.v1.AssignCoinsRequest
-	33, // 56: warder.v1.RiskService.AssignOrders:input_type -> warder.v1.AssignOrdersRequest
-	5,  // 57: warder.v1.RiskService.HaltTrading:output_type -> warder.v1.HaltTradingResponse
-	7,  // 58: warder.v1.RiskService.CancelOpenOrders:output_type -> warder.v1.CancelOpenOrdersResponse
-	10, // 59: warder.v1.RiskService.ResumeTrading:output_type -> warder.v1.ResumeTradingResponse
-	12, // 60: warder.v1.RiskService.ListHalts:output_type -> warder.v1.ListHaltsResponse
-	17, // 61: warder.v1.RiskService.SetLimit:output_type -> warder.v1.SetLimitResponse
-	19, // 62: warder.v1.RiskService.ListLimits:output_type -> warder.v1.ListLimitsResponse
-	21, // 63: warder.v1.RiskService.GetLimit:output_type -> warder.v1.GetLimitResponse
-	23, // 64: warder.v1.RiskService.DeleteLimit:output_type -> warder.v1.DeleteLimitResponse
-	25, // 65: warder.v1.RiskService.GetAccount:output_type -> warder.v1.GetAccountResponse
-	32, // 66: warder.v1.RiskService.AssignCoins:output_type -> warder.v1.AssignCoinsResponse
-	36, // 67: warder.v1.RiskService.AssignOrders:output_type -> warder.v1.AssignOrdersResponse
-	57, // [57:68] is the sub-list for method output_type
-	46, // [46:57] is the sub-list for method input_type
-	46, // [46:46] is the sub-list for extension type_name
-	46, // [46:46] is the sub-list for extension extendee
-	0,  // [0:46] is the sub-list for field type_name
+	35, // 41: warder.v1.AssignCoinsResponse.orders:type_name -> warder.v1.OpenSpotOrder
+	37, // 42: warder.v1.AssignOrdersRequest.identity:type_name -> warder.v1.Principal
+	34, // 43: warder.v1.AssignOrdersRequest.orders:type_name -> warder.v1.SeenOrder
+	34, // 44: warder.v1.OpenSpotOrder.order:type_name -> warder.v1.SeenOrder
+	35, // 45: warder.v1.AssignOrdersResponse.orders:type_name -> warder.v1.OpenSpotOrder
+	30, // 46: warder.v1.AssignOrdersResponse.coins:type_name -> warder.v1.OwnCoins
+	4,  // 47: warder.v1.RiskService.HaltTrading:input_type -> warder.v1.HaltTradingRequest
+	6,  // 48: warder.v1.RiskService.CancelOpenOrders:input_type -> warder.v1.CancelOpenOrdersRequest
+	9,  // 49: warder.v1.RiskService.ResumeTrading:input_type -> warder.v1.ResumeTradingRequest
+	11, // 50: warder.v1.RiskService.ListHalts:input_type -> warder.v1.ListHaltsRequest
+	16, // 51: warder.v1.RiskService.SetLimit:input_type -> warder.v1.SetLimitRequest
+	18, // 52: warder.v1.RiskService.ListLimits:input_type -> warder.v1.ListLimitsRequest
+	20, // 53: warder.v1.RiskService.GetLimit:input_type -> warder.v1.GetLimitRequest
+	22, // 54: warder.v1.RiskService.DeleteLimit:input_type -> warder.v1.DeleteLimitRequest
+	24, // 55: warder.v1.RiskService.GetAccount:input_type -> warder.v1.GetAccountRequest
+	31, // 56: warder.v1.RiskService.AssignCoins:input_type -> warder.v1.AssignCoinsRequest
+	33, // 57: warder.v1.RiskService.AssignOrders:input_type -> warder.v1.AssignOrdersRequest
+	5,  // 58: warder.v1.RiskService.HaltTrading:output_type -> warder.v1.HaltTradingResponse
+	7,  // 59: warder.v1.RiskService.CancelOpenOrders:output_type -> warder.v1.CancelOpenOrdersResponse
+	10, // 60: warder.v1.RiskService.ResumeTrading:output_type -> warder.v1.ResumeTradingResponse
+	12, // 61: warder.v1.RiskService.ListHalts:output_type -> warder.v1.ListHaltsResponse
+	17, // 62: warder.v1.RiskService.SetLimit:output_type -> warder.v1.SetLimitResponse
+	19, // 63: warder.v1.RiskService.ListLimits:output_type -> warder.v1.ListLimitsResponse
+	21, // 64: warder.v1.RiskService.GetLimit:output_type -> warder.v1.GetLimitResponse
+	23, // 65: warder.v1.RiskService.DeleteLimit:output_type -> warder.v1.DeleteLimitResponse
+	25, // 66: warder.v1.RiskService.GetAccount:output_type -> warder.v1.GetAccountResponse
+	32, // 67: warder.v1.RiskService.AssignCoins:output_type -> warder.v1.AssignCoinsResponse
+	36, // 68: warder.v1.RiskService.AssignOrders:output_type -> warder.v1.AssignOrdersResponse
+	58, // [58:69] is the sub-list for method output_type
+	47, // [47:58] is the sub-list for method input_type
+	47, // [47:47] is the sub-list for extension type_name
+	47, // [47:47] is the sub-list for extension extendee
+	0,  // [0:47] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_risk_proto_init() }

@@ -97,10 +97,12 @@ may sell no others.
 
 Warder counts the coins that a bot buys and sells through it. Use this command for coins that the bot has bought in another way, or
 that you have sold or withdrawn yourself. The quantity replaces the present one, which "warder limit show" prints. The command also
-clears the symbol's unconfirmed value. It moves no coins, and does not check that the account has them.
+clears the symbol's unconfirmed value. It moves no coins. It refuses more coins than the account has, and fewer than the bot's open
+sales need; 0 always passes.
 
-With --orders instead of coins, the bot gets open spot orders that it has not placed through Warder. Their further fills change its coins. It must
-have the coins that these orders sell, unless the account is dedicated. Orders of other bots stay theirs.`,
+With --orders, the bot gets open spot orders that Warder does not follow yet. Their further fills change its coins. It must have the coins
+that these orders sell, unless the account is dedicated. Orders of other bots stay theirs. Beside a quantity, --orders selects only among
+the orders of that symbol.`,
 		Example: `  warder limit assign trading/main --identity workload:trading/bot BTCUSDT=0.25 ETHUSDT=0
   warder limit assign trading/main --identity workload:trading/bot --orders all`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -123,22 +125,24 @@ have the coins that these orders sell, unless the account is dedicated. Orders o
 			if len(requests)+len(selected) == 0 {
 				return failure.New("write it as in BTCUSDT=0.25, or add --orders", "the argument SYMBOL=QUANTITY is missing or empty")
 			}
-			if len(requests) > 0 && len(selected) > 0 { // the coins would stay assigned if the orders were refused
-				return failure.New("assign the coins first, and then the orders", "nothing was assigned, because one command takes either coins or --orders")
+			if len(requests) > 1 && len(selected) > 0 {
+				return failure.New("run the command once for each symbol", "nothing was assigned, because --orders goes with at most one quantity")
 			}
 			return withLimitScope(sess, args[0], identities, func(c *session.Client, owner *warderv1.GetLimitRequest) error {
 				for _, request := range requests {
 					request.Namespace, request.Name, request.Identity = owner.GetNamespace(), owner.GetName(), owner.GetIdentity()
+					request.Orders = selected
 					reply, err := c.Risk.AssignCoins(c.Context(), request)
 					c.LogWarnings(reply.GetWarnings())
 					err = c.ShowResponse(reply, err, func(t *output.Table) {
 						t.Row("own coins", ownCoinsRowText(reply.GetCoins())+" (before: "+reply.GetPreviousQuantity()+")")
+						t.Rows("the bot's orders", firstOrders(orderTexts(reply.GetOrders())))
 					})
 					if err != nil {
 						return err
 					}
 				}
-				if len(selected) == 0 {
+				if len(requests) > 0 {
 					return nil
 				}
 				reply, err := assignOrders(c.Context(), c, &warderv1.AssignOrdersRequest{
@@ -156,7 +160,7 @@ have the coins that these orders sell, unless the account is dedicated. Orders o
 			})
 		},
 	}
-	cmd.Flags().StringSliceVar(&orders, "orders", nil, "the open spot `ORDERS` in the bot's symbols that it gets: all, or symbols and IDs")
+	cmd.Flags().StringSliceVar(&orders, "orders", nil, "the open spot `ORDERS` in the bot's symbols that it gets: all, none, or symbols and IDs")
 	cmd.Flags().StringArrayVar(&identities, "identity", nil, "the bot that owns the coins, for example workload:trading/bot")
 	_ = cmd.MarkFlagRequired("identity") // the flag exists
 	return cmd

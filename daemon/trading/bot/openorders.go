@@ -223,6 +223,25 @@ func SelectForNewBot(orders []*OpenOrder, words []string, coins func(symbol stri
 	})
 }
 
+// SelectWithCoins marks the orders of one symbol that a bot gets with a new quantity of coins. The quantity must cover the bot's sales,
+// unless the account is dedicated. Without words, it refuses if one of the orders may be the bot's.
+func SelectWithCoins(orders []*OpenOrder, words []string, known *book.Book, at book.Slot, qty money.Amount, isDedicated bool) error {
+	unknown := slices.DeleteFunc(slices.Clone(orders), func(o *OpenOrder) bool { return known.Knows(o.Symbol, o.ID) })
+	if len(words) == 0 && len(unknown) > 0 {
+		const text = "%w: nothing was assigned, because Warder does not know whose these open orders are: %s; " +
+			"add --orders with the IDs of the bot's, or with all, or with none"
+		return fmt.Errorf(text, ErrAdoption, NameOrders(unknown, func(*OpenOrder) bool { return true }))
+	}
+	if err := Select(orders, words); err != nil || isDedicated {
+		return err
+	}
+	own, _ := known.CoinsOf(at.Owner, at.Symbol)
+	free := func(string) money.Amount { return qty.Sub(own.InOpenSales) }
+	return CheckSales(unknown, free, func(name string, lacking money.Amount) string {
+		return fmt.Sprintf("assign at least %s=%s", name, qty.Add(lacking))
+	})
+}
+
 // SelectFittingSales marks as many sales as the bot's coins cover. A sale of all these coins is most likely the bot's, and then a stop.
 func SelectFittingSales(orders []*OpenOrder, coins func(symbol string) money.Amount) {
 	rank := func(o *OpenOrder) (rank int) {

@@ -107,7 +107,7 @@ func (r *run) uncountedCoins() []string {
 	for _, at := range known.CreditHolders() {
 		if r.Scope.HasSymbol(at.Symbol) && cmp.Or(r.Scope.Identity, at.Owner) == at.Owner {
 			problems = append(problems, fmt.Sprintf(`%s has ordered %s while Warder saw no fills; run "%s" with the coins that it holds, `+
-				"and with --orders for its open orders, and repeat the command",
+				"and repeat the command",
 				at.Owner, at.Symbol, remedy.Assign(r.Credential.String(), at.Owner.String(), at.Symbol, remedy.Quantity)))
 		}
 	}
@@ -282,9 +282,8 @@ func (c *coins) mayHaveMore() bool {
 
 // hasCredit reports whether the bot has ordered coins while Warder saw no fills, and only an operator can say what it holds.
 func (c *coins) hasCredit() bool {
-	holders := c.cfg.Controls.Accounts.Ledger().Book(c.Credential).CreditHolders()
-	isOwn := func(at book.Slot) bool { return at.Owner == c.Owner && book.IsSamePair(at.Symbol, c.Symbol) }
-	return !c.limits.areDedicated() && slices.ContainsFunc(holders, isOwn)
+	known := c.cfg.Controls.Accounts.Ledger().Book(c.Credential)
+	return !c.limits.areDedicated() && known.HasCredit(book.Slot{Owner: c.Owner, Symbol: c.Symbol})
 }
 
 // inExits returns how many coins the open sales are for. The two orders of a pair are for the same coins.

@@ -58,12 +58,6 @@ func (l *Limit) ChangeWarnings(previous *Limit, account ledger.Status) (warnings
 	if l.Dedicated && l.allowsMarket(trade.Spot) && (!previous.Dedicated || !previous.allowsMarket(trade.Spot)) {
 		warn("the account is dedicated: the bots can now sell all its coins of the allowed symbols")
 	}
-	for _, c := range account.Coins {
-		if l.needsReading() && !l.Dedicated && c.Credit.Sign() > 0 {
-			warn("%s can no longer sell the %s of %s that it has on credit; if it holds coins, run: %s",
-				c.Owner, c.Credit, c.Symbol, remedy.Assign(l.Credential.String(), c.Owner.String(), c.Symbol, remedy.Quantity))
-		}
-	}
 	exits := l.LostExits(previous, account)
 	if lost := l.noLongerAllowed(previous); len(exits) == 0 && len(lost) > 0 && !l.Observe { // Warder may not have read the account lately
 		warn("the limit no longer allows %s; bots can close only their own coins there, "+

@@ -148,9 +148,8 @@ func (l *Limit) assigningSteps(account *book.Book) (steps string) {
 		if l.Identity != (identity.Principal{}) && l.Identity != at.Owner {
 			continue
 		}
-		steps += fmt.Sprintf("run `%s` with the coins that the bot holds, and `%s --orders IDS` if it has open orders; then ",
-			remedy.Assign(l.Credential.String(), at.Owner.String(), at.Symbol, remedy.Quantity),
-			fmt.Sprintf("warder limit assign %s --identity %s", l.Credential, at.Owner))
+		steps += fmt.Sprintf("run `%s` with the coins that the bot holds; then ",
+			remedy.Assign(l.Credential.String(), at.Owner.String(), at.Symbol, remedy.Quantity))
 	}
 	return steps
 }

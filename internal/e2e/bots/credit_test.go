@@ -88,13 +88,30 @@ func TestCloseLeavesTheExitOfCoinsOnCredit(t *testing.T) {
 		s := &simulatedTrader{twin: newTwin(t, m)}
 		half := roundQuantity(s.quantityFor(0.3*budget), s.instrument)
 		s.account.SetBalance(s.instrument.Wallet, s.instrument.Base, 50*half)
+		s.connectDirectly()
+		must(t, s.submit(s.Exit, s.Cancel, s.orderFor(engine.Sell, half, 1.03)))
+		oldSale := s.lastID
 		s.connectThrough(startVirtualNode(t, 1, s.stub), false)
-		s.storeCreditOf090(half, 999)
+		s.storeCreditOf090(half, oldSale)
 		must(t, s.submit(s.Exit, s.Cancel, s.orderFor(engine.Sell, half, 1.02)))
 
 		s.node.closingOperator().close(scopeOfBot(), false, "saw no fills")
-		if open := s.account.Open(engine.Filter{}); len(open) != 1 {
-			t.Errorf("want the bot's sale, got %+v", open)
+		if open := s.account.Open(engine.Filter{}); len(open) != 2 {
+			t.Errorf("want the bot's sales, got %+v", open)
+		}
+
+		operator := &fixture{contextFile: writeContext(t, s.node.Node, s.node.Operator.Certificate, namespace)}
+		u := operator.newUser(t, s.key)
+		assign := func(qty float64) string { return fmt.Sprintf("limit assign bot --identity workload:bot %s=%.8f", s.Symbols[0], qty) }
+		u.refuse(assign(2*half), "nothing was assigned", "--orders")
+		u.refuse(assign(1.9*half)+" --orders all", "assign at least")
+		u.run("status", "limit assign")
+		u.run(assign(2*half)+" --orders all", "the bot's orders")
+		u.run("limit set bot --max-position 1000 --markets spot --lowest-price none")
+		u.refuse(assign(1.9*half), "less than the bot's open sales")
+		s.node.closingOperator().close(scopeOfBot(), true)
+		if open := s.account.Open(engine.Filter{}); len(open) != 0 {
+			t.Errorf("want no order, got %+v", open)
 		}
 	})
 }

@@ -37,7 +37,8 @@ func TestMoveInCommands(t *testing.T) {
 			}
 			u.run("bot add quiet --out DIR/a --adopt-orders all"+adopt, "--adopt-orders is ignored")
 			u.refuse("limit assign quiet --identity workload:quiet", "--orders")
-			u.refuse("limit assign quiet --identity workload:quiet BTCUSDT=0.5 --orders 99999", "nothing was assigned")
+			u.refuse("limit assign quiet --identity workload:quiet BTCUSDT=0.5 --orders 99999", "neither the ID nor the symbol")
+			u.refuse("limit assign quiet --identity workload:quiet BTCUSDT=0.5 ETHUSDT=1 --orders all", "nothing was assigned")
 			u.refuse("limit assign quiet --identity workload:quiet --orders ETH/USDT", "neither the ID nor the symbol")
 
 			u.run("bot add guest --out DIR/b --credential quiet --symbols BTC/USDT --budget 100 --adopt-orders all", "!BTCUSDT at")

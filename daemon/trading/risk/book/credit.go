@@ -61,6 +61,13 @@ func (b *Book) CreditHolders() (holders []Slot) {
 	return holders
 }
 
+// HasCredit reports whether a bot is among the [Book.CreditHolders] of a symbol.
+func (b *Book) HasCredit(at Slot) bool {
+	return slices.ContainsFunc(b.CreditHolders(), func(holder Slot) bool {
+		return holder.Owner == at.Owner && IsSamePair(holder.Symbol, at.Symbol)
+	})
+}
+
 // CreditOrders returns the orders on credit that keep selects. The caller must not change them.
 func (b *Book) CreditOrders(keep func(*Order) bool) (found []*Order) {
 	for _, c := range b.Coins {

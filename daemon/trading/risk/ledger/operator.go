@@ -23,6 +23,10 @@ var ErrNoSpotSymbol = problem.Public(problem.InvalidArgument, "cannot assign the
 // ErrUnreadOrders means that coins cannot be assigned now, because a fill could count twice.
 var ErrUnreadOrders = problem.Public(problem.IllegalState, "the exchange has not said what the bot's open orders have filled")
 
+// ErrFewerThanSales means that a quantity is probably mistyped. The bot's open sales would take the owner's coins.
+var ErrFewerThanSales = problem.Public(problem.InvalidArgument, "the quantity is less than the bot's open sales",
+	problem.Hint("check the quantity; if it is right, first cancel these sales at the exchange"))
+
 // Assignment is the result of [Ledger.Assign].
 type Assignment struct {
 	Coins  book.Coins
@@ -69,11 +73,19 @@ func (l *Ledger) Assign(
 	}
 	isCredit := closed == nil && !e.Profile.Account.FollowsSpot()
 	err = r.update(ctx, func(b *book.Book) error {
+		if own, _ := b.CoinsOf(owner, name); !r.needs().IsDedicated && isTooFewForSales(qty, own) {
+			return fmt.Errorf("%w: they are for %s of %s", ErrFewerThanSales, own.InOpenSales, name)
+		}
 		done.Before = b.Assign(at, qty, price, isCredit)
 		done.Coins, _ = b.CoinsOf(owner, name)
 		return nil
 	})
 	return done, err
+}
+
+// isTooFewForSales reports whether a new quantity does not cover a bot's open sales. Taking all coins away always works.
+func isTooFewForSales(qty money.Amount, own book.Coins) bool {
+	return qty.Sign() > 0 && qty.Less(own.InOpenSales)
 }
 
 // AdoptOrders makes open spot orders a bot's. What they fill from now on changes its coins. Orders that the book knows stay as they are.
