@@ -51,6 +51,7 @@ func (b *newBot) haltEntries() {
 const (
 	bitfinexUpdate = "POST api.bitfinex.com/v2/auth/w/order/update"
 	bitfinexMulti  = "POST api.bitfinex.com/v2/auth/w/order/multi"
+	wooAlgo        = "POST api.woox.io/v3/trade/algoOrder"
 	xtCloseAll     = "POST fapi.xt.com/future/user/v1/position/close-all"
 	xtUpdate       = "POST fapi.xt.com/future/trade/v1/order/update"
 )
@@ -68,6 +69,8 @@ func TestGuardedSalesPassAHaltOfEntries(t *testing.T) {
 			`[{"placeOrder":{"marketId":"BTC-AUD","side":"SIDE","type":"Market","amount":"1"}}]`, "Ask", "Bid"},
 		{"tokocrypto", "BTC/USDT", "POST www.tokocrypto.com/open/v1/orders/oco", "symbol=BTC_USDT&side=SIDE&quantity=1&price=9", "1", "0"},
 		{"bitfinex", "BTC/USDT", bitfinexUpdate, `{"id":7,"amount":"SIDE","price":"9"}`, "-1", "1"},
+		{"woo", "BTC/USDT", wooAlgo, wooOCO + `{"side":"SIDE","type":"MARKET","triggerPrice":"4"}]}`, "SELL", "BUY"},
+		{"woo", "BTC/USDT", wooAlgo, wooOCO + `{"side":"SELL"}SIDE]}`, "", `,{"side":"BUY"}`},
 		{"coinspot", "BTC/AUD", "POST www.coinspot.com.au/api/v2/my/SIDE/edit", `{"id":"7","newrate":9}`, "sell", "buy"},
 	} {
 		t.Run(c.exchange, func(t *testing.T) {
@@ -125,6 +128,7 @@ func TestGuardedBotKeepsToItsMarket(t *testing.T) {
 		{"poloniex", spot, "PUT api.poloniex.com/orders/7", `{"quantity":"9","allowBorrow":true}`, false},
 		{"whitebit", "PERP/USDT", "POST whitebit.com/api/v4/order/new", `{"market":"PERP_USDT","side":"sell","amount":"1"}`, true},
 		{"woo", "PERP/USDT", "POST api.woox.io/v3/trade/order", `{"symbol":"SPOT_PERP_USDT","side":"SELL","quantity":"1"}`, true},
+		{"woo", "BTC/USDT", wooAlgo, wooOCO + `{"side":"SELL","symbol":"SPOT_ETH_USDT"}]}`, false},
 		{"xt", spot, "PUT sapi.xt.com/v4/order/7", `{"quantity":"9","price":"9"}`, true},
 		{"xt", spot, xtUpdate, `{"orderId":"7","origQty":"9999","price":"60000"}`, false},
 		{"xt", futures, xtUpdate, `{"orderId":"7","origQty":"9999","price":"60000"}`, true},
@@ -224,3 +228,6 @@ func smallestCall(p *broker.Profile, row *broker.Endpoint, target string) *broke
 	}
 	return nil
 }
+
+// wooOCO begins a sale at WOO X that has child orders.
+const wooOCO = `{"symbol":"SPOT_BTC_USDT","side":"SELL","quantity":"1","algoType":"OCO","type":"LIMIT","price":"6","childOrders":[`
