@@ -56,12 +56,11 @@ func toName(path string) string {
 
 func isFieldName(key string) bool { return key != Field && validFieldName().MatchString(key) }
 
-// fieldName returns a field's name for a key that cannot be one. Later attempts have a number.
-func fieldName(key string, attempt int) string {
-	name := strings.TrimLeft(notInFieldName().ReplaceAllString(key, "_"), "._-")
-	name = cmp.Or(name, "field")
-	if attempt == 0 {
-		return name
-	}
-	return fmt.Sprintf("%s_%d", name[:min(len(name), maxStem)], attempt+1)
+// fieldStem returns the first name to try for a key that cannot be a field's name.
+func fieldStem(key string) string {
+	return cmp.Or(strings.TrimLeft(notInFieldName().ReplaceAllString(key, "_"), "._-"), "field")
+}
+
+func numberedField(stem string, number int) string {
+	return fmt.Sprintf("%s_%d", stem[:min(len(stem), maxStem)], number)
 }

@@ -18,6 +18,9 @@ import (
 // Field is the name of the field that has an [Origin] as JSON.
 const Field = "warder.vault"
 
+// maxKeys leaves one of a secret's 500 fields for [Field].
+const maxKeys = 499
+
 // Origin says where a credential was imported from. The zero value is that of any other credential.
 type Origin struct {
 	Source string `json:"source"` // Vault's address, and its namespace if there is one; empty after "credential put --vault-path"
@@ -70,13 +73,13 @@ func (o Origin) Offset() int64 {
 // Fields returns the fields for a secret's data, with [Field]. A string is stored as its text, null as an empty value, and
 // any other value as JSON. It ignores o.Keys and o.Types.
 func (o Origin) Fields(data map[string]json.RawMessage) (map[string]string, error) {
+	if len(data) > maxKeys {
+		return nil, fmt.Errorf("the secret has %d keys, and the limit is %d; split it", len(data), maxKeys)
+	}
 	fields, keys := map[string]string{}, slices.Sorted(maps.Keys(data))
 	o.Keys, o.Types = map[string]string{}, map[string]string{}
 	for _, key := range keys {
-		field := key
-		for attempt := 0; !isFieldName(key) && (attempt == 0 || !isFree(field, data, fields)); attempt++ {
-			field = fieldName(key, attempt)
-		}
+		field := freeFieldName(key, data, fields)
 		if field != key {
 			o.Keys[field] = key
 		}
@@ -100,10 +103,19 @@ func (o Origin) Fields(data map[string]json.RawMessage) (map[string]string, erro
 	return fields, err
 }
 
-func isFree(field string, data map[string]json.RawMessage, fields map[string]string) bool {
-	_, isKey := data[field]
-	_, isTaken := fields[field]
-	return isFieldName(field) && !isKey && !isTaken
+// freeFieldName returns the key if it can be a field's name. Otherwise it returns a name that no other key or field has.
+func freeFieldName(key string, data map[string]json.RawMessage, fields map[string]string) string {
+	if isFieldName(key) {
+		return key
+	}
+	stem := fieldStem(key)
+	for field, number := stem, 2; ; field, number = numberedField(stem, number), number+1 {
+		_, isKey := data[field]
+		_, isTaken := fields[field]
+		if !isKey && !isTaken && isFieldName(field) {
+			return field
+		}
+	}
 }
 
 // Data is the reverse of [Origin.Fields]. A value that was changed to something of another type is a string.
@@ -120,16 +132,34 @@ func (o Origin) Data(fields map[string]string) (map[string]json.RawMessage, erro
 		if !isRenamed {
 			key = field
 		}
-		switch kind, value := o.Types[field], bytes.TrimSpace([]byte(text)); {
-		case kind == "null" && text == "":
-			data[key] = json.RawMessage("null")
-		case kind != "" && json.Valid(value) && typeOf(value) == kind:
-			data[key] = value
-		default:
+		if data[key] = o.typed(field, text); data[key] == nil {
 			data[key], _ = json.Marshal(text) // cannot fail for a string
 		}
 	}
 	return data, nil
+}
+
+// typed returns a field's text as JSON of the type that it had in Vault. It returns nil for a string, and for a text of another type.
+func (o Origin) typed(field, text string) json.RawMessage {
+	kind, value := o.Types[field], bytes.TrimSpace([]byte(text))
+	if kind == "boolean" { // YAML and Python write False
+		value = bytes.ToLower(value)
+	}
+	switch {
+	case kind == "null" && text == "":
+		return json.RawMessage("null")
+	case json.Valid(value) && typeOf(value) == kind:
+		return value
+	}
+	return nil
+}
+
+// CheckType returns an error if Vault's clients would get a text as a string, although the field had another type. A null has no type.
+func (o Origin) CheckType(field, text string) error {
+	if kind := o.Types[field]; kind != "" && kind != "null" && o.typed(field, text) == nil {
+		return fmt.Errorf("the field %s is a JSON %s for Vault's clients, and the new value is not", field, kind)
+	}
+	return nil
 }
 
 // Equal reports whether two JSON values are the same. Numbers must have the same spelling.

@@ -149,7 +149,7 @@ func selectFields(values map[string]string, names []string) (fields []*warderv1.
 // leftOut names what a copy lacks.
 func (s describedSecret) leftOut() []string {
 	parts := []string{"earlier versions", "policies", "any rotation source and schedule"}
-	if s.hasVaultPath {
+	if s.origin.Mount != "" {
 		parts = append(parts, "the path in Vault")
 	}
 	if s.stored == nil {

@@ -196,6 +196,11 @@ func (e *secretEdit) store(values map[string]string) error {
 	if maps.Equal(values, e.base.values) {
 		return e.Show(result, func(t *output.Table) { t.Row("no changes") })
 	}
+	for _, field := range result.Changed {
+		if err := e.base.origin.CheckType(field, values[field]); err != nil {
+			return fmt.Errorf("%w; to give them a string instead, use warder secret update", err)
+		}
+	}
 	fields := selectFields(values, slices.Concat(result.Changed, result.Added))
 	if err := checkSize(fields); err != nil {
 		return err

@@ -26,10 +26,10 @@ func (n secretName) String() string { return output.FullName(n.namespace, n.name
 
 // revealedSecret is the active version of a secret.
 type revealedSecret struct {
-	name         secretName
-	version      uint32
-	values       map[string]string // by field, without the field that records a path in Vault
-	hasVaultPath bool
+	name    secretName
+	version uint32
+	values  map[string]string // by field, without the field that records a path in Vault
+	origin  vaultorigin.Origin
 }
 
 func reveal(c *session.Client, name secretName) (revealedSecret, error) {
@@ -38,7 +38,7 @@ func reveal(c *session.Client, name secretName) (revealedSecret, error) {
 		return revealedSecret{}, fmt.Errorf("read %s: %w", name, err)
 	}
 	values := vaultorigin.Values(secret.Fields)
-	return revealedSecret{name, secret.Version, values, len(values) < len(secret.Fields)}, nil
+	return revealedSecret{name, secret.Version, values, vaultorigin.Of(secret.Fields)}, nil
 }
 
 // getCredential returns a credential without its values.
