@@ -72,6 +72,9 @@ func (c *awsCredentials) find(ctx context.Context) (awsconfig.Config, error) {
 	if c.file == "" {
 		return awsconfig.Load(ctx, c.options)
 	}
+	if err := usertext.CheckSize(c.file); err != nil {
+		return awsconfig.Config{}, err
+	}
 	value, err := (&credentials.FileAWSCredentials{Filename: c.file}).RetrieveWithCredContext(nil)
 	if unreadable, ok := errors.AsType[*fs.PathError](err); ok {
 		return awsconfig.Config{}, errors.New(unreadable.Error()) // not wrapped, because a missing file would look like a missing backup

@@ -10,9 +10,11 @@
 package localcopy
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -138,7 +140,16 @@ func (f *File) readBytes() ([]byte, error) {
 	case !info.Mode().IsRegular(): // deleting a link would leave the secrets
 		return nil, errForeign
 	}
-	return os.ReadFile(f.Path)
+	file, err := os.Open(f.Path)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	reader := bufio.NewReader(file)
+	if start, _ := reader.Peek(len(magic)); !startsLikeCopy(start) { // a foreign file can be huge; an error comes again below
+		return nil, errForeign
+	}
+	return io.ReadAll(reader)
 }
 
 func (f *File) check(c contents) error {
