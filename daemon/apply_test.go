@@ -156,7 +156,7 @@ func TestApplyRefusesWrongFolders(t *testing.T) {
 		expectExit(f, 1, applyConfig+" --prune", "has no objects")
 		editConfig(f, "shop/workloads/web.yaml", "{}")
 		for _, wrong := range [][3]string{
-			{"shop/polices/web.cedar", permitAll, "belong to no object"}, {"shop/workloads/db.yml", "{}", "belong to no object"},
+			{"shop/polices/web.cedar", permitAll, "belong to no object"}, {"shop/workloads/web.yml", "{}", "belong to no object"},
 			{"shop/workloads/Db.yaml", "{}", "belong to no object"}, {"web.yaml", "{}", "belong to no object"},
 			{"shop/workloads/db.yaml", "\ngroup: [a]", `db.yaml: line 2: unknown key "group"`}, {"shop/workloads/db.yaml", "# nothing", "is empty"},
 			{"shop/workloads/db.yaml", "groups: [a]\ngroups: [b]", "twice"}, {"shop/workloads/db.yaml", "{}\n---\n{}", "several"},

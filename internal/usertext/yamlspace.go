@@ -7,14 +7,17 @@ import (
 	"unicode/utf8"
 )
 
-// CheckYAMLSpaces names the first character that looks like a space or like nothing, where YAML needs a real space: in a line's
-// indentation or key, or after the key's colon. Web pages and word processors insert those. They are valid inside a text of
-// several lines, so call it only to explain a file that is refused anyway.
+// CheckYAMLSpaces names the first indenting tab, or the first character that looks like a space or like nothing, where YAML needs a real space:
+// in a line's indentation or key, or after the key's colon. Web pages and word processors insert those. They are valid inside
+// a text of several lines, so call it only to explain a file that is refused anyway.
 func CheckYAMLSpaces(text []byte) error {
 	number := 0
 	for line := range bytes.Lines(text) {
 		number++
 		line, _, _ = bytes.Cut(line, []byte("#"))
+		if bytes.HasPrefix(bytes.TrimLeft(line, " "), []byte("\t")) {
+			return fmt.Errorf("line %d: YAML allows no tab in the indentation; indent with spaces", number)
+		}
 		key, value, _ := bytes.Cut(line, []byte(":"))
 		afterColon, _ := utf8.DecodeRune(value)
 		for _, r := range string(key) + string(afterColon) {

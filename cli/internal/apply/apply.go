@@ -46,7 +46,8 @@ subfolder for each namespace, with one file for each object:
   sources/SECRET.yaml
 
 A workload's links are a line of its file, such as: links: {k8s: "system:serviceaccount:shop:web"}
-FOLDER can also be the subfolder of your own namespace.
+FOLDER can also be the subfolder of your own namespace. A name can end in .yml too. The command skips hidden files, Markdown, and
+leftovers such as web.yaml~ and Thumbs.db.
 
 A node checks the whole plan before the first change, and says what each change risks. It refuses changes that would lock you out. One
 approval covers the plan. The command undoes no "identity disable", "secret disallow" or halt. If the plan is refused or needs an

@@ -10,12 +10,16 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/failure"
+	"warder/internal/lazy"
 	"warder/internal/usertext"
 )
 
 const layoutHint = `files are NAMESPACE/KIND/NAME.yaml or NAMESPACE/policies/NAME.cedar: see warder apply --help`
 
-// listFolder returns the files of the objects in a folder, and the files that have no valid path. It leaves out hidden files and Markdown.
+// notAnObject matches hidden files, Markdown, the backups of editors and merge tools, and what Windows and macOS leave in folders.
+var notAnObject = lazy.Regexp(`(?i)^[.#]|(\.md|~|\.bak|\.orig|\.rej|Zone\.Identifier)$|^(Thumbs\.db|desktop\.ini|__MACOSX|Icon\r)$`)
+
+// listFolder returns the files of the objects in a folder, and the files that have no valid path. It leaves out [notAnObject].
 // If only is not empty, it visits only that namespace's subfolder.
 func listFolder(dir, only string) (files map[ref]string, foreign []string, _ error) {
 	files = map[ref]string{}
@@ -27,7 +31,7 @@ func listFolder(dir, only string) (files map[ref]string, foreign []string, _ err
 		}
 		for _, entry := range entries {
 			file := path.Join(folder, entry.Name())
-			if strings.HasPrefix(entry.Name(), ".") || strings.HasSuffix(file, ".md") {
+			if notAnObject().MatchString(entry.Name()) {
 				continue
 			}
 			info, err := os.Stat(filepath.Join(dir, file)) // follows links

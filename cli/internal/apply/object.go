@@ -137,12 +137,15 @@ func (r ref) path() string {
 	return path.Join(fileName(r.namespace), r.kind.folder(), name+r.kind.extension())
 }
 
-// parsePath is the inverse of [ref.path]. It also accepts a reserved name without its underscore.
+// parsePath is the inverse of [ref.path]. It also accepts a reserved name without its underscore, and .yml for .yaml.
 func parsePath(file string) (r ref, ok bool) {
 	parts := strings.Split(file, "/")
 	at := slices.IndexFunc(kinds, func(k kind) bool { return len(parts) == 3 && parts[1] == k.folder() })
 	if at < 0 {
 		return r, false
+	}
+	if base, isShort := strings.CutSuffix(parts[2], ".yml"); isShort {
+		parts[2] = base + ".yaml"
 	}
 	base, hasExtension := strings.CutSuffix(parts[2], kinds[at].extension())
 	names := strings.Split(strings.TrimPrefix(base, "_"), ".")

@@ -16,7 +16,8 @@ func parseJSON(text []byte) (entries []Entry, err error) {
 		return line
 	}
 	if syntax, isInvalid := errors.AsType[*json.SyntaxError](json.Unmarshal(text, new(json.RawMessage))); isInvalid {
-		return nil, lineError(lineAt(max(0, syntax.Offset-1)), "invalid JSON: check quotes, commas and brackets")
+		at := max(0, syntax.Offset-1)
+		return nil, lineError(lineAt(at), "invalid JSON: %s", adviceForJSON(text[at:]))
 	}
 	decoder := jsontext.NewDecoder(bytes.NewBuffer(text), jsontext.AllowDuplicateNames(true))
 	if syntax, isInvalid := errors.AsType[*jsontext.SyntacticError](decoder.SkipValue()); isInvalid {
@@ -60,6 +61,14 @@ func parseJSON(text []byte) (entries []Entry, err error) {
 		}
 		entries, path = append(entries, entry), path[:len(path)-1]
 	}
+}
+
+// adviceForJSON says how to mend a text that is invalid from its first byte on.
+func adviceForJSON(rest []byte) string {
+	if bytes.HasPrefix(rest, []byte("/")) || bytes.HasPrefix(rest, []byte("#")) {
+		return "it allows no comments; delete this one"
+	}
+	return "check quotes, commas and brackets"
 }
 
 var errNoKeys = errors.New("the file must contain keys with values")
