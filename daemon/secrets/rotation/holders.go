@@ -2,6 +2,7 @@ package rotation
 
 import (
 	"context"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -30,22 +31,18 @@ func (test fieldTest) matchesAny(fields map[string]string) bool {
 	return false
 }
 
-// findHolders returns the secrets in all namespaces, except one, whose programs may get a field that passes a test.
-func findHolders(tx *kv.Tx, except credential.Handle, test fieldTest) (holders []credential.Handle, _ error) {
-	for entry, err := range keystore.ListAll(tx, credential.Kind) {
-		if err != nil {
-			return nil, err
-		}
-		secret, _ := credential.FromEntry(entry) // no program can read a damaged one
-		if secret.Profile != credential.Static || secret.Handle == except {
-			continue
-		}
-		active, _ := readContent(tx, secret.Handle) // nor a destroyed one
-		if test.matchesAny(active) || test.matchesAny(outgoingFields(tx, secret.Handle)) {
-			holders = append(holders, secret.Handle)
-		}
+// activeFields returns nothing for an exchange's key, and for a secret that no program can read.
+func activeFields(tx *kv.Tx, h credential.Handle) map[string]string {
+	if entry, err := keystore.Get(tx, h.Ref()); err != nil || credential.IsKey(entry) {
+		return nil
 	}
-	return holders, nil
+	active, _ := readContent(tx, h)
+	return active
+}
+
+// others removes a source's own secret from some holders.
+func (r *Record) others(holders []credential.Handle) []credential.Handle {
+	return slices.DeleteFunc(holders, func(h credential.Handle) bool { return h == r.Secret })
 }
 
 // outgoingFields returns the value from which a secret's running rotation is moving its programs.
@@ -72,19 +69,21 @@ func (r *Record) passwordsToRevoke() (passwords []string) {
 }
 
 // findCopies returns the other secrets that have the value that is to be revoked.
-func (r *Record) findCopies(tx *kv.Tx) ([]credential.Handle, error) {
+func (s *Store) findCopies(ctx context.Context, r *Record) ([]credential.Handle, error) {
 	passwords := r.passwordsToRevoke()
 	if len(passwords) == 0 {
 		return nil, nil
 	}
-	return findHolders(tx, r.Secret, func(_, text string) bool {
-		return slices.ContainsFunc(passwords, func(password string) bool { return strings.Contains(text, password) })
-	})
+	holders, err := s.holdersOfPasswords(ctx, passwords)
+	if holders = r.others(holders); len(holders) == 0 {
+		return nil, err
+	}
+	return holders, err
 }
 
 // searchCopies updates [Record.CopiedTo] in memory. A secret that has got another value stays until its programs have switched.
 func (s *Store) searchCopies(ctx context.Context, r *Record) error {
-	found, err := kvread.View(ctx, s.DB, r.findCopies)
+	found, err := s.findCopies(ctx, r)
 	if err != nil {
 		return err
 	}
@@ -120,15 +119,13 @@ func (s *Store) HoldersOfFormer(ctx context.Context, r *Record) (Holders, error)
 		return Holders{}, err
 	}
 	hasFormer := hasUser(r.Former, to)
-	return kvread.View(ctx, s.DB, func(tx *kv.Tx) (found Holders, _ error) {
-		own, err := readContent(tx, r.Secret)
-		if err != nil {
-			return found, err
-		}
-		found.Fields = slices.DeleteFunc(own.names(), func(name string) bool { return !hasFormer(name, own[name]) })
-		found.Secrets, err = findHolders(tx, r.Secret, hasFormer)
-		return found, err
-	})
+	own, err := kvread.View(ctx, s.DB, func(tx *kv.Tx) (content, error) { return readContent(tx, r.Secret) })
+	if err != nil {
+		return Holders{}, err
+	}
+	fields := slices.DeleteFunc(own.names(), func(name string) bool { return !hasFormer(name, own[name]) })
+	secrets, err := s.holdersOf(ctx, fmt.Sprintf("user %q of %q at %q", r.Former, to.DBName, to.Addresses), hasFormer)
+	return Holders{fields, r.others(secrets)}, err
 }
 
 // hasUser finds a name only in the place of a user, because it can be a common word such as "app".

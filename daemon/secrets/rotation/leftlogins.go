@@ -99,7 +99,7 @@ func (s *Store) revokeIfDue(ctx context.Context, left leftLogin) (isDone bool, _
 	if isRestorable || err != nil {
 		return false, err
 	}
-	isCopied := func() (bool, error) { return kvread.View(ctx, s.DB, left.isInAnySecret) }
+	isCopied := func() (bool, error) { return s.isInAnySecret(ctx, left.Login) }
 	if hasCopy, err := isCopied(); hasCopy || err != nil { // the record stays until the last copy is gone
 		return false, err
 	}
@@ -114,7 +114,7 @@ func (s *Store) revokeIfDue(ctx context.Context, left leftLogin) (isDone bool, _
 }
 
 // isInAnySecret finds a copy of the login, as from "warder secret copy", whose programs must keep it.
-func (l leftLogin) isInAnySecret(tx *kv.Tx) (bool, error) {
-	holders, err := findHolders(tx, credential.Handle{}, func(_, text string) bool { return strings.Contains(text, l.Login) })
+func (s *Store) isInAnySecret(ctx context.Context, login string) (bool, error) {
+	holders, err := s.holdersOf(ctx, "login "+login, func(_, text string) bool { return strings.Contains(text, login) })
 	return len(holders) > 0, err
 }

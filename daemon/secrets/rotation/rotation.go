@@ -168,8 +168,8 @@ var randomPassword = lazy.Regexp(`[A-Z2-7]{26}-w1`)
 
 // Finish revokes the old value without waiting for its consumers.
 func (s *Store) Finish(ctx context.Context, h credential.Handle) (*Record, error) {
-	return s.update(ctx, h, func(tx *kv.Tx, r *Record, now time.Time) error {
-		r.CopiedTo, _ = r.findCopies(tx) // they are only named, so nothing may stop the revocation
+	return s.update(ctx, h, func(_ *kv.Tx, r *Record, now time.Time) error {
+		r.CopiedTo, _ = s.findCopies(ctx, r) // they are only named, so nothing may stop the revocation
 		return refuseUnless(r.Finish(now), "no rotation waits for consumers")
 	})
 }

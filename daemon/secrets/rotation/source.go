@@ -133,6 +133,8 @@ type Store struct {
 	Audit func(ctx context.Context, step string, secret credential.Handle) error
 	// Explain returns the text of an error that callers may see.
 	Explain func(error) string
+
+	holders holderIndex
 }
 
 // Find returns a secret's source. It may lack the values.

@@ -50,14 +50,7 @@ func (s *Store) gather(ctx context.Context, r *Record, status consumer.Status, g
 }
 
 // gatherWithCopies gathers the facts for a revocation, and updates r's copies.
-// A search reads every secret. So while no copy is known, only the first and the last check of a wait make one.
 func (s *Store) gatherWithCopies(ctx context.Context, r *Record, status consumer.Status) Facts {
-	isFirstCheck := len(r.WaitsFor) == 0
-	if !isFirstCheck && len(r.CopiedTo) == 0 {
-		if f := s.gather(ctx, r, status, revocation); !Judge(f).allowsRevocation() {
-			return f
-		}
-	}
 	err := s.searchCopies(ctx, r)
 	return s.withError(s.gather(ctx, r, status, revocation), err)
 }
