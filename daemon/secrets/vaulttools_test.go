@@ -59,7 +59,7 @@ func TestCallsOfToolsThatSpeakVault(t *testing.T) {
 		call("GET sys/internal/ui/mounts/secret/application", `^200 .*"path":"secret/"`)
 		call("GET secret/data/application", "^404")
 		call("POST auth/token/renew-self", session)
-		call("POST auth/token/revoke-self", "^200 .*stays valid")
+		call("POST auth/token/revoke-self", "^405 .*restart the agent") // both clients only log that
 
 		// External Secrets: checkToken, listSecrets, readSecretMetadata, readSecret and revokeTokenIfValid.
 		call("PUT "+login, session)
@@ -67,7 +67,7 @@ func TestCallsOfToolsThatSpeakVault(t *testing.T) {
 		call("GET secret/metadata?list=true", `^200 .*"keys":\["app"\]`)
 		call("GET secret/metadata/app", `^200 .*"custom_metadata"`)
 		call("GET secret/data/app?version=1", secret)
-		call("PUT auth/token/revoke-self", "^200")
+		call("PUT auth/token/revoke-self", "^405")
 
 		// vault-kubernetes-kms: LeaseRefresher, Encrypt, GetKeyVersion and Decrypt. Its early releases take a version's time for the key's ID.
 		call("GET auth/token/lookup-self", `^200 .*"creation_ttl":\d+,.*"ttl":\d+,`)

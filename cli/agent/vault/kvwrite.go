@@ -83,10 +83,17 @@ func (d Direct) writeHandler(operation Operation, endpoint string, isVersion1 bo
 		return map[Operation]writeHandler{Write: d.put, Patch: d.patch, Delete: d.deleteAll}[operation]
 	case "metadata":
 		return map[Operation]writeHandler{Write: keepDefaultMetadata, Delete: d.deleteAll}[operation]
-	case "delete", "destroy":
+	case "delete":
 		return map[Operation]writeHandler{Write: d.deleteVersions}[operation]
+	case "destroy":
+		return map[Operation]writeHandler{Write: refuseDestruction}[operation]
 	}
 	return nil
+}
+
+// refuseDestruction does not delete instead, because the client would take a value for destroyed that can be restored.
+func refuseDestruction(context.Context, kvPath, *Request) (*Response, error) {
+	return nil, Unsupported(`destroy versions; delete the secret, or ask an operator to use "warder secret destroy"`)
 }
 
 // keepDefaultMetadata accepts a write of metadata that sets nothing. OpenTofu's provider sends one after each write of a secret.
@@ -397,10 +404,10 @@ func (d Direct) deleteVersions(ctx context.Context, at kvPath, r *Request) (*Res
 	}
 	err := d.delete(ctx, at, versions...)
 	if errors.Is(err, ErrMissing) { // its versions can still be restored
-		return nil, Unsupported(`delete or destroy the versions of a deleted secret; use "warder secret destroy"`)
+		return nil, Unsupported(`delete the versions of a deleted secret; use "warder secret destroy"`)
 	}
 	if client.Cause(err) == warderv1.ErrorCause_ERROR_CAUSE_OTHER_VAULT_VERSION {
-		return nil, Unsupported(`delete or destroy only older versions; use "warder secret destroy"`)
+		return nil, Unsupported(`delete only older versions; use "warder secret destroy"`)
 	}
 	return nil, err
 }

@@ -116,7 +116,7 @@ func TestWhatClientsAsk(t *testing.T) {
 		"GET other/app":                                  `^404 .*no handler for route`,
 		"DELETE teams/data/a/kv/app":                     unsupported,
 		"POST auth/token/create-orphan":                  unsupported,
-		"POST auth/token/revoke-self":                    `^200 .*stays valid`,
+		"POST auth/token/revoke-self":                    `^405 .*delete --vault-token-file`,
 		"GET sys/policies/acl/default":                   unsupported,
 	} {
 		expect(line, pattern)

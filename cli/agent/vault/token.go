@@ -33,17 +33,12 @@ func (s *Server) handleTokens() {
 	s.Handle("auth/token/revoke-self", signOut)
 }
 
-// signOut answers clients that revoke the token of their login when they end. That is the agent's token, which other clients still need.
+// signOut refuses, because no token of the local agent can end alone. A success would tell a person that a leaked token is dead.
 func signOut(_ context.Context, r *Request) (*Response, error) {
-	switch {
-	case r.Operation != Write || r.Path != "":
-		return nil, Unsupported("serve more of revoke-self than a write")
-	case !r.token.ends.IsZero():
+	if !r.token.ends.IsZero() {
 		return nil, Unsupported("revoke a child token; it ends with its ttl")
 	}
-	return &Response{mountType: "token", Warnings: []string{
-		"The token stays valid, because all clients of Warder's agent share it. To end it, delete --vault-token-file and restart the agent.",
-	}}, nil
+	return nil, Unsupported("revoke its token, which all its clients share; to end it, delete --vault-token-file and restart the agent")
 }
 
 // aboutToken returns a handler for a request about its own token, or about a valid one that it names.
