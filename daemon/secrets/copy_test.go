@@ -33,7 +33,7 @@ func TestCopyASecret(t *testing.T) {
 		f.Pipe("mine", "secret update shop/db --field password=- --field own=env:KEY")
 		f.WantExit(2, "secret copy staging/db shop/db", "ALREADY_EXISTS")
 		f.Warder("secret get shop/db password", "^mine$")
-		f.Says("secret copy staging/db shop/db --overwrite", "active version +3", "owner +bob", "undo .* --version 2", "lacks the fields own;",
+		f.Says("secret copy staging/db shop/db --overwrite", "active version +3", "owner +bob", "undo .* --version 2",
 			"shop/db keeps its own")
 		f.Warder("secret copy staging/db shop/db --overwrite", "unchanged +its version 3")
 		f.Warder("credential rollback shop/db")

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -85,7 +84,7 @@ func NewCredentialService(
 		},
 		"RotateCredential": {
 			Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.conditionalTarget,
-			Judge: access.Both(access.Both(rotatesSecret, judgeKeptExpiry(clock)), withHistory(clock, judgeReplacement)), JudgedFields: 23,
+			Judge: access.Both(access.Both(rotatesSecret, judgeKeptExpiry(clock)), withListed(clock, judgeReplacement)), JudgedFields: 23,
 			HasVaultPath: true, Asks: access.Asks{
 				access.Shows: {policy.CredentialRead}, access.Prepares: {policy.CredentialReveal}, access.MayNeed: {policy.CredentialRotate},
 			},
@@ -101,12 +100,15 @@ func NewCredentialService(
 		"DestroyCredentialVersion": {
 			Action: policy.CredentialDelete, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential),
 			Judge: withHistory(clock, judgeDestruction), JudgedFields: 4,
+			Asks: access.Asks{access.Shows: {policy.CredentialRead}, access.Prepares: {policy.CredentialReveal}},
 		},
 		"DeleteCredential": {
 			Action: policy.CredentialDelete, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.conditionalTarget,
 			HasVaultPath: true,
-			Judge:        access.Both(withHistory(clock, judgeDeletion), judgeDeletedSource), JudgedFields: 7,
-			Asks: access.Asks{access.MayNeed: {rotationConfigure}},
+			Judge:        access.Both(judgeDeletion(clock), judgeDeletedSource), JudgedFields: 7,
+			Asks: access.Asks{
+				access.MayNeed: {rotationConfigure}, access.Shows: {policy.CredentialRead}, access.Prepares: {policy.CredentialReveal},
+			},
 		},
 	}).ForWorkloads("PutCredential", "RotateCredential", "DeleteCredential").
 		WithLargeRequests(maxLargeMessage, "PutCredential", "RotateCredential").
@@ -131,6 +133,10 @@ func (s credentialService) PutCredential(ctx context.Context, request *warderv1.
 	}
 	h := AuthorizedCredential(ctx)
 	first := credential.Change{Values: values, By: rpc.CallerOf(ctx).Principal, Metadata: toMetadata(request.GetMetadata())}
+	first.CopiedFrom, err = s.readOriginal(ctx, request.GetCopiedFrom())
+	if err != nil {
+		return nil, err
+	}
 	stored, err := s.credentials.CreateIn(rpc.Rejudging(ctx), h, request.GetProfile(), request.GetEnvironment(), first, s.clock())
 	if err != nil {
 		return nil, s.explainTakenName(ctx, values.Origin(), err)
@@ -214,6 +220,14 @@ func (s credentialService) RotateCredential(ctx context.Context, request *warder
 	if asked := request.GetGrace(); asked != nil {
 		change.Grace = asked.AsDuration()
 	}
+	if destroysReplaced(request) {
+		change.Ending = s.newEnding(ctx)
+	}
+	change.InUse, _ = s.consumers.InUse(ctx, AuthorizedCredential(ctx)) // a damaged report must not stop a write
+	change.CopiedFrom, err = s.readOriginal(ctx, request.GetCopiedFrom())
+	if err != nil {
+		return nil, err
+	}
 	var offset int64
 	if request.GetIfVault() != nil {
 		if offset, err = s.continueOrigin(ctx, values, conditionOf(request)); err != nil {
@@ -239,14 +253,12 @@ func (s credentialService) RotateCredential(ctx context.Context, request *warder
 	stored, warnings := rotated.Credential, rotated.Warnings
 	warnings = append(warnings, s.duplicateWarnings(ctx, stored, values)...)
 	warnings = append(warnings, s.LoginWarnings(ctx, stored)...)
-	warnings = append(warnings, s.inheritedPathWarnings(ctx, values)...)
-	if dropped := stored.DroppedFields(); len(dropped) > 0 && !request.GetKeepOtherFields() {
-		warnings = append(warnings, fmt.Sprintf(`the new version lacks the fields %s; "update" keeps the fields that you do not give`,
-			strings.Join(dropped, ", ")))
-	}
 	response := &warderv1.RotateCredentialResponse{
 		Credential: s.fromCredential(ctx, stored), Warnings: warnings, KeyUnproven: rotated.IsUnproven,
 		RestorableUntil: s.replacedUntil(ctx, stored),
+	}
+	if change.Ending != nil {
+		response.Ending = s.describeEnding(ctx, change.Ending)
 	}
 	if request.GetIfVault() != nil {
 		response.VaultVersion = int64(stored.ActiveVersion()) + offset
@@ -260,15 +272,15 @@ func (s credentialService) SetCredentialEnvironment(ctx context.Context, request
 }
 
 func (s credentialService) DestroyCredentialVersion(ctx context.Context, request *warderv1.DestroyCredentialVersionRequest) (*warderv1.DestroyCredentialVersionResponse, error) {
-	h, response := AuthorizedCredential(ctx), &warderv1.DestroyCredentialVersionResponse{}
-	before := func(tx *kv.Tx) error {
-		r, _ := rotation.Load(tx, h) // most credentials have none, and a damaged one must not prevent this
-		response.Warnings = r.Copies()
-		return rpc.GrantOf(ctx).Rejudge(ctx, tx)
+	ending := s.newEnding(ctx)
+	stored, err := s.credentials.Destroy(rpc.Rejudging(ctx), AuthorizedCredential(ctx), selectorOf(request), ending, s.clock())
+	if err != nil {
+		return nil, err
 	}
-	stored, err := s.credentials.Destroy(kv.WithCheck(ctx, before), h, selectorOf(request), s.clock())
-	response.Credential = s.fromCredential(ctx, stored)
-	return response, err
+	described := s.describeEnding(ctx, ending)
+	return &warderv1.DestroyCredentialVersionResponse{
+		Credential: s.fromCredential(ctx, stored), Ending: described, Warnings: described.GetHolders(),
+	}, nil
 }
 
 func (s credentialService) DeleteCredential(
@@ -276,11 +288,13 @@ func (s credentialService) DeleteCredential(
 ) (*warderv1.DeleteCredentialResponse, error) {
 	how := credential.Deletion{IsFinal: request.GetDestroy(), IfRevision: request.IfRevision}
 	how.MustBeUndoable = rpc.CallerOf(ctx).Principal.Kind == identity.Workload
-	last, kept := &rotation.Record{}, json.RawMessage(nil)
+	if how.IsFinal {
+		how.Ending = s.newEnding(ctx)
+	}
+	last := &rotation.Record{}
 	how.Source = func(tx *kv.Tx) json.RawMessage {
 		last, _ = rotation.Load(tx, AuthorizedCredential(ctx)) // a damaged source is deleted too
-		kept = last.Keep()
-		return kept
+		return last.Keep()
 	}
 	until, err := s.credentials.Delete(rejudgingIf(ctx, request), AuthorizedCredential(ctx), how, s.clock())
 	if err != nil && !errors.Is(err, credential.ErrNotFound) {
@@ -296,10 +310,8 @@ func (s credentialService) DeleteCredential(
 	reloaded := s.tokens.ReloadIfChanged(ctx) // ends its leases on this node at once
 	response := &warderv1.DeleteCredentialResponse{RestorableUntil: rpc.Timestamp(until)}
 	response.Warnings = s.sources.AfterDeletion(ctx, AuthorizedCredential(ctx), last)
-	if kept != nil && !until.IsZero() {
-		response.Warnings = append(response.Warnings, "its rotations end; warder secret restore brings its source and schedule back")
-	} else if last.Fields != nil {
-		response.Warnings = append(response.Warnings, "its source and schedule are deleted for good")
+	if how.IsFinal {
+		response.Ending = s.describeEnding(ctx, how.Ending)
 	}
 	return response, kv.WrapPostCommitReadError(errors.Join(forgotten, reloaded))
 }

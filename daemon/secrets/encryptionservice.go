@@ -60,7 +60,7 @@ func encryptionParts(n *feature.Node, keys *signingkey.Keys, encrypting *encrypt
 	return feature.Parts{
 		Name: "encryption", Services: []*rpc.Service{service}, Loops: []func(context.Context) error{encrypting.Run}, Seal: encrypting.ClearCache,
 		Jobs: []feature.Job{
-{Every: 10 * time.Second, When: n.Current, Run: encrypting.Report},
+			{Every: 10 * time.Second, When: n.Current, Run: encrypting.Report},
 			{Every: 10 * time.Second, When: n.Current, Run: keys.StoreUses},
 		},
 	}

@@ -131,6 +131,9 @@ func (s exposedSecrets) knownTo(ctx context.Context, trail review.Trail) (map[cr
 	caller, callerHasRead := rpc.CallerOf(ctx).Principal, map[credential.Handle]bool{}
 	readers, readersErr := s.consumers.Readers(ctx, func(who identity.Principal) bool { return who == trail.Identity || who == caller })
 	for _, r := range readers {
+		if r.Identity == trail.Identity && isUnlisted(versions[r.Credential], r.Version) {
+			add(r.Credential, r.Time, r.Time)
+		}
 		for _, v := range versions[r.Credential] {
 			if r.Identity == trail.Identity && v.Number == r.Version {
 				add(r.Credential, r.Time, v.Created)
@@ -313,6 +316,12 @@ func (k knowledge) copiedLogin(tx *kv.Tx, l database.KnownLogin) review.Exposure
 		e.Next, e.IsRotatable = "add --rotate", true
 	}
 	return e
+}
+
+// isUnlisted reports whether a secret has had a version that many later ones have pushed out of its list.
+func isUnlisted(versions []credential.Version, number uint32) bool {
+	next := slices.IndexFunc(versions, func(v credential.Version) bool { return v.Number >= number })
+	return next > 0 && versions[next].Number != number
 }
 
 // numberAt returns the number of the last version that was stored until a time, and at least 1.

@@ -69,7 +69,8 @@ func TestAStolenValueThatIsStoredAgainIsNeverCalledReplaced(t *testing.T) {
 		"destroyed-first": {[]string{other, destroy, again}, "unknown"},
 		"replaced":        {[]string{other, destroy}, "replaced"},
 		"other-field":     {[]string{other, destroy, "secret update NAME --generate b"}, "replaced"},
-		"copy-remains":    {[]string{"secret update NAME --generate b", other, other, destroy}, "replaced"},
+		"kept":            {[]string{"secret update NAME --generate b", other, other}, "replaced"},
+		"replaced-twice":  {[]string{"secret update NAME --generate b", other, other, destroy}, "unknown"},
 	}
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)

@@ -3,7 +3,6 @@ package secrets_test
 import (
 	"fmt"
 	"testing"
-	"time"
 
 	"warder/internal/testkit/testnode"
 )
@@ -68,21 +67,4 @@ func TestOverwrittenKeyComesBackBesideARotatedLogin(t *testing.T) {
 			f.Warder("secret get shop/app", "api_key +right", "password +"+rotated)
 		})
 	}
-}
-
-//suite:slow
-func TestTheLatestVersionsAreAlwaysKept(t *testing.T) {
-	testnode.Test(t, func(t *testing.T) {
-		f := testnode.NewOperatorFixture(t)
-		f.Pipe("value 1", "secret put shop/db --field password=-")
-		for number := 2; number <= 115; number++ {
-			f.Pipe(fmt.Sprint("value ", number), "secret update shop/db --field password=- --grace 1s")
-		}
-		time.Sleep(2 * time.Minute)
-		f.Fails("secret restore shop/db --version 101", "destroyed")
-		for _, number := range []string{"114", "1"} {
-			f.Warder("secret restore shop/db --version " + number)
-			f.Warder("secret get shop/db password", "^value "+number+"$")
-		}
-	})
 }

@@ -29,7 +29,7 @@ func TestMessagesAboutSecretsNameTheNextStep(t *testing.T) {
 		const expires = "secret annotate shop/db --expires "
 		f.Says(expires+"1y", time.Now().AddDate(1, 0, 0).Format(time.DateOnly), "!warning")
 		f.Says(expires+"6W", time.Now().AddDate(0, 0, 42).Format(time.DateOnly))
-		f.Says(expires+"0", "warning: .*--expires never")
+		f.Fails(expires+"0", "--expires never")
 		f.Says(expires+"Never", "!(?m)^expires", "!warning")
 
 		f.Warder("secret rotate shop/db --generate password --grace 1s")

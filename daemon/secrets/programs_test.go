@@ -132,10 +132,7 @@ func TestUpdateKeepsTheOtherFields(t *testing.T) {
 		f.Fails("credential update shop/app --remove b", `no field "b"`)
 		f.Fails("credential update shop/app --remove a --field a=env:KEY", "both set and removed")
 		f.Fails("credential update shop/app --remove a,c,DB_USER", "at least one field")
-		if _, stderr, code := f.Try("credential rotate shop/app --field a=env:KEY --replace", ""); code != 0 ||
-			!strings.Contains(stderr, "lacks the fields DB_USER, c") {
-			t.Errorf("rotate: exit code %d, %s", code, stderr)
-		}
+		f.Warder("credential rotate shop/app --field a=env:KEY --replace", `fields +a\n`)
 
 		f.WriteFile("quoted", []byte(`'"phrase"'`))
 		f.Warder("credential put shop/okx --profile okx --field api_key=env:KEY --field secret=env:KEY --field passphrase=@$DIR/quoted")

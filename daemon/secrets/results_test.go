@@ -21,7 +21,7 @@ func TestChangesPrintTheirResultAndHowToUndoIt(t *testing.T) {
 		} {
 			f.Warder(command, "^(restored .*\n)?secret +shop/db\n", "!profile", "!retired")
 		}
-		f.Warder("secret show shop/db", "^secret +shop/db\n", "!profile", "version 3 +retired", "revision")
+		f.Warder("secret show shop/db", "^secret +shop/db\n", "!profile", "version 4 +retired", "revision")
 		f.Warder("credential put shop/key --profile binance --field api_key=env:KEY --field secret=env:KEY --no-check",
 			"^credential +shop/key\nprofile +binance\n", "!secret delete")
 

@@ -45,7 +45,7 @@ func (s credentialService) revealTarget(ctx context.Context, caller access.Calle
 	read, notes := &authorizedRead{vaultPath: target.Object}, map[string]string{}
 	header := rpc.HeaderOf(ctx, consumerHeader)
 	read.Read, err = consumer.NewRead(caller.Principal, h, header)
-	read.getsTag = header != ""
+	read.getsTag = header != "" || message.(*warderv1.RevealCredentialRequest).GetForCopy()
 	if rpc.HeaderOf(ctx, servedHeader) != "" && caller.Principal.Kind != identity.Operator { // a person's read would block no rotation
 		read.IsByProgram = false
 	}

@@ -115,9 +115,9 @@ func TestDeletingASecretNeedsTheRightsToItsSource(t *testing.T) {
 		for range 2 {
 			f.Fails("secret delete shop/app --yes"+bob, "also needs rotation.configure")
 			f.Fails("secret delete shop/app --destroy --yes"+bob, "also needs rotation.configure")
-			f.Says("secret delete shop/app --yes", "restore brings")
+			f.Says("secret delete shop/app --yes", "ends the secret's rotations")
 			f.Fails("secret restore shop/app"+bob, "also needs rotation.configure")
-			f.Warder("secret restore shop/app", "source and schedule are back")
+			f.Warder("secret restore shop/app")
 			f.Warder("rotation start shop/app", "rotation +done", "every 30d", "overlap +3s")
 			f.expectWorking(f.Warder("secret get shop/app password"))
 		}
@@ -129,7 +129,8 @@ func TestDeletingASecretNeedsTheRightsToItsSource(t *testing.T) {
 		f.Warder("secret delete shop/app --yes")
 		f.PutSecret("shop/app")
 		f.Fails("rotation start shop/app", "has no source")
-		f.Warder("secret restore shop/app", "source and schedule are back")
+		f.Warder("secret restore shop/app")
+		f.Warder(showRotation, "every 30d")
 	})
 }
 
@@ -151,18 +152,17 @@ func TestDestroyingAHeldVersionIsFinal(t *testing.T) {
 		f.set("update shop/app", "host", "two")
 		f.set("update shop/app", "host", "three")
 		f.Warder("secret update shop/app --from-version 2")
-		f.startStuck()
-		f.Fails("rotation start shop/app --timeout 5s", "stuck")
 		bob := addBob(f.Fixture)
 		f.Pipe(`@approvals("1") forbid (principal, action, resource) when { context.destroys };`, "policy put shop/protect -")
+		f.Warder("secret destroy shop/app 1 --yes" + bob) // it would end in an hour anyway
+		f.startStuck()
+		f.Fails("rotation start shop/app --timeout 5s", "stuck")
 		f.Fails("secret destroy shop/app 4 --yes"+bob, "APPROVAL_REQUIRED")
-		f.Fails("secret destroy shop/app 2 --yes"+bob, "APPROVAL_REQUIRED") // the held version is its copy
-		f.Warder("secret destroy shop/app 1 --yes" + bob)                   // it would end in an hour anyway
+		f.Fails("secret destroy shop/app 3 --yes"+bob, "APPROVAL_REQUIRED") // the held version has its password
 
-		f.Warder("secret destroy shop/app 4 --yes", "the rotation keeps the replaced password until it ends")
+		f.Fails("secret destroy shop/app 4 --yes", "also destroyed +version 2 3", "still in: the running rotation")
 		f.Warder("rotation finish shop/app --yes", "rotation +done")
 		f.expectWorking(f.Warder("secret get shop/app password"))
-		f.Warder("secret destroy shop/app 3 --yes", "!warning")
 	})
 }
 
@@ -201,7 +201,8 @@ func TestRestoredDatabaseSourceRevokesItsLogin(t *testing.T) {
 
 		f.Warder("secret delete shop/app --yes")
 		f.Warder("database role delete shop/app --yes")
-		f.Warder("secret restore shop/app", "source is not restored")
+		f.Fails("secret restore shop/app", "source cannot come back", "--partial")
+		f.Warder("secret restore shop/app --partial", "not restored +its source")
 		f.Fails("rotation start shop/app", "has no source")
 	})
 }

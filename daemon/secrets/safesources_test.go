@@ -38,7 +38,7 @@ func (f legacyFixture) put(fields ...string) { f.set("put shop/app --profile sta
 
 func (f legacyFixture) putLogin() { f.put("username", "legacy", "password", "old-password") }
 
-func (f legacyFixture) destroy() { f.Warder("secret delete shop/app --destroy --yes") }
+func (f legacyFixture) destroy() { f.Warder("secret delete shop/app --destroy --keep-copies --yes") }
 
 func (f legacyFixture) get(field string) string { return f.Warder("secret get shop/app " + field) }
 

@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/secrets/credential"
 	"warder/internal/testkit/testnode"
 )
 
@@ -228,24 +227,5 @@ func TestExemptionIsAddedToAStoredProtection(t *testing.T) {
 		f.Pipe(f.Warder("policy show system/confirm-changes")+"forbid (principal is Device, action, resource);\n",
 			"policy put system/confirm-changes -"+asRoot)
 		f.Fails(protect+" --except namespace:shop"+asRoot, "another text")
-	})
-}
-
-//suite:slow
-func TestEndingALeakedValueWhenNoMoreAreKept(t *testing.T) {
-	testnode.Test(t, func(t *testing.T) {
-		f := testnode.NewOperatorFixture(t)
-		identityIn(f, "operator:system/bob", "--group admins")
-		f.PutSecret("shop/db")
-		for range credential.MaxKept {
-			f.Warder("secret rotate shop/db --generate a")
-		}
-		f.Warder("secret restore shop/db --version 1")
-		f.Warder("secret rotate shop/db --generate a")
-		f.Warder("policy protect --approvals 1")
-		f.Fails("secret destroy shop/db 102 --yes", "APPROVAL_REQUIRED") // it would not be kept, but its original is
-		f.Fails("secret rotate shop/db --generate a --grace 1s", "APPROVAL_REQUIRED", "100 versions", "warder secret delete")
-		f.Warder("secret delete shop/db --yes", "undo: until")
-		f.Warder("secret put shop/db --generate a")
 	})
 }

@@ -19,15 +19,27 @@ import (
 
 var (
 	destroysSecret  = effect.Interrupts("destroys a secret, which running programs can no longer read").Destroy()
-	destroysVersion = effect.Interrupts("destroys an earlier version of a secret; the active one stays")
+	destroysVersion = effect.Interrupts("destroys an earlier version of a secret, and the others with its values; the active one stays")
 	delaysReminders = effect.Loosens("delays or ends the reminders that the secret expires")
 )
 
+// historyReader is [credential.ReadHistory] or [credential.ReadListed].
+type historyReader func(*kv.Tx, credential.Handle, time.Time) (*credential.History, error)
+
 // withHistory returns a judge for a change of one credential. Nothing counts as kept if its records are damaged.
 func withHistory(clock func() time.Time, judge func(*credential.History, *access.Change)) access.Judge {
+	return judgeBy(credential.ReadHistory, clock, judge)
+}
+
+// withListed is [withHistory] without the kept versions, for a write that must cost the same however many there are.
+func withListed(clock func() time.Time, judge func(*credential.History, *access.Change)) access.Judge {
+	return judgeBy(credential.ReadListed, clock, judge)
+}
+
+func judgeBy(read historyReader, clock func() time.Time, judge func(*credential.History, *access.Change)) access.Judge {
 	return access.Replacing(credentialSettings, func(_ context.Context, tx *kv.Tx, change *access.Change) error {
 		at := change.Target.Resource
-		history, err := credential.ReadHistory(tx, credential.Handle{Namespace: at.Namespace, Name: at.Name}, clock())
+		history, err := read(tx, credential.Handle{Namespace: at.Namespace, Name: at.Name}, clock())
 		if err != nil {
 			history = &credential.History{}
 		}
@@ -37,48 +49,49 @@ func withHistory(clock func() time.Time, judge func(*credential.History, *access
 	})
 }
 
-func judgeDeletion(history *credential.History, change *access.Change) {
-	if history.KeepsDeleted() && !change.Message.(*warderv1.DeleteCredentialRequest).GetDestroy() {
-		change.AddQuoting("", effect.Interrupts("deletes a secret, which running programs can no longer read; it can be restored"))
-		return
+func judgeDeletion(clock func() time.Time) access.Judge {
+	undoable := withListed(clock, func(history *credential.History, change *access.Change) {
+		if history.Keeps() {
+			change.AddQuoting("", effect.Interrupts("deletes a secret, which running programs can no longer read; it can be restored"))
+		} else {
+			change.AddQuoting("", destroysSecret)
+		}
+	})
+	final := withHistory(clock, func(history *credential.History, change *access.Change) {
+		last, _ := history.Find(credential.Selector{}) // an approval must not cover a secret that was stored and deleted since
+		change.Replaces(last.ID)
+		change.AddQuoting("", destroysSecret)
+	})
+	return func(ctx context.Context, tx *kv.Tx, change *access.Change) error {
+		if change.Message.(*warderv1.DeleteCredentialRequest).GetDestroy() {
+			return final(ctx, tx, change)
+		}
+		return undoable(ctx, tx, change)
 	}
-	last, _ := history.Find(credential.Selector{}) // an approval must not cover a secret that was stored and deleted since
-	change.Replaces(last.ID)
-	change.AddQuoting("", destroysSecret)
 }
 
 // judgeDestruction does not count a replaced version as final if it would end with its grace period anyway. It may have leaked.
 func judgeDestruction(history *credential.History, change *access.Change) {
 	version, _ := history.Find(selectorOf(change.Message)) // the handler returns the error
 	change.Replaces(version.ID)
-	wouldStay := func(v credential.PastVersion) bool {
-		return v.State != keystore.Retired || v.IsHeld() || v.Until.After(v.Ends)
-	}
+	wouldStay := version.State != keystore.Retired || history.Keeps()
 	e := destroysSecret
 	if history.ActiveVersion() != 0 && version.State != keystore.Active {
 		e = destroysVersion
 	}
-	e.Destroys = history.ActiveVersion() == 0 || wouldStay(version) || slices.ContainsFunc(history.CopiesOf(version.Version), wouldStay)
+	e.Destroys = history.ActiveVersion() == 0 || wouldStay || slices.ContainsFunc(history.All(), credential.PastVersion.IsHeld)
 	change.AddQuoting("", e)
 }
 
-// judgeReplacement finds the new versions that get around the recovery window. That includes those for which there is no place:
-// otherwise a stolen key could fill the room, and destroy each later value.
+// judgeReplacement finds the new versions that get around the recovery window.
 func judgeReplacement(history *credential.History, change *access.Change) {
-	request, _ := change.Message.(*warderv1.RotateCredentialRequest)
-	switch {
-	case history.Window == 0, history.Profile != credential.Static, history.ActiveVersion() == 0:
-	case request.GetGrace() != nil && request.GetGrace().AsDuration() == 0:
+	if history.Keeps() && destroysReplaced(change.Message.(*warderv1.RotateCredentialRequest)) {
 		change.AddQuoting("", effect.Interrupts("destroys the value that it replaces at once").Destroy())
-	case !history.KeepsReplaced():
-		const format = "keeps the value that it replaces only for the next %d changes, because %d versions are kept already; " +
-			"warder secret destroy makes room, and %s ends reads without destroying it"
-		remedy := "warder identity revoke"
-		if history.KeepsDeleted() {
-			remedy = "warder secret delete"
-		}
-		change.AddQuoting("", effect.Interrupts(format, credential.MaxExtras, credential.MaxKept, remedy).Destroy())
 	}
+}
+
+func destroysReplaced(request *warderv1.RotateCredentialRequest) bool {
+	return request.GetGrace() != nil && request.GetGrace().AsDuration() == 0
 }
 
 func judgeRestore(history *credential.History, change *access.Change) {
@@ -87,7 +100,6 @@ func judgeRestore(history *credential.History, change *access.Change) {
 	change.AddQuoting("", effect.Loosens("brings back an earlier value with its path in Vault, if any; today's readers can read it"))
 	if history.Exists() {
 		change.Needs = append(change.Needs, access.Permission{Action: policy.CredentialRotate, Resource: change.Target.Resource})
-		judgeReplacement(history, change)
 	}
 }
 

@@ -66,12 +66,12 @@ func New(n *feature.Node, stores Stores, exchanges Exchanges) ([]feature.Parts, 
 			holdErr := consumers.HoldGoodVersions(ctx) // first, because a grace period may have ended during an outage
 			_, err := credentials.Sweep(ctx, now)
 			return errors.Join(holdErr, err)
-		})},
+		}), thinningJob(n, credentials, consumers), n.CleanUp(time.Hour, credentials.ForgetCopies)},
 		Resources:   feature.Resources{policy.Key: keys.IDs},
 		Review:      stores.reviewSource(n, consumers, exchanges),
 		Seal:        keys.ClearCache,
 		HeldSecrets: heldSecrets(consumers),
 	}, rotationParts(n, keys, checks, sources), encryptionParts(n, keys, encrypting),
 		databaseParts(n, databaseService{databases}), turnParts(n), signerParts(n), consumerParts(n, credentials, consumers, sources),
-		sourceParts(n, sources), probeParts(n), secretParts(n, credentials, sources.store, exchanges)}, kinds
+		sourceParts(n, sources), probeParts(n), secretParts(n, credentials, consumers, sources.store, exchanges)}, kinds
 }

@@ -3,6 +3,7 @@ package secrets
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -15,10 +16,13 @@ import (
 	"warder/daemon/core/feature"
 	"warder/daemon/core/lifecycle/attention"
 	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/problem"
 	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/core/requests/rpc"
+	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/rotation"
+	"warder/keystore"
 	"warder/keystore/kv"
 )
 
@@ -33,6 +37,9 @@ var (
 	})
 )
 
+var errPartialRestore = problem.Public(problem.IllegalState, "nothing was restored, because the secret would not work as before",
+	problem.Hint("to restore the rest, add --partial"))
+
 type secretService struct {
 	credentialService // only for its store, its conversions and its resolver
 	node              *feature.Node
@@ -40,9 +47,11 @@ type secretService struct {
 }
 
 // secretParts serves warder.v1.SecretService, and reminds of secrets that expire.
-func secretParts(n *feature.Node, credentials *credential.Store, sources *rotation.Store, exchanges Exchanges) feature.Parts {
+func secretParts(
+	n *feature.Node, credentials *credential.Store, consumers *consumer.Tracker, sources *rotation.Store, exchanges Exchanges,
+) feature.Parts {
 	s := secretService{credentialService{
-		Exchanges: exchanges, credentials: credentials, policies: n.Policies, clock: n.Clock, lister: rpc.NewLister(),
+		Exchanges: exchanges, credentials: credentials, policies: n.Policies, consumers: consumers, clock: n.Clock, lister: rpc.NewLister(),
 	}, n, sources}
 	byName := rpc.TargetByName(policy.Credential)
 	rows := rpc.Rows{
@@ -57,7 +66,7 @@ func secretParts(n *feature.Node, credentials *credential.Store, sources *rotati
 		"ListSecretReaders": {Action: policy.PolicyTest, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
 		"AnnotateSecret": {
 			Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: byName, ForWorkloads: true,
-			Judge: withHistory(n.Clock, judgeAnnotation), JudgedFields: 8,
+			Judge: withListed(n.Clock, judgeAnnotation), JudgedFields: 8,
 		},
 		"RestoreSecret": {
 			Action: credentialRestore, Callers: access.Registered, Limit: ratelimit.Write, Resolve: byName,
@@ -122,9 +131,13 @@ func (s secretService) AnnotateSecret(
 func (s secretService) RestoreSecret(ctx context.Context, request *warderv1.RestoreSecretRequest) (*warderv1.RestoreSecretResponse, error) {
 	change := credential.Change{Grace: defaultGrace, By: rpc.CallerOf(ctx).Principal, IfRevision: request.IfRevision}
 	change.IsDefaultGrace = true
+	change.InUse, _ = s.consumers.InUse(ctx, AuthorizedCredential(ctx)) // a damaged report must not stop a write
 	var warnings []string
 	change.AfterRestore = func(tx *kv.Tx, v credential.PastVersion) (err error) {
 		warnings, err = s.restoreSource(tx, AuthorizedCredential(ctx), v)
+		if err == nil && len(warnings) > 0 && !request.GetPartial() {
+			return fmt.Errorf("%w: %s", errPartialRestore, strings.Join(warnings, "; "))
+		}
 		return err
 	}
 	stored, earlier, err := s.credentials.Restore(rpc.Rejudging(ctx), AuthorizedCredential(ctx), selectorOf(request), change, s.clock())
@@ -155,12 +168,11 @@ func (s credentialService) replacedUntil(ctx context.Context, stored credential.
 		return nil
 	}
 	replaced := stored.Versions[len(stored.Versions)-2]
-	history, err := s.credentials.History(ctx, stored.Handle, s.clock())
-	if err != nil {
-		return rpc.Timestamp(replaced.Ends) // the change is made, and this much is certain
+	if replaced.State != keystore.Retired {
+		return nil
 	}
-	found, _ := history.Find(credential.Selector{Number: replaced.Number}) // somebody may have destroyed it since
-	return rpc.Timestamp(found.Until)
+	window, _ := s.credentials.RecoveryWindow(ctx) // the change is made, and its grace period is certain
+	return rpc.Timestamp(replaced.Ends.Add(window))
 }
 
 func selectorOf(message any) credential.Selector {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/requests/access"
@@ -50,10 +49,11 @@ func (s secretService) judgeRestoredSource(_ context.Context, tx *kv.Tx, change 
 	return nil
 }
 
-// restoreSource brings back the source that was deleted with a version, and says so. A present source stays, with its values.
-func (s secretService) restoreSource(tx *kv.Tx, h credential.Handle, version credential.PastVersion) (warnings []string, _ error) {
+// restoreSource brings back the source that was deleted with a version. A present source stays, with its values.
+// It returns what will not work.
+func (s secretService) restoreSource(tx *kv.Tx, h credential.Handle, version credential.PastVersion) (faults []string, _ error) {
 	if fields, _ := (rotation.Manager{}).Fields(tx, h); len(fields) > 0 { // Returning fails for a damaged source
-		return []string{"the fields that its source rotates keep their present values: " + strings.Join(fields, ", ")}, nil
+		return nil, nil
 	}
 	kept, err := rotation.Returning(tx, h, version)
 	if err != nil {
@@ -64,8 +64,8 @@ func (s secretService) restoreSource(tx *kv.Tx, h credential.Handle, version cre
 	}
 	err = s.sources.Undelete(tx, h, kept)
 	if errors.Is(err, database.ErrNoRole) {
-		const format = "its source is not restored, because the database role %s is deleted; set one with warder rotation source"
+		const format = "its source cannot come back, because the database role %s is deleted; set one with warder rotation source"
 		return []string{fmt.Sprintf(format, kept.Settings.Role)}, nil
 	}
-	return []string{"its source and schedule are back; see warder rotation status " + h.String()}, err
+	return nil, err
 }

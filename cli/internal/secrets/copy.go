@@ -92,7 +92,7 @@ func readOriginal(c *session.Client, name secretName) (describedSecret, error) {
 		return describedSecret{}, failure.Refusal("to use it for another bot, see --credential of warder bot add",
 			"not done: %s is a key of the exchange %s", name, stored.GetProfile())
 	}
-	revealed, err := reveal(c, name)
+	revealed, err := revealForCopy(c, name)
 	if err == nil && stored != nil && stored.GetActiveVersion() != revealed.version {
 		err = failure.Refusal("repeat the command", "not done: %s changed while the command read it", name)
 	}
@@ -202,6 +202,7 @@ func (r secretCopier) run(overwrites bool) (copyResult, error) {
 func (r secretCopier) create() (copyResult, error) {
 	reply, err := r.Credentials.PutCredential(r.Context(), &warderv1.PutCredentialRequest{
 		Namespace: r.to.namespace, Name: r.to.name, Profile: staticProfile, Fields: r.original.fields(), Metadata: r.original.metadata(),
+		CopiedFrom: r.original.source,
 	})
 	addRows := func(t *output.Table) { addCreationRows(t, reply.GetCredential()) }
 	return copyResult{Outcome: "created", Warnings: reply.GetWarnings(), stored: reply.GetCredential(), addRows: addRows}, err
@@ -225,7 +226,7 @@ func (r secretCopier) overwrite() (copyResult, error) {
 	}
 	reply, err := r.Credentials.RotateCredential(r.Context(), &warderv1.RotateCredentialRequest{
 		Namespace: r.to.namespace, Name: r.to.name, Fields: r.original.fields(), Metadata: r.original.versionMetadata(),
-		IfRevision: new(stored.GetRevision()),
+		IfRevision: new(stored.GetRevision()), CopiedFrom: r.original.source,
 	})
 	noteWhoRestores(r.Client, reply.GetRestorableUntil())
 	result := copyResult{Outcome: "overwritten", Warnings: reply.GetWarnings(), stored: reply.GetCredential()}

@@ -56,7 +56,7 @@ func (r secretCopier) update() (copyResult, error) {
 		return unchangedCopy(describedSecret{present, stored}), nil
 	}
 	reply, err := r.Credentials.RotateCredential(r.Context(), &warderv1.RotateCredentialRequest{
-		Namespace: r.to.namespace, Name: r.to.name, Fields: r.original.fields(), KeepOtherFields: true,
+		Namespace: r.to.namespace, Name: r.to.name, Fields: r.original.fields(), KeepOtherFields: true, CopiedFrom: r.original.source,
 	})
 	noteWhoRestores(r.Client, reply.GetRestorableUntil())
 	result := copyResult{Outcome: "updated", Warnings: reply.GetWarnings(), stored: reply.GetCredential()}

@@ -108,7 +108,7 @@ the exchange's JSON file.`,
 	fields.add(cmd, of)
 	vault.addFlags(cmd)
 	if of == secret {
-		metadata.add(sess, cmd)
+		metadata.add(cmd)
 		return cmd
 	}
 	cmd.Flags().StringVar(&profile, "profile", "", `name from "warder exchange list", or static for any other secret`)
@@ -280,7 +280,8 @@ func revealCredential(sess *session.Session, text string, version uint32, only, 
 }
 
 func newCredentialDestroyCmd(sess *session.Session) *cobra.Command {
-	return sess.WithConfirmation(&cobra.Command{
+	var ending endingFlags
+	cmd := sess.WithConfirmation(&cobra.Command{
 		Use: "destroy NAME VERSION", Short: "Destroy the secret of one version immediately, even during its grace period",
 		Example: "  warder credential destroy trading/main 1",
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -291,16 +292,22 @@ func newCredentialDestroyCmd(sess *session.Session) *cobra.Command {
 			return sess.WithClientAndName(args[0], func(c *session.Client, namespace, name string) error {
 				request := &warderv1.DestroyCredentialVersionRequest{Namespace: namespace, Name: name, Version: version, KeptId: id}
 				reply, err := c.Credentials.DestroyCredentialVersion(c.Context(), request)
-				return c.ShowResponse(reply, err, func(t *output.Table) {
+				err = c.ShowResponse(reply, err, func(t *output.Table) {
 					if len(reply.GetCredential().GetVersions()) > 0 {
 						addResultRows(t, reply.GetCredential())
 					}
 					t.Row("undo", "not possible: version "+args[1]+" is destroyed")
-					t.Rows("warning", reply.GetWarnings())
+					addEndingRows(t, reply.GetEnding())
 				})
+				if err != nil {
+					return err
+				}
+				return ending.check(reply.GetEnding())
 			})
 		},
-	}, "permanently destroy version %[2]s of credential %[1]s")
+	}, "permanently destroy version %[2]s of credential %[1]s, and the other old versions with its values")
+	ending.add(cmd)
+	return cmd
 }
 
 // parseVersionNumber parses a version's number.

@@ -17,8 +17,7 @@ func newSecretHistoryCmd(sess *session.Session) *cobra.Command {
 		Use: "history NAME", Short: "Show who stored and who uses each version, and which can be restored",
 		Long: `List a secret's versions, newest first, including the retained versions of deleted secrets with this name. No values are shown.
 
-A retired version is still readable. A kept or deleted one is not, but "warder secret restore" brings it back. Numbers start at 1
-again after a deletion, so these versions also have an ID.`,
+A retired version is still readable. A kept or deleted one is not, but "warder secret restore" brings it back. It also has an ID.`,
 		Example: "  warder secret history shop/db",
 		RunE: func(_ *cobra.Command, args []string) error {
 			return sess.WithScopedToken(args[0], "credential.read", "credential", showHistory)

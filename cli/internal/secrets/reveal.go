@@ -30,6 +30,7 @@ type revealedSecret struct {
 	version uint32
 	values  map[string]string // by field, without the field that records a path in Vault
 	origin  vaultorigin.Origin
+	source  *warderv1.CopySource // set only by [revealForCopy]
 }
 
 func reveal(c *session.Client, name secretName) (revealedSecret, error) {
@@ -38,7 +39,27 @@ func reveal(c *session.Client, name secretName) (revealedSecret, error) {
 		return revealedSecret{}, fmt.Errorf("read %s: %w", name, err)
 	}
 	values := vaultorigin.Values(secret.Fields)
-	return revealedSecret{name, secret.Version, values, vaultorigin.Of(secret.Fields)}, nil
+	return revealedSecret{name, secret.Version, values, vaultorigin.Of(secret.Fields), nil}, nil
+}
+
+// revealForCopy is [reveal] with the proof that lets the node follow the values into their copy.
+func revealForCopy(issuer *session.Client, name secretName) (revealedSecret, error) {
+	c, err := issuer.DialWithGrant(session.NewGrant("credential.reveal", "credential", name.namespace, name.name), time.Minute)
+	if err != nil {
+		return revealedSecret{}, err
+	}
+	defer c.Close()
+	request := &warderv1.RevealCredentialRequest{Namespace: name.namespace, Name: name.name, ForCopy: true}
+	reply, err := c.Credentials.RevealCredential(client.Linearizable(c.Context()), request)
+	if err != nil {
+		return revealedSecret{}, fmt.Errorf("read %s: %w", name, err)
+	}
+	fields := map[string]string{}
+	for _, field := range reply.GetFields() {
+		fields[field.GetName()] = string(field.GetValue())
+	}
+	values, source := vaultorigin.Values(fields), &warderv1.CopySource{Secret: name.String(), Tag: reply.GetTag()}
+	return revealedSecret{name, reply.GetVersion(), values, vaultorigin.Of(fields), source}, nil
 }
 
 // getCredential returns a credential without its values.

@@ -58,6 +58,7 @@ func withNewVersion(sess *session.Session, of noun, request *warderv1.RotateCred
 	var fields fieldFlags
 	var metadata metadataFlags
 	var path vaultPathOptions
+	var ending endingFlags
 	var grace time.Duration
 	var allowsEmpty, skipsCheck, replaces, yes bool
 	isUpdate := request.GetKeepOtherFields()
@@ -100,15 +101,21 @@ func withNewVersion(sess *session.Session, of noun, request *warderv1.RotateCred
 			}
 			c.LogWarnings(reply.GetWarnings())
 			defer noteWhoRestores(c, reply.GetRestorableUntil())
-			return c.ShowResponse(reply, err, func(t *output.Table) {
+			err = c.ShowResponse(reply, err, func(t *output.Table) {
 				addReplacementRows(t, reply.GetCredential(), reply.GetRestorableUntil())
 				if !isUpdate {
 					t.RowIfSet("unchanged", strings.Join(otherFields(reply.GetCredential(), request), " "))
 				}
+				addEndingRows(t, reply.GetEnding())
 			})
+			if err != nil {
+				return err
+			}
+			return ending.check(reply.GetEnding())
 		})
 	}
 	fields.add(cmd, of)
+	ending.add(cmd)
 	addRevisionFlag(cmd, &request.IfRevision)
 	command.AddYesFlag(cmd, &yes)
 	if !isUpdate {
@@ -120,7 +127,7 @@ func withNewVersion(sess *session.Session, of noun, request *warderv1.RotateCred
 		path.addFlags(cmd)
 	}
 	if of == secret {
-		metadata.add(sess, cmd)
+		metadata.add(cmd)
 		return cmd
 	}
 	cmd.Flags().BoolVar(&skipsCheck, "no-check", false, noCheckHelp)

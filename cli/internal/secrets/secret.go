@@ -83,13 +83,13 @@ The old version stays readable for its grace period, by default an hour. The clu
 
 The node copies the other fields, so you need no right to read them. The old version is kept as with "warder secret rotate".`,
 		"  warder secret update shop/app --generate SESSION_KEY --remove OLD_API_KEY"}
-	secretDestroyHelp = help{"Permanently destroy one version",
-		`Destroy one earlier version, even if it is kept. That cannot be undone.
-The active version goes only with the whole secret:
-see "warder secret delete --destroy".
+	secretDestroyHelp = help{"Permanently destroy one version, and its values in other versions",
+		`Destroy one earlier version, even if it is kept, and each other version with a value of it that the active version lacks.
+That cannot be undone. If a copy in another secret still has such a value, the command names it and fails.
+The active version goes only with "warder secret delete --destroy".
 
-VERSION is a number, or an ID from "warder secret history". Other versions can have the same value, and so can earlier backups
-and the next one. To keep the value out of the next one, see --skip-backup of "warder operator rotate data".`,
+VERSION is a number, or an ID from "warder secret history". Earlier backups keep the value, and so can the next one. To keep the value
+out of the next one, see --skip-backup of "warder operator rotate data".`,
 		"  warder secret destroy shop/db 1"}
 )
 
@@ -134,7 +134,7 @@ can still be read.`,
 			return c.ShowResponse(reply, err, func(t *output.Table) { addResultRows(t, reply.GetCredential()) })
 		}),
 	}
-	metadata.add(sess, cmd)
+	metadata.add(cmd)
 	addRevisionFlag(cmd, &request.IfRevision)
 	cmd.MarkFlagsOneRequired("description", "owner", "expires")
 	return cmd

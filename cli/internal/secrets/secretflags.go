@@ -94,7 +94,7 @@ func generate(classes []string, length int) []byte {
 // metadataFlags are the flags that describe a secret. message stays nil without them.
 type metadataFlags struct{ message *warderv1.SecretMetadata }
 
-func (m *metadataFlags) add(sess *session.Session, cmd *cobra.Command) {
+func (m *metadataFlags) add(cmd *cobra.Command) {
 	add := func(name, usage string, set func(text string) error) {
 		addParsedFlag(cmd, name, usage, func(text string) error {
 			m.message = cmp.Or(m.message, &warderv1.SecretMetadata{})
@@ -110,13 +110,15 @@ func (m *metadataFlags) add(sess *session.Session, cmd *cobra.Command) {
 		return nil
 	})
 	add("expires", "`date` at which the value expires, such as 2030-06-30, 90d or 1y from now, or never", func(text string) error {
-		return m.setExpiry(sess, strings.TrimSpace(text))
+		return m.setExpiry(strings.TrimSpace(text))
 	})
 }
 
-func (m *metadataFlags) setExpiry(sess *session.Session, text string) error {
+func (m *metadataFlags) setExpiry(text string) error {
 	at, _ := input.ParseTime("--expires", text)
-	if left, err := input.ParseDuration(text); err == nil && left >= 0 {
+	if left, err := input.ParseDuration(text); err == nil && left == 0 {
+		return errors.New("the secret would expire at once; for no expiry date, give --expires never")
+	} else if err == nil && left > 0 {
 		at = timestamppb.New(time.Now().Add(left).Truncate(time.Second))
 	}
 	for unit, step := range map[string]struct{ years, days int }{"y": {1, 0}, "w": {0, 7}} {
@@ -124,9 +126,6 @@ func (m *metadataFlags) setExpiry(sess *session.Session, text string) error {
 		if n, err := strconv.ParseUint(number, 10, 8); hasUnit && err == nil {
 			at = timestamppb.New(time.Now().AddDate(int(n)*step.years, 0, int(n)*step.days).Truncate(time.Second))
 		}
-	}
-	if at != nil && !at.AsTime().After(time.Now()) {
-		sess.Logf("warning: with --expires %s, the secret has expired already; for no expiry date, give --expires never", text)
 	}
 	switch {
 	case strings.EqualFold(text, "never"):

@@ -100,11 +100,12 @@ The command needs the action credential.restore, and also credential.rotate if t
 				source := reply.GetSource()
 				t.Row("restored", fmt.Sprintf("the value that was stored as version %d at %s", source.GetNumber(), output.Time(source.GetCreatedAt())))
 				addReplacementRows(t, reply.GetCredential(), reply.GetRestorableUntil())
-				t.Rows("warning", reply.GetWarnings())
+				t.Rows("not restored", reply.GetWarnings())
 			})
 		}),
 	}
 	cmd.Flags().StringVar(&version, "version", "", "`number` or ID of the version, from warder secret history")
+	cmd.Flags().BoolVar(&request.Partial, "partial", false, "restore even if its database login is revoked, or its source cannot come back")
 	addRevisionFlag(cmd, &request.IfRevision)
 	return cmd
 }

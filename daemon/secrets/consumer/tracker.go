@@ -13,6 +13,7 @@ package consumer
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -69,7 +70,8 @@ type Tracker struct {
 	changes   *kv.Follower
 	consumers map[identity.Principal]map[string]*record // by their IDs; the records never change
 	keys      map[kv.Target]Key
-	failing   map[kv.Target]*record // those with a failed dependent
+	failing   map[kv.Target]*record                // those with a failed dependent
+	inUse     map[credential.Handle]map[uint32]int // how many of them have each version
 	heard     cache.Generations[Key, time.Time]
 }
 
@@ -94,6 +96,7 @@ func (t *Tracker) withIndex(ctx context.Context, read func()) error {
 		seen := t.changes.ChangeCount()
 		reset := func() {
 			t.consumers, t.keys, t.failing = map[identity.Principal]map[string]*record{}, map[kv.Target]Key{}, map[kv.Target]*record{}
+			t.inUse = map[credential.Handle]map[uint32]int{}
 		}
 		if err := t.changes.CatchUp(ctx, reset, t.index); err != nil {
 			t.keys = nil
@@ -107,9 +110,12 @@ func (t *Tracker) withIndex(ctx context.Context, read func()) error {
 
 func (t *Tracker) index(_ *kv.Tx, change kv.Change) error {
 	delete(t.failing, change.Target)
+	known := t.keys[change.Target]
+	if before := t.consumers[known.Identity][known.ID]; before != nil {
+		t.countUses(before, -1)
+	}
 	if change.Item == nil {
-		deleted := t.keys[change.Target]
-		delete(t.consumers[deleted.Identity], deleted.ID)
+		delete(t.consumers[known.Identity], known.ID)
 		delete(t.keys, change.Target)
 		return nil
 	}
@@ -121,10 +127,38 @@ func (t *Tracker) index(_ *kv.Tx, change kv.Change) error {
 		t.consumers[c.Identity] = map[string]*record{}
 	}
 	t.consumers[c.Identity][c.ID], t.keys[change.Target] = &c, c.Key
+	t.countUses(&c, 1)
 	if slices.ContainsFunc(c.Uses, Use.hasFailedDependent) {
 		t.failing[change.Target] = &c
 	}
 	return nil
+}
+
+func (t *Tracker) countUses(c *record, delta int) {
+	if c.HasEnded {
+		return
+	}
+	for _, use := range c.Uses {
+		counts := t.inUse[use.Secret]
+		if counts == nil {
+			counts = map[uint32]int{}
+			t.inUse[use.Secret] = counts
+		}
+		counts[use.Version.Number] += delta
+		for _, dependent := range use.Dependents {
+			counts[dependent.Version] += delta
+		}
+		maps.DeleteFunc(counts, func(_ uint32, count int) bool { return count == 0 })
+		if len(counts) == 0 {
+			delete(t.inUse, use.Secret)
+		}
+	}
+}
+
+// InUse returns the numbers of a secret's versions that consumers have, unless they have ended. A silent one may still run.
+func (t *Tracker) InUse(ctx context.Context, h credential.Handle) (numbers []uint32, err error) {
+	err = t.withIndex(ctx, func() { numbers = slices.Collect(maps.Keys(t.inUse[h])) })
+	return numbers, err
 }
 
 // each calls visit for each consumer, and holds t.mu meanwhile.

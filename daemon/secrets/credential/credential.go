@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -126,7 +125,9 @@ type Version struct {
 	Expires      time.Time // zero if it does not
 
 	lineage   lineage
+	since     []uint32
 	hasLapsed bool
+	ended     []byte
 }
 
 // Active returns the active version. It is empty if there is none.
@@ -136,15 +137,6 @@ func (c Credential) Active() Version {
 
 // ActiveVersion returns the number of the active version, or 0 if there is none.
 func (c Credential) ActiveVersion() uint32 { return c.Active().Number }
-
-// DroppedFields returns the names of the fields that the newest version lacks, and the version before it had.
-func (c Credential) DroppedFields() []string {
-	if len(c.Versions) < 2 {
-		return nil
-	}
-	before, newest := c.Versions[len(c.Versions)-2], c.Versions[len(c.Versions)-1]
-	return slices.DeleteFunc(slices.Clone(before.Fields), func(name string) bool { return slices.Contains(newest.Fields, name) })
-}
 
 // entryInfo is a credential's metadata, which is stored as JSON.
 type entryInfo struct {
@@ -172,10 +164,15 @@ type versionInfo struct {
 	Expires            *time.Time `json:"expires,omitempty"` // as a caller has set it; the zero time means never
 	CertificateExpires time.Time  `json:"certificate_expires,omitzero"`
 	lineage
-	IsFirst       bool    `json:"first,omitempty"`       // version 1 needs no such mark
-	IsUnconfirmed bool    `json:"unconfirmed,omitempty"` // see [SetUnconfirmed]
-	Guesses       guesses `json:"guesses,omitzero"`
-	HasLapsed     bool    `json:"lapsed,omitempty"` // only the end of its grace period has destroyed it
+	// Since has for each sorted field the number of the version in which a caller has given its value, or 0 for this version.
+	// It is empty if all are given in this version, and nil before release 0.10.0.
+	Since         []uint32 `json:"since,omitzero"`
+	IsFirst       bool     `json:"first,omitempty"`       // version 1 needs no such mark
+	IsUnconfirmed bool     `json:"unconfirmed,omitempty"` // see [SetUnconfirmed]
+	Guesses       guesses  `json:"guesses,omitzero"`
+	HasLapsed     bool     `json:"lapsed,omitempty"` // only the end of its grace period has destroyed it
+	// Ended is a big-endian number, whose bit i is set if the value of the sorted field i was destroyed with another version.
+	Ended []byte `json:"ended,omitempty"`
 	// HasDefaultGrace means that nobody has chosen the grace period of the version that it has replaced.
 	HasDefaultGrace bool `json:"default_grace,omitempty"`
 }
@@ -191,7 +188,7 @@ func fromVersion(v keystore.Version) (Version, error) {
 	info, err := versionInfoOf(v)
 	version := Version{
 		Number: v.Number, State: v.State, Created: v.Created, Retired: v.Retired, Fields: info.Fields, lineage: info.lineage,
-		hasLapsed: info.HasLapsed, IsFirst: info.IsFirst || v.Number == 1,
+		hasLapsed: info.HasLapsed, since: info.Since, ended: info.Ended, IsFirst: info.IsFirst || v.Number == 1,
 		ID: info.ID, By: info.By, RestoredFrom: info.RestoredFrom, Expires: info.expiry(),
 	}
 	if info.ID == "" {

@@ -100,7 +100,7 @@ func TestCredentialsOfOtherNamespacesAreUnreachable(t *testing.T) {
 				_, err := f.Rotate(ctx, h, values("api_key", "a", "secret", "b"), 0, now())
 				return err
 			},
-			"destroy": func() error { _, err := f.Destroy(ctx, h, credential.Selector{Number: 1}, now()); return err },
+			"destroy": func() error { _, err := f.Destroy(ctx, h, credential.Selector{Number: 1}, nil, now()); return err },
 			"delete":  func() error { _, err := f.Delete(ctx, h, credential.Deletion{}, now()); return err },
 		}
 		for name, operation := range operations {
@@ -205,7 +205,7 @@ func TestDestroyTakesEffectAtOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	first := credential.Selector{Number: 1}
-	if c, err := f.Destroy(ctx, h, first, now()); err != nil || c.Versions[0].State != keystore.Destroyed || c.ActiveVersion() != 2 {
+	if c, err := f.Destroy(ctx, h, first, nil, now()); err != nil || c.Versions[0].State != keystore.Destroyed || c.ActiveVersion() != 2 {
 		t.Errorf("destroyed: %+v, %v", c, err)
 	}
 	if _, _, err := f.Reveal(ctx, h, 1, now()); !errors.Is(err, keystore.ErrDestroyed) {

@@ -7,5 +7,6 @@
 // then destroyed by [Store.Sweep].
 //
 // A secret is a credential of the profile [Static]. Where a deletion or the end of a grace period destroys one of its versions, a copy is
-// kept for the cluster's recovery window. Only [Store.Restore] and [PastValues] read such a copy.
+// kept for the cluster's recovery window. Only [Store.Restore] and [PastValues] return such a copy, and [Store.Thin] bounds their number.
+// A destruction ends values, and not just one version: see [Ending].
 package credential

@@ -47,13 +47,25 @@ func (h *History) hasCallersChangeSince(earlier PastVersion) bool {
 	return earlier.IsDeleted || slices.ContainsFunc(h.Versions, isCallers)
 }
 
+// isUndoBeforeRotations reports whether one caller's change has replaced a version, and only rotations have followed. They must not fail a
+// conditional restore of that version, which keeps the fields that they have set.
+func (h *History) isUndoBeforeRotations(earlier PastVersion) bool {
+	next := slices.IndexFunc(h.Versions, func(v Version) bool { return v.Number > earlier.Number })
+	if earlier.IsDeleted || next < 0 {
+		return false
+	}
+	isCallers := func(v Version) bool { return v.By != "" }
+	rotations := h.Versions[next+1:]
+	return isCallers(h.Versions[next]) && len(rotations) > 0 && !slices.ContainsFunc(rotations, isCallers)
+}
+
 // fieldsToKeep is [keptFields], with [Store.keepSourceFields] for a change that returns to an earlier version.
 func (s *Store) fieldsToKeep(tx *kv.Tx, h Handle, change Change, now time.Time) (Values, error) {
 	kept, err := keptFields(tx, h, change, now)
 	if err != nil || change.From == 0 {
 		return kept, err
 	}
-	history, err := ReadHistory(tx, h, now)
+	history, err := ReadListed(tx, h, now)
 	if err == nil {
 		earlier, _ := history.Find(Selector{Number: change.From}) // its fields were read
 		_, err = s.keepSourceFields(tx, history, earlier, kept)

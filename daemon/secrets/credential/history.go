@@ -1,6 +1,7 @@
 package credential
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"warder/daemon/core/storage/kvread"
 	"warder/keystore"
 	"warder/keystore/kv"
+	"warder/keystore/kvjson"
 )
 
 var (
@@ -26,7 +28,7 @@ type History struct {
 	Window     time.Duration // the cluster's recovery window
 
 	entry keystore.Entry
-	kept  []PastVersion // in the order in which they were kept
+	kept  []PastVersion // the oldest first
 	now   time.Time
 }
 
@@ -67,8 +69,8 @@ func PastValues(tx *kv.Tx, h Handle, number uint32, now time.Time) (Values, erro
 	return decode(material)
 }
 
-// ReadHistory returns the history of a name, which may be empty. It leaves out what is past the recovery window.
-func ReadHistory(tx *kv.Tx, name Handle, now time.Time) (h *History, err error) {
+// ReadListed is [ReadHistory] without the kept versions, so its cost is bounded.
+func ReadListed(tx *kv.Tx, name Handle, now time.Time) (h *History, err error) {
 	h = &History{Handle: name, now: now}
 	h.entry, err = keystore.Get(tx, name.ref())
 	if err == nil {
@@ -78,14 +80,23 @@ func ReadHistory(tx *kv.Tx, name Handle, now time.Time) (h *History, err error) 
 		return h, err
 	}
 	h.Window, _, err = RecoveryWindow(tx)
-	if h.Window == 0 {
+	return h, err
+}
+
+// ReadHistory returns the history of a name, which may be empty. It leaves out what is past the recovery window.
+func ReadHistory(tx *kv.Tx, name Handle, now time.Time) (*History, error) {
+	h, err := ReadListed(tx, name, now)
+	if err != nil || h.Window == 0 {
 		return h, err
 	}
 	h.kept, err = kvread.Collect(keystore.List(tx, keptKind, name.String()), fromKeptEntry)
 	h.kept = slices.DeleteFunc(h.kept, func(v PastVersion) bool { return !v.kept.Removed.Add(h.Window).After(now) })
-	slices.SortFunc(h.kept, func(a, b PastVersion) int { return a.kept.Order - b.kept.Order })
+	slices.SortFunc(h.kept, func(a, b PastVersion) int { return cmp.Compare(a.kept.Order, b.kept.Order) })
 	return h, err
 }
+
+// Keeps reports whether the present credential's versions are kept after a deletion, or at the end of their grace period.
+func (h *History) Keeps() bool { return h.Window > 0 && h.Profile == Static }
 
 // History is [ReadHistory] in a transaction of its own.
 func (s *Store) History(ctx context.Context, name Handle, now time.Time) (*History, error) {
@@ -99,7 +110,7 @@ func (h *History) Exists() bool { return len(h.Versions) > 0 }
 func (h *History) All() (all []PastVersion) {
 	for _, v := range slices.Backward(h.Versions) {
 		until := v.Ends
-		if v.State == keystore.Retired && h.willKeep(v.Number) {
+		if v.State == keystore.Retired {
 			until = until.Add(h.Window)
 		}
 		if !until.After(h.now) || h.Profile != Static {
@@ -107,9 +118,10 @@ func (h *History) All() (all []PastVersion) {
 		}
 		all = append(all, PastVersion{Version: v, Until: until})
 	}
+	listed := len(all)
 	for _, v := range slices.Backward(h.kept) {
 		v.Until = v.kept.Removed.Add(h.Window)
-		if at := slices.IndexFunc(all, func(present PastVersion) bool { return present.ID == v.ID }); at >= 0 {
+		if at := slices.IndexFunc(all[:listed], func(present PastVersion) bool { return present.ID == v.ID }); at >= 0 {
 			v.Version = all[at].Version
 			all[at] = v
 		} else {
@@ -117,24 +129,59 @@ func (h *History) All() (all []PastVersion) {
 			all = append(all, v)
 		}
 	}
+	slices.SortStableFunc(all, func(a, b PastVersion) int { return cmp.Compare(b.rank(), a.rank()) })
 	return all
 }
 
-// hasForgotten reports whether a kept version that the present secret does not list is its own: a full entry forgets its oldest versions.
+// rank orders the present credential's versions by number, and puts those of deleted secrets below them.
+func (v PastVersion) rank() uint32 {
+	if v.IsDeleted {
+		return 0
+	}
+	return v.Number
+}
+
+// hasForgotten reports whether a kept version that the present secret does not list is its own: see [appendVersion].
 func (h *History) hasForgotten(v PastVersion) bool {
 	if !h.Exists() || v.kept.WasActive {
 		return false
 	}
-	return !h.Versions[0].IsFirst && v.Number < h.Versions[0].Number
+	oldest := h.Versions[0]
+	if v.Number < oldest.Number {
+		return !oldest.IsFirst // release 0.9.0 has also forgotten the first version
+	}
+	return v.Number > oldest.Number && !v.Created.Before(oldest.Created) // before 0.9.0, each new secret has begun with 1
 }
 
 // firstNumber returns the number with which a free name continues, so that no kept version shares its number with a later one.
-func (h *History) firstNumber(tx *kv.Tx) (uint32, error) {
+func firstNumber(tx *kv.Tx, h Handle, now time.Time) (uint32, error) {
 	number, err := keystore.LowestNumber(tx)
-	for _, v := range h.kept {
+	if err != nil {
+		return 0, err
+	}
+	if last, isKept := lastDeleted(tx, h, now); isKept && last.kept.Order > firstOrder {
+		return max(number, last.Number+1), nil
+	}
+	history, err := ReadHistory(tx, h, now)
+	for _, v := range history.kept {
 		number = max(number, v.Number+1)
 	}
 	return number, err
+}
+
+// lastDeleted finds the version that was active at the last deletion, without reading the other kept versions.
+func lastDeleted(tx *kv.Tx, h Handle, now time.Time) (v PastVersion, isKept bool) {
+	var deleted deletedSecret
+	if _, err := kvjson.Find(tx, deletedKey(h), &deleted); err != nil || deleted.LastID == "" {
+		return v, false
+	}
+	entry, err := keystore.Get(tx, h.keptRef(deleted.LastID))
+	if err != nil {
+		return v, false
+	}
+	v, _ = fromKeptEntry(entry)        // a damaged one has no time
+	window, _, _ := RecoveryWindow(tx) // nor has a damaged window
+	return v, v.kept.Removed.Add(window).After(now)
 }
 
 // Selector chooses a version in a [History]. The zero Selector chooses the one that was active at the last deletion.
@@ -187,19 +234,19 @@ func (v PastVersion) emptyEntry(h Handle) keystore.Entry {
 }
 
 // Restore stores an earlier value as a new version, and returns the secret and that earlier version. It uses the change's Grace, By,
-// IfRevision and AfterRestore. A deleted secret also gets its labels back.
+// IfRevision, InUse and AfterRestore. A deleted secret also gets its labels back.
 func (s *Store) Restore(ctx context.Context, h Handle, which Selector, change Change, now time.Time) (Credential, Version, error) {
 	var source PastVersion
 	restored, err := s.changeWithRoom(ctx, h, now, func(tx *kv.Tx) (keystore.Entry, error) {
-		entry, err := getUnchanged(tx, h, change.IfRevision)
-		if err != nil && !errors.Is(err, keystore.ErrNotFound) {
-			return entry, err
-		}
+		entry, changedErr := getUnchanged(tx, h, change.IfRevision)
 		history, err := ReadHistory(tx, h, now)
 		if err != nil {
 			return entry, err
 		}
 		source, err = history.findRestorable(which)
+		if errors.Is(changedErr, ErrChanged) && !history.isUndoBeforeRotations(source) {
+			return entry, changedErr
+		}
 		if err != nil {
 			return entry, err
 		}
@@ -251,15 +298,16 @@ func (s *Store) addCopy(
 	active, _ := entry.Active()
 	inherited, _ := versionInfoOf(stored) // ReadHistory has decoded it
 	inherited.RestoredFrom, inherited.Original, inherited.IsFirst = v.ID, v.Original, !history.Exists()
+	inherited.Since = sinceAfter(v.Version, values, func(field string) bool { return !slices.Contains(fromActive, field) })
 	inherited.Guesses = guessesAfterRestore(stored, active, fromActive, values)
 	info, err := describeVersion(tx, &entry, change, values, inherited)
 	if err != nil {
 		return entry, err
 	}
 	if history.Exists() {
-		return keystore.AddVersion(tx, entry, restored, info, now, now.Add(change.Grace))
+		return appendVersion(tx, h, entry, newVersion{restored, info, now.Add(change.Grace), change.isInUse}, now)
 	}
-	number, err := history.firstNumber(tx)
+	number, err := firstNumber(tx, h, now)
 	if err != nil {
 		return entry, err
 	}

@@ -138,8 +138,8 @@ func TestDestructionIsFinalAndSparesOthers(t *testing.T) {
 	f.pass(day)
 	f.wantStored(4)
 	f.wantRestored(3, "")
-	f.check(f.Destroy(t.Context(), f.name, credential.Selector{Number: 2}, f.now))
-	if _, err := f.Destroy(t.Context(), f.name, credential.Selector{Number: 2}, f.now); !errors.Is(err, keystore.ErrDestroyed) {
+	f.check(f.Destroy(t.Context(), f.name, credential.Selector{Number: 2}, nil, f.now))
+	if _, err := f.Destroy(t.Context(), f.name, credential.Selector{Number: 2}, nil, f.now); !errors.Is(err, keystore.ErrDestroyed) {
 		t.Errorf("a repeated destruction must not reach the deleted secret's version 1: %v", err)
 	}
 	f.wantRestored(2, "")
@@ -148,47 +148,6 @@ func TestDestructionIsFinalAndSparesOthers(t *testing.T) {
 	f.remove(credential.Deletion{IsFinal: true})
 	f.wantStored(1)
 	bystander.wantRestored(0, "other")
-}
-
-func TestManyWritesPushOutNothing(t *testing.T) {
-	f := openSecret(t)
-	f.put("kept")
-	f.rotate("in its grace period", time.Second)
-	f.pass(time.Minute)
-	f.rotate("junk", day)
-	for range credential.MaxKept + 2*credential.MaxExtras {
-		f.rotate("junk", time.Second)
-	}
-	f.pass(time.Minute)
-	f.pass(day)
-	f.wantStored(credential.MaxKept + credential.MaxExtras + 1)
-	f.wantRestored(1, "kept")
-	f.wantRestored(2, "in its grace period")
-	for i := range 40 {
-		if !f.remove(credential.Deletion{}) {
-			t.Errorf("deletion %d is not kept", i)
-		}
-		f.put("junk")
-	}
-	f.wantStored(credential.MaxKept + 20 + credential.MaxExtras + 1)
-	f.wantRestored(1, "kept")
-	f.wantRestored(2, "in its grace period")
-	f.remove(credential.Deletion{IsFinal: true})
-	f.wantStored(0)
-}
-
-func TestUndoableDeletionNeedsAPlaceForTheWholeWindow(t *testing.T) {
-	f := openSecret(t)
-	undoable := credential.Deletion{MustBeUndoable: true}
-	for range credential.MaxKept + 20 {
-		f.put("junk")
-		f.remove(undoable)
-	}
-	f.put("last")
-	if _, err := f.Delete(t.Context(), f.name, undoable, f.now); err == nil || !strings.Contains(err.Error(), "too many versions") {
-		t.Errorf("got %v, want a refusal", err)
-	}
-	f.get()
 }
 
 func TestADeletionKeepsMoreThanFitsOneBatch(t *testing.T) {
@@ -300,11 +259,11 @@ func TestDestructionReachesTheCopiesOfAValue(t *testing.T) {
 		func(f *secretFixture) { f.rotate("new", 0) },
 		func(f *secretFixture) {
 			f.rotate("new", time.Hour)
-			f.check(f.Destroy(t.Context(), f.name, credential.Selector{Number: 5}, f.now))
+			f.check(f.Destroy(t.Context(), f.name, credential.Selector{Number: 5}, nil, f.now))
 		},
 		func(f *secretFixture) { // the active copy stays
 			f.pass(day)
-			f.check(f.Destroy(t.Context(), f.name, credential.Selector{Number: 3}, f.now))
+			f.check(f.Destroy(t.Context(), f.name, credential.Selector{Number: 3}, nil, f.now))
 		},
 	} {
 		f := openSecret(t)
@@ -321,8 +280,8 @@ func TestDestructionReachesTheCopiesOfAValue(t *testing.T) {
 	}
 }
 
-// After a long stop, the sweep is days behind.
-func TestExpiredVersionsCountAgainstNoLimit(t *testing.T) {
+// Release 0.9.0 has listed up to 1,024 versions, and has then refused each write.
+func TestAFullSecretTakesWrites(t *testing.T) {
 	f := openSecret(t)
 	f.put("first")
 	f.rotate("second", time.Hour)
@@ -331,19 +290,21 @@ func TestExpiredVersionsCountAgainstNoLimit(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		material, second, err := keystore.Material(tx, entry.Ref, 2)
+		material, _, err := keystore.Material(tx, entry.Ref, 2)
 		for err == nil && len(entry.Versions) < keystore.MaxVersions {
-			entry, err = keystore.AddVersion(tx, entry, material, second.Info, f.now, f.now.Add(time.Hour))
+			entry, err = keystore.AddVersion(tx, entry, material, []byte(`{"fields":["a"]}`), f.now, f.now.Add(time.Hour))
 		}
 		return err
 	}))
-	if _, err := f.Rotate(t.Context(), f.name, values("a", "next"), time.Hour, f.now); !errors.Is(err, keystore.ErrTooMany) {
-		t.Fatalf("beside valid versions: got %v, want %v", err, keystore.ErrTooMany)
+	for range 8 {
+		f.rotate("next", time.Hour)
 	}
-	f.now = f.now.Add(2 * time.Hour)
-	f.rotate("next", time.Hour)
-	if versions := f.get().Versions; versions[0].Number != 2 || versions[0].State != keystore.Retired {
-		t.Errorf("the oldest version is %+v; want only version 1 destroyed", versions[0])
+	if listed := len(f.get().Versions); listed != credential.NewestKept+2 {
+		t.Errorf("%d versions are listed", listed)
 	}
+	f.wantStored(keystore.MaxVersions + 8)
+	f.wantRestored(2, "second")
 	f.wantRestored(1, "first")
+	f.remove(credential.Deletion{IsFinal: true})
+	f.wantStored(0)
 }

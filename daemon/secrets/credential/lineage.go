@@ -83,10 +83,25 @@ func (h *History) byID() versionsByID {
 func (all versionsByID) trace(v Version, field string) []Version {
 	path := []Version{v}
 	for v.ID != "" && !v.introduces(field) {
-		v = all[cmp.Or(v.RestoredFrom, v.lineage.Base)]
+		v = all.predecessor(v, field)
 		path = append(path, v)
 	}
 	return path
+}
+
+// predecessor returns the version from which v has a field's value. If that is forgotten, it returns the one in which the value was given.
+func (all versionsByID) predecessor(v Version, field string) Version {
+	if direct, isKnown := all[cmp.Or(v.RestoredFrom, v.lineage.Base)]; isKnown {
+		return direct
+	}
+	if given := v.givenIn(field); given < v.Number {
+		for _, earlier := range all {
+			if earlier.Number == given {
+				return earlier
+			}
+		}
+	}
+	return Version{}
 }
 
 // origin returns the version that has introduced a field's value in v. If that is unknown, it returns v.
@@ -188,7 +203,7 @@ func (c Credential) HasDestroyed(number uint32, stored time.Time, isUsed func(fi
 		isDestroyed := v.State == keystore.Destroyed && !v.hasLapsed
 		switch {
 		case v.Number == number && v.Created.Equal(stored):
-			if isDestroyed {
+			if isDestroyed || v.hasEndedField(isUsed) {
 				return true
 			}
 			kept = slices.DeleteFunc(slices.Clone(v.Fields), func(field string) bool { return !isUsed(field) })
@@ -220,20 +235,38 @@ func (c Credential) HasKept(number uint32, stored time.Time, fields []string) bo
 	return last.State == keystore.Active
 }
 
-// setLapsed marks versions in memory. A nearly full entry gets no marks, because a sweep must be able to store it.
-func (h *History) setLapsed(to bool, selects func(keystore.Version) bool) {
-	const perVersion = 64 // its head and its mark
-	size := len(h.entry.Info)
-	for _, v := range h.entry.Versions {
+// hasEndedField reports whether the destruction of another version has ended a used field of v.
+func (v Version) hasEndedField(isUsed func(field string) bool) bool {
+	ended := new(big.Int).SetBytes(v.ended)
+	return slices.ContainsFunc(v.Fields, func(field string) bool { return ended.Bit(slices.Index(v.Fields, field)) == 1 && isUsed(field) })
+}
+
+// bitsOf returns a big-endian number, whose bit i is set if field i is among the chosen ones.
+func bitsOf(fields, chosen []string) []byte {
+	var bits big.Int
+	for i, name := range fields {
+		if slices.Contains(chosen, name) {
+			bits.SetBit(&bits, i, 1)
+		}
+	}
+	return bits.Bytes()
+}
+
+// editIfRoom changes the info of the version at an index in memory. A nearly full entry stays as it is, because it must remain storable.
+func editIfRoom(entry keystore.Entry, at int, edit func(*versionInfo)) {
+	const perVersion = 64 // more than its head
+	info, err := versionInfoOf(entry.Versions[at])
+	if err != nil {
+		return
+	}
+	edit(&info)
+	edited, _ := json.Marshal(info) // it was JSON before
+	growth := len(edited) - len(entry.Versions[at].Info)
+	size := len(entry.Info) + growth
+	for _, v := range entry.Versions {
 		size += len(v.Info) + perVersion
 	}
-	for i, v := range h.entry.Versions {
-		if !selects(v) || to && (size > kv.MaxValueSize || len(v.Info)+perVersion > keystore.MaxInfo) {
-			continue
-		}
-		if info, err := versionInfoOf(v); err == nil {
-			info.HasLapsed = to
-			h.entry.Versions[i].Info, _ = json.Marshal(info) // it was JSON before
-		}
+	if growth <= 0 || (size <= kv.MaxValueSize && len(edited) <= keystore.MaxInfo) {
+		entry.Versions[at].Info = edited
 	}
 }

@@ -69,6 +69,11 @@ func describeVersion(tx *kv.Tx, entry *keystore.Entry, change Change, values Val
 	if err := change.Metadata.apply(entry, &v); err != nil {
 		return nil, err
 	}
+	v.Since = append([]uint32{}, inherited.Since...)
+	if encoded, err := json.Marshal(v); err != nil || len(encoded) <= keystore.MaxInfo {
+		return encoded, err
+	}
+	v.Since = []uint32{} // the names of the fields have taken its room
 	return json.Marshal(v)
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"slices"
 	"time"
 
 	"warder/daemon/core/authorization/identity"
@@ -32,9 +33,17 @@ type Change struct {
 	Metadata   Metadata
 	// CannotRead means that the writer may not read the fields that it keeps: see [Guessed].
 	CannotRead bool
+	// InUse has the numbers of the versions that running programs have. They stay readable for their grace period in a flood of writes.
+	InUse []uint32
+	// CopiedFrom, if set, is where the writer has read Values.
+	CopiedFrom *Original
+	// Ending, if set, describes the destruction of the replaced version. It matters only if Grace is 0.
+	Ending *Ending
 	// AfterRestore, if set, runs in the transaction of [Store.Restore], with the version whose value is active again.
 	AfterRestore func(*kv.Tx, PastVersion) error
 }
+
+func (c Change) isInUse(v keystore.Version) bool { return slices.Contains(c.InUse, v.Number) }
 
 // AddVersion is like [Store.Rotate], but can keep fields of the active version.
 func (s *Store) AddVersion(ctx context.Context, h Handle, change Change, now time.Time) (Credential, error) {

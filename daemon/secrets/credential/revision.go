@@ -13,7 +13,7 @@ import (
 
 // ErrChanged means that the revision of a conditional write is out of date.
 var ErrChanged = problem.Public(problem.Conflict, "somebody has changed it meanwhile",
-	problem.Hint("look at the change with warder secret history, and repeat yours with the new revision"))
+	problem.Hint("look at the change with warder secret history, and repeat yours with the revision that warder secret show prints"))
 
 // getUnchanged is [keystore.Get], but returns [ErrChanged] if a caller has changed the credential since a revision, which may be nil.
 // A missing credential has the revision 0.

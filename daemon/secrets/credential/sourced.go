@@ -3,6 +3,7 @@ package credential
 import (
 	"bytes"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -108,12 +109,15 @@ func ReplaceFields(tx *kv.Tx, h Handle, names []string, fields map[string]string
 	if err != nil {
 		return 0, err
 	}
+	base, _ := fromVersion(before) // a damaged record names no earlier version
 	inherited := versionInfo{Guesses: guessesAfterRotation(before, names, values)}
+	inherited.Since = sinceAfter(base, values, func(field string) bool { return !slices.Contains(names, field) })
 	info, err := describeVersion(tx, &entry, Change{From: lastHeld(entry)}, values, inherited) // a cancellation returns to it
 	if err != nil {
 		return 0, err
 	}
-	entry, err = keystore.AddVersion(tx, entry, material, info, now, time.Time{})
+	isRetired := func(v keystore.Version) bool { return v.State == keystore.Retired }
+	entry, err = appendVersion(tx, h, entry, newVersion{material: material, info: info, isInUse: isRetired}, now)
 	if err == nil {
 		entry, err = noteCallersChange(tx, entry)
 	}
@@ -141,17 +145,25 @@ func HasHeld(tx *kv.Tx, h Handle) (bool, error) {
 // ReleaseHeld destroys the held versions if their value is revoked. Otherwise they get a grace period, and then the recovery window.
 func ReleaseHeld(tx *kv.Tx, h Handle, isRevoked bool, now time.Time) error {
 	entry, err := keystore.Get(tx, h.ref())
+	if err != nil || lastHeld(entry) == 0 {
+		return err
+	}
+	var held []uint32
 	for i, v := range entry.Versions {
-		switch {
-		case err != nil, !isHeld(v):
-		case isRevoked:
-			_, err = keystore.Destroy(tx, h.ref(), v.Number, now)
-		default:
+		if isHeld(v) {
 			entry.Versions[i].Destroyed = now.Add(time.Hour)
-			err = noteOwnChange(tx, entry)
+			held = append(held, v.Number)
 		}
 	}
-	return err
+	if err := noteOwnChange(tx, entry); err != nil || !isRevoked {
+		return err
+	}
+	for _, number := range held {
+		if _, err := keystore.Destroy(tx, h.ref(), number, now); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // SetUnconfirmed makes reads of the active version fail as in an outage, or ends that. Running programs then keep their values.

@@ -1,6 +1,7 @@
 package credential
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,13 +26,16 @@ type Store struct {
 	catalog  catalogIndex
 	kept     keptIndex
 	managers []Manager
+	// deleting has room for one deletion: see [Store.Delete].
+	deleting chan struct{}
 }
 
 // New returns a store for the credentials in db.
 func New(db *kv.DB, profiles Profiles, managers ...Manager) *Store {
 	return &Store{
 		db: db, managers: managers, profiles: profiles, catalog: catalogIndex{records: db.Follow(keystore.Prefix(Kind))},
-		kept: keptIndex{records: db.Follow(keystore.Prefix(keptKind))},
+		kept:     keptIndex{records: db.Follow(keystore.Prefix(keptKind)), changed: map[string]bool{}},
+		deleting: make(chan struct{}, 1),
 	}
 }
 
@@ -83,14 +87,12 @@ func (s *Store) create(tx *kv.Tx, h Handle, kind entryInfo, format Format, first
 		return keystore.Entry{}, err
 	}
 	defer material.Wipe()
-	history, err := ReadHistory(tx, h, now)
-	if history.Exists() {
+	if _, err := keystore.Get(tx, h.ref()); err == nil {
 		return keystore.Entry{}, keystore.ErrExists
-	}
-	if err != nil {
+	} else if !errors.Is(err, keystore.ErrNotFound) {
 		return keystore.Entry{}, err
 	}
-	number, err := history.firstNumber(tx)
+	number, err := firstNumber(tx, h, now)
 	if err != nil {
 		return keystore.Entry{}, err
 	}
@@ -99,7 +101,11 @@ func (s *Store) create(tx *kv.Tx, h Handle, kind entryInfo, format Format, first
 	if err != nil {
 		return keystore.Entry{}, err
 	}
-	return keystore.AddVersionFrom(tx, entry, number, material, described, now)
+	entry, err = keystore.AddVersionFrom(tx, entry, number, material, described, now)
+	if err != nil {
+		return keystore.Entry{}, err
+	}
+	return entry, noteCopy(tx, h, entry, first)
 }
 
 // Rotate adds a new version and makes it active. The previous version is kept for the grace period, and then destroyed (see
@@ -148,7 +154,8 @@ func (s *Store) addVersion(ctx context.Context, h Handle, change Change, now tim
 		return Credential{}, fmt.Errorf("%w: the grace period must be between 0 and %s", ErrInvalid, MaxGrace)
 	}
 	isExtracted := false // the transaction may run again
-	return s.changeWithRoom(ctx, h, now, func(tx *kv.Tx) (keystore.Entry, error) {
+	ending := cmp.Or(change.Ending, &Ending{})
+	changed, err := s.changeWithRoom(ctx, h, now, func(tx *kv.Tx) (keystore.Entry, error) {
 		entry, err := getUnchanged(tx, h, change.IfRevision)
 		if err != nil {
 			return keystore.Entry{}, err
@@ -194,14 +201,13 @@ func (s *Store) addVersion(ctx context.Context, h Handle, change Change, now tim
 			return keystore.Entry{}, err
 		}
 		defer material.Wipe()
-		inherited := inheritedExpiry(entry, change, kept)
-		inherited.Original = copiedOriginal(entry, change)
-		inherited.Guesses, err = guessesAfter(entry, change, all, now)
+		inherited, err := inheritedInfo(entry, change, kept, all, now)
 		if err != nil {
 			return keystore.Entry{}, err
 		}
 		if grace == 0 {
-			entry, err = destroyCopiesOfActive(tx, h, now)
+			next := Version{Fields: slices.Sorted(maps.Keys(all)), since: inherited.Since, Original: inherited.Original}
+			entry, err = s.endActive(ctx, tx, h, valuesIn(next, all), ending, now)
 			if err != nil {
 				return keystore.Entry{}, err
 			}
@@ -210,8 +216,33 @@ func (s *Store) addVersion(ctx context.Context, h Handle, change Change, now tim
 		if err != nil {
 			return keystore.Entry{}, err
 		}
-		return keystore.AddVersion(tx, entry, material, described, now, now.Add(grace))
+		entry, err = appendVersion(tx, h, entry, newVersion{material, described, now.Add(grace), change.isInUse}, now)
+		if err != nil {
+			return keystore.Entry{}, err
+		}
+		return entry, noteCopy(tx, h, entry, change)
 	})
+	s.finishEnding(ctx, ending, now)
+	return changed, err
+}
+
+// inheritedInfo returns what a new version takes from the one whose fields it keeps.
+func inheritedInfo(entry keystore.Entry, change Change, kept, all Values, now time.Time) (info versionInfo, err error) {
+	info = inheritedExpiry(entry, change, kept)
+	if change.Keep {
+		active, _ := entry.Active()
+		stored, _ := entry.Version(cmp.Or(change.From, active.Number)) // its fields were read
+		base, _ := fromVersion(stored)                                 // [Store.change] returns the error
+		info.Since = sinceAfter(base, all, func(field string) bool {
+			_, isGiven := change.Values[field]
+			return !isGiven
+		})
+		if len(change.Values)+len(change.Remove) == 0 {
+			info.Original = base.Original
+		}
+	}
+	info.Guesses, err = guessesAfter(entry, change, all, now)
+	return info, err
 }
 
 // encodeVersion checks the fields of a version against the profile, and returns them encoded.
@@ -224,12 +255,16 @@ func encodeVersion(format Format, values Values) (keystore.Secret, error) {
 
 // change runs a transaction that changes a credential, and returns the changed credential.
 func (s *Store) change(ctx context.Context, h Handle, change func(*kv.Tx) (keystore.Entry, error)) (Credential, error) {
-	entry, err := keystore.UpdateEntry(ctx, s.db, func(tx *kv.Tx) (keystore.Entry, error) {
-		entry, err := change(tx)
-		if err != nil {
-			return entry, err
-		}
-		return noteCallersChange(tx, entry)
+	var entry keystore.Entry
+	err := s.withBacklog(ctx, func() (err error) {
+		entry, err = keystore.UpdateEntry(ctx, s.db, func(tx *kv.Tx) (keystore.Entry, error) {
+			entry, err := change(tx)
+			if err != nil {
+				return entry, err
+			}
+			return noteCallersChange(tx, entry)
+		})
+		return err
 	})
 	s.profiles.Forget(h)
 	if err != nil {
@@ -300,7 +335,8 @@ func FromEntry(entry keystore.Entry) (Credential, error) {
 func (s *Store) Reveal(ctx context.Context, h Handle, number uint32, now time.Time) (values Values, version keystore.Version, err error) {
 	err = s.db.View(ctx, func(tx *kv.Tx) error {
 		material, found, err := usableMaterial(tx, h, number, now)
-		if errors.Is(err, keystore.ErrDestroyed) && isRestorable(tx, h, number, now) {
+		hasLeft := errors.Is(err, keystore.ErrDestroyed) || errors.Is(err, keystore.ErrNoVersion)
+		if hasLeft && isRestorable(tx, h, number, now) {
 			return fmt.Errorf("%w: version %d", ErrOnlyKept, number)
 		} else if err != nil {
 			return err

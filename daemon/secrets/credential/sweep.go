@@ -41,8 +41,8 @@ func (s *Store) pastGrace(ctx context.Context, now time.Time) (refs []keystore.R
 	return refs, nil
 }
 
-// changeWithRoom runs a change that adds a version. If the credential is full, it first destroys the oldest version whose grace period has
-// ended. The sweep follows the steady clock, which can be days behind.
+// changeWithRoom runs a change that adds a version. If an exchange's key is full, it first destroys the oldest version whose grace
+// period has ended. The sweep follows the steady clock, which can be days behind.
 func (s *Store) changeWithRoom(ctx context.Context, h Handle, now time.Time, add func(*kv.Tx) (keystore.Entry, error)) (Credential, error) {
 	for {
 		changed, err := s.change(ctx, h, add)
@@ -81,11 +81,19 @@ func (s *Store) destroyExpiredVersions(ctx context.Context, ref keystore.Ref, no
 		if err != nil {
 			return err
 		}
-		history, err := ReadHistory(tx, h, now)
-		if err == nil {
-			history.setLapsed(true, isOver)
-			destroyed, _, err = history.endVersions(tx, isOver) // the next sweep continues
+		ender, err := newVersionEnder(tx, h, entry, now)
+		if err != nil {
+			return err
 		}
+		for i, v := range entry.Versions {
+			if isOver(v) {
+				editIfRoom(entry, i, func(info *versionInfo) { info.HasLapsed = true })
+			}
+		}
+		if err := noteOwnChange(tx, entry); err != nil {
+			return err
+		}
+		destroyed, _, err = ender.endRetired(tx, isOver) // the next sweep continues
 		return err
 	})
 	if err != nil {

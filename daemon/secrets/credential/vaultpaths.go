@@ -28,6 +28,8 @@ type deletedSecret struct {
 	Offset int64 `json:"offset,omitempty"`
 	// RequiresCAS also passes to a successor, because Vault keeps that setting when a client deletes the value.
 	RequiresCAS bool `json:"cas_required,omitempty"`
+	// LastID is the ID of the version that was active: see [firstNumber].
+	LastID string `json:"last_id,omitempty"`
 }
 
 func deletedKey(h Handle) kv.Key { return kv.K(deletedPrefix, h.Namespace.String(), h.Name.String()) }
@@ -127,7 +129,8 @@ func rememberVaultPath(tx *kv.Tx, h Handle, number uint32) error {
 		return nil
 	}
 	origin, _ := readOrigin(tx, h, 0)
-	return kvjson.Put(tx, deletedKey(h), deletedSecret{origin.Mount, origin.Path, max(0, origin.Offset()), origin.RequiresCAS})
+	deleted := deletedSecret{origin.Mount, origin.Path, max(0, origin.Offset()), origin.RequiresCAS, stored.Active().ID}
+	return kvjson.Put(tx, deletedKey(h), deleted)
 }
 
 // checkSameVaultPath refuses a version that moves kept secrets to another path, where the user may have the right to reveal them.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"warder/daemon/core/storage/kvread"
+	"warder/internal/slicesx"
 	"warder/keystore"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -70,17 +71,21 @@ type keptIndex struct {
 	mu      sync.Mutex // guards all fields
 	records *kv.Follower
 	all     map[kv.Target]keptVersion
+	changed map[string]bool // the names that [Store.Thin] must look at
 }
 
+// keptVersion has what the sweep and [Store.Thin] need of a [keptInfo].
 type keptVersion struct {
-	ref     keystore.Ref
-	removed time.Time
+	ref                               keystore.Ref
+	removed                           time.Time
+	order                             int64
+	number                            uint32
+	wasActive, isExtra, spansFullHour bool
 }
 
-func (x *keptIndex) list(ctx context.Context) ([]keptVersion, error) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	err := x.records.CatchUp(ctx, func() { x.all = map[kv.Target]keptVersion{} }, func(_ *kv.Tx, change kv.Change) error {
+// catchUp needs x.mu.
+func (x *keptIndex) catchUp(ctx context.Context) error {
+	return x.records.CatchUp(ctx, func() { x.all = map[kv.Target]keptVersion{} }, func(_ *kv.Tx, change kv.Change) error {
 		delete(x.all, change.Target)
 		if change.Item == nil {
 			return nil
@@ -90,10 +95,41 @@ func (x *keptIndex) list(ctx context.Context) ([]keptVersion, error) {
 			return err
 		}
 		v, err := fromKeptEntry(entry)
-		x.all[change.Target] = keptVersion{entry.Ref, v.kept.Removed}
+		k := v.kept
+		x.all[change.Target] = keptVersion{entry.Ref, k.Removed, k.Order, k.Number, k.WasActive, k.IsExtra, k.SpansFullHour}
+		x.changed[entry.Ref.Namespace] = true
 		return err
 	})
+}
+
+func (x *keptIndex) list(ctx context.Context) ([]keptVersion, error) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	err := x.catchUp(ctx)
 	return slices.Collect(maps.Values(x.all)), err
+}
+
+// takeChanged returns the kept versions of the names that have got one since the last call.
+func (x *keptIndex) takeChanged(ctx context.Context) (map[string][]keptVersion, error) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if err := x.catchUp(ctx); err != nil || len(x.changed) == 0 {
+		return nil, err
+	}
+	byName := map[string][]keptVersion{}
+	for _, v := range x.all {
+		if name := v.ref.Namespace; x.changed[name] {
+			byName[name] = append(byName[name], v)
+		}
+	}
+	clear(x.changed)
+	return byName, nil
+}
+
+func (x *keptIndex) markChanged(name string) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.changed[name] = true
 }
 
 // KeptNames returns the names under which versions are kept, as "namespace/name".
@@ -113,7 +149,7 @@ func (s *Store) destroyPastWindow(ctx context.Context, now time.Time) error {
 	}
 	window, err := s.RecoveryWindow(ctx)
 	past := slices.DeleteFunc(all, func(v keptVersion) bool { return window > 0 && v.removed.Add(window).After(now) })
-	for some := range slices.Chunk(past, MaxKept) {
+	for some := range slices.Chunk(past, keptPerTransaction) {
 		if err != nil {
 			break
 		}
@@ -121,12 +157,7 @@ func (s *Store) destroyPastWindow(ctx context.Context, now time.Time) error {
 			if present, _, err := RecoveryWindow(tx); err != nil || present > window {
 				return err
 			}
-			for _, v := range some {
-				if err := keystore.Delete(tx, v.ref); err != nil && !errors.Is(err, keystore.ErrNotFound) {
-					return err
-				}
-			}
-			return nil
+			return deleteKeptIn(tx, slicesx.Map(some, func(v keptVersion) keystore.Ref { return v.ref }))
 		})
 	}
 	return err

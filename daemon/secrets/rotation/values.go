@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"strings"
+	"slices"
 	"time"
 
 	"warder/daemon/secrets/credential"
@@ -105,15 +105,8 @@ func (r *Record) store(tx *kv.Tx, now time.Time) error {
 	return kvjson.Put(tx, Key(r.Secret), stored)
 }
 
-// Copies describes the replaced values that outlast the destruction of their versions.
-func (r *Record) Copies() (texts []string) {
-	hasReplaced := r.Step != machine.Creating && r.Step != machine.Testing && len(r.Other.Fields) > 0
-	if hasReplaced || len(r.Leftovers) > 0 {
-		texts = append(texts, fmt.Sprintf("the rotation keeps the replaced %s until it ends; see warder rotation status %s",
-			strings.Join(r.Fields, " and "), r.Secret))
-	}
-	if r.FormerPassword != "" {
-		texts = append(texts, "the source keeps the earlier login's password until the leader has converted its record, within seconds")
-	}
-	return texts
+// Keeps reports whether a running rotation has a value besides the active one, of which a field matches.
+func (r *Record) Keeps(matches func(field, text string) bool) bool {
+	inactive := append([]machine.Value{r.Other}, r.Leftovers...)
+	return slices.ContainsFunc(inactive, func(v machine.Value) bool { return fieldTest(matches).matchesAny(v.Fields) })
 }

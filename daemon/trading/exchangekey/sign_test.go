@@ -92,7 +92,7 @@ func TestChangesRemoveSecretsFromMemory(t *testing.T) {
 	f.create(t, h)
 	for name, change := range map[string]func() error{
 		"rotate":  func() error { _, err := f.Rotate(ctx, h, values("api_key", "k", "secret", "s"), 0, now()); return err },
-		"destroy": func() error { _, err := f.Destroy(ctx, h, credential.Selector{Number: 1}, now()); return err },
+		"destroy": func() error { _, err := f.Destroy(ctx, h, credential.Selector{Number: 1}, nil, now()); return err },
 		"delete":  func() error { _, err := f.Delete(ctx, h, credential.Deletion{}, now()); return err },
 	} {
 		if _, err := f.Delete(ctx, h, credential.Deletion{}, now()); err != nil && !errors.Is(err, credential.ErrNotFound) {

@@ -1,0 +1,238 @@
+package credential
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"warder/daemon/core/authorization/identity"
+	"warder/keystore"
+	"warder/keystore/kv"
+)
+
+// Ending describes a destruction, and gets its results. A destruction ends each value of a version that the active version lacks.
+// It destroys all other versions under the name that have such a value, and finds the copies in other secrets.
+type Ending struct {
+	// MayCompare means that the caller may read the secret. Otherwise the result must confirm no guess: see [Ending.isSame].
+	MayCompare bool
+	// Operator is the caller, if that is a person.
+	Operator identity.Principal
+
+	// AlsoDestroyed has the numbers of those other versions, sorted.
+	AlsoDestroyed []uint32
+	// Copies are the other secrets that still have an ended value.
+	Copies []Copy
+
+	authors map[uint32]author // by version
+	ended   []value
+	marks   []copyMark // those of the ended values under this name
+}
+
+// HasEnded reports whether a field's value is among the ended ones.
+func (e *Ending) HasEnded(field, text string) bool {
+	return e.isInAny(valuesIn(Version{}, Values{field: keystore.NewSecret([]byte(text))}), value.equals)
+}
+
+func (e *Ending) isInAny(values []value, isSame func(a, b value) bool) bool {
+	return slices.ContainsFunc(e.ended, func(ended value) bool {
+		return slices.ContainsFunc(values, func(other value) bool { return isSame(ended, other) })
+	})
+}
+
+// author says who has given a value.
+type author int
+
+const (
+	unknownAuthor author = iota
+	byCaller
+	byOthers
+)
+
+func (e *Ending) noteAuthors(history *History) {
+	if e.Operator == (identity.Principal{}) {
+		return
+	}
+	e.authors = map[uint32]author{0: byCaller} // 0 is the version that the request stores
+	for _, v := range history.All() {
+		e.authors[v.Number] = byOthers
+		if v.By == e.Operator.String() && v.since != nil { // no guess could be tested before release 0.10.0
+			e.authors[v.Number] = byCaller
+		}
+	}
+}
+
+// isSame never compares what a caller has given with what others have, unless it may read both.
+// A program's values are not compared with its earlier ones either, because a thief of its identity does not know those.
+func (e *Ending) isSame(a, b value) bool {
+	if a.digest != b.digest {
+		return false
+	}
+	hasOneAuthor := e.authors[a.since] != unknownAuthor && e.authors[a.since] == e.authors[b.since]
+	if e.MayCompare || hasOneAuthor {
+		return a.equals(b)
+	}
+	return a.isRelativeOf(b)
+}
+
+// endValues ends the values of a version, but leaves that version to the caller. staying has the values of the version that is active
+// afterwards. It updates history.entry.
+func (s *Store) endValues(ctx context.Context, tx *kv.Tx, history *History, v PastVersion, staying []value, e *Ending) error {
+	e.noteAuthors(history)
+	var settings []string
+	if format, err := s.formatOfEntry(tx, history.entry); err == nil { // a deleted secret has no format, and no settings
+		settings = format.SettingNames()
+	}
+	var holders []PastVersion
+	endedFields := map[uint32][]string{} // by the number of a holder that is no whole copy
+	// One transaction cannot depend on each version that the search reads. It depends on the entry and on the list of kept versions.
+	err := s.db.View(ctx, func(view *kv.Tx) error {
+		e.ended = slices.DeleteFunc(history.valuesOf(view, v), func(own value) bool {
+			return slices.Contains(settings, own.field) || slices.ContainsFunc(staying, func(other value) bool { return e.isSame(own, other) })
+		})
+		for _, other := range history.All() {
+			if other.ID == v.ID || other.State == keystore.Active {
+				continue
+			}
+			if other.Original == v.Original {
+				holders = append(holders, other)
+			} else if fields := e.endedFieldsOf(other.values(view, history.Handle)); len(fields) > 0 {
+				holders, endedFields[other.Number] = append(holders, other), fields
+			}
+		}
+		return e.findCopies(view, history.Handle, history.now)
+	})
+	if err != nil {
+		return err
+	}
+	if err := history.markEnded(tx, append(holders, v), endedFields); err != nil {
+		return err
+	}
+	return history.destroyHolders(tx, holders, e)
+}
+
+func (e *Ending) endedFieldsOf(values []value) (fields []string) {
+	for _, v := range values {
+		if e.isInAny([]value{v}, e.isSame) {
+			fields = append(fields, v.field)
+		}
+	}
+	return fields
+}
+
+// markEnded tells the programs that have one of some versions to drop it. If only some of its fields have ended, the version counts as
+// lapsed for the programs that use none of them.
+func (h *History) markEnded(tx *kv.Tx, versions []PastVersion, endedFields map[uint32][]string) (err error) {
+	ids := map[string]bool{}
+	for _, v := range versions {
+		ids[v.ID] = true
+	}
+	isChanged := false
+	for i, listed := range h.Versions {
+		fields, isPartly := endedFields[listed.Number]
+		if !ids[listed.ID] || (!isPartly && !listed.hasLapsed) {
+			continue
+		}
+		editIfRoom(h.entry, i, func(info *versionInfo) { info.HasLapsed, info.Ended = isPartly, bitsOf(info.Fields, fields) })
+		isChanged = true
+	}
+	if isChanged {
+		h.entry, err = keystore.SetInfo(tx, h.entry, h.entry.Info)
+	}
+	return err
+}
+
+func (h *History) destroyHolders(tx *kv.Tx, holders []PastVersion, e *Ending) (err error) {
+	var kept []keystore.Ref
+	for _, v := range holders {
+		switch {
+		case v.IsKept:
+			kept = append(kept, h.Handle.keptRef(v.ID))
+		case v.State == keystore.Retired:
+			if h.entry, err = keystore.Destroy(tx, h.entry.Ref, v.Number, h.now); err != nil {
+				return err
+			}
+		default:
+			continue
+		}
+		e.AlsoDestroyed = append(e.AlsoDestroyed, v.Number)
+	}
+	slices.Sort(e.AlsoDestroyed)
+	e.AlsoDestroyed = slices.Compact(e.AlsoDestroyed) // the transaction may run again
+	return deleteKeptIn(tx, kept)
+}
+
+// endActive ends the values of the active version, and returns the entry as it is afterwards.
+func (s *Store) endActive(ctx context.Context, tx *kv.Tx, h Handle, staying []value, e *Ending, now time.Time) (keystore.Entry, error) {
+	history, err := ReadHistory(tx, h, now)
+	if err != nil || history.ActiveVersion() == 0 {
+		return history.entry, err
+	}
+	err = s.endValues(ctx, tx, history, PastVersion{Version: history.Active()}, staying, e)
+	return history.entry, err
+}
+
+// finishEnding removes the last trace of the ended values. [Store.ForgetCopies] repeats what fails.
+func (s *Store) finishEnding(ctx context.Context, e *Ending, now time.Time) {
+	_ = s.forgetCopies(kv.WithCheck(ctx, func(*kv.Tx) error { return nil }), e.marks, now)
+}
+
+// endAll finds the copies of all values under a name, before they are destroyed.
+func (s *Store) endAll(ctx context.Context, h Handle, e *Ending, now time.Time) error {
+	return s.db.View(ctx, func(view *kv.Tx) error {
+		history, _ := ReadHistory(view, h, now) // a damaged credential can be deleted too
+		e.noteAuthors(history)
+		oldest := map[[sha256.Size]byte]value{}
+		for _, version := range history.All() { // the oldest comes last
+			for _, v := range version.values(view, h) {
+				oldest[v.digest] = v
+			}
+		}
+		e.ended = slices.Collect(maps.Values(oldest))
+		return e.findCopies(view, h, now)
+	})
+}
+
+// backlogError stops a transaction that would have to destroy too many kept versions. [Store.withBacklog] handles it.
+type backlogError struct{ kept []keystore.Ref }
+
+func (*backlogError) Error() string { return "too many kept versions for one transaction" }
+
+// withBacklog runs a change. If it has a backlog, other transactions destroy that first, so a request that fails midway can be repeated.
+func (s *Store) withBacklog(ctx context.Context, change func() error) error {
+	for {
+		err := change()
+		backlog, hasBacklog := errors.AsType[*backlogError](err)
+		if !hasBacklog {
+			return err
+		}
+		if err := s.deleteKept(ctx, backlog.kept); err != nil {
+			return err
+		}
+	}
+}
+
+// deleteKeptIn destroys kept versions, or returns a [backlogError].
+func deleteKeptIn(tx *kv.Tx, kept []keystore.Ref) error {
+	if len(kept) > keptPerTransaction {
+		return &backlogError{kept[keptPerTransaction:]}
+	}
+	for _, ref := range kept {
+		if err := keystore.Delete(tx, ref); err != nil && !errors.Is(err, keystore.ErrNotFound) {
+			return err
+		}
+	}
+	return nil
+}
+
+// deleteKept destroys any number of kept versions.
+func (s *Store) deleteKept(ctx context.Context, kept []keystore.Ref) error {
+	for some := range slices.Chunk(kept, keptPerTransaction) {
+		if err := s.db.Update(ctx, func(tx *kv.Tx) error { return deleteKeptIn(tx, some) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,231 @@
+package credential_test
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/secrets/credential"
+	"warder/keystore"
+	"warder/keystore/kv"
+)
+
+// write stores a version from a text such as "key=one host=a". With "+" as its first word, it keeps the other fields.
+func (f *secretFixture) write(text string, change credential.Change) {
+	f.t.Helper()
+	text, change.Keep = strings.CutPrefix(text, "+ ")
+	change.Values = values(strings.FieldsFunc(text, func(r rune) bool { return r == ' ' || r == '=' })...)
+	if change.Ending == nil {
+		change.Grace = time.Hour
+	}
+	if f.history().Exists() {
+		f.check(f.AddVersion(f.t.Context(), f.name, change, f.now))
+	} else {
+		f.check(f.CreateIn(f.t.Context(), f.name, credential.Static, "", change, f.now))
+	}
+}
+
+func (f *secretFixture) destroy(number uint32, mayCompare bool) *credential.Ending {
+	f.t.Helper()
+	ending := &credential.Ending{MayCompare: mayCompare}
+	f.check(f.Destroy(f.t.Context(), f.name, credential.Selector{Number: number}, ending, f.now))
+	return ending
+}
+
+func TestWhichVersionsADestructionReaches(t *testing.T) {
+	for _, c := range []struct {
+		versions        string
+		destroyed       uint32
+		reader, blindly []uint32
+	}{
+		{"key=leak host=a, + host=b, + key=new", 2, []uint32{1}, []uint32{1}},
+		{"key=leak host=a, + host=b, + key=new", 1, []uint32{2}, []uint32{2}},
+		{"key=old host=a, + key=leak, + key=new", 2, nil, nil},                          // the active version has the host
+		{"key=leak host=a, key=leak host=b, key=new", 2, []uint32{1}, nil},              // a blind writer could test guesses with this
+		{"key=leak host=a, + key=leak, + key=new", 2, []uint32{1}, nil},                 // and with this
+		{"key=12345678, moved=12345678, moved=new", 2, []uint32{1}, nil},                // another field
+		{"debug=1234567, retry=1234567, retry=new", 2, nil, nil},                        // a coincidence
+		{"key=guess host=a, + host=b, + key=guess", 2, nil, []uint32{1}},                // the result must not confirm the guess
+		{"warder.vault={} key=old, + key=leak, + key=new warder.vault=[]", 2, nil, nil}, // the path is no secret
+	} {
+		for mayCompare, want := range map[bool][]uint32{true: c.reader, false: c.blindly} {
+			f := openSecret(t)
+			for i, text := range strings.Split(c.versions, ", ") {
+				f.write(text, credential.Change{})
+				f.pass(time.Duration(i) * time.Hour) // so that one is kept, and one is retired
+			}
+			if got := f.destroy(c.destroyed, mayCompare).AlsoDestroyed; !slices.Equal(got, want) {
+				t.Errorf("%s: destroying %d (may compare: %t) reaches %v, want %v", c.versions, c.destroyed, mayCompare, got, want)
+			}
+			f.wantStored(2 - len(want))
+		}
+	}
+}
+
+func TestAVersionThatWentWithAnotherCanStillBeDestroyed(t *testing.T) {
+	f := openSecret(t)
+	for _, text := range []string{"key=leak", "+ token=leak", "+ key=new", "+ token=new"} {
+		f.write(text, credential.Change{})
+	}
+	first, second := f.destroy(1, false).AlsoDestroyed, f.destroy(2, false).AlsoDestroyed
+	if !slices.Equal(first, []uint32{2}) || !slices.Equal(second, []uint32{3}) {
+		t.Errorf("the first destruction reaches %v, and the second %v", first, second)
+	}
+	f.wantStored(1)
+}
+
+func TestAnOperatorWhoMayNotReadTestsNoGuess(t *testing.T) {
+	bob := identity.Principal{Kind: identity.Operator, Namespace: ann.Namespace, Name: identity.MustName("bob")}
+	for _, c := range []struct {
+		first, second identity.Principal
+		isFrom090     bool
+		reached       int
+	}{{bob, bob, false, 2}, {ann, ann, false, 2}, {bob, ann, false, 1}, {bob, ann, true, 2}} {
+		f := openSecret(t)
+		f.write("key=leak host=a", credential.Change{By: c.first})
+		f.write("key=leak host=b", credential.Change{By: c.second})
+		if c.isFrom090 {
+			f.check(nil, f.db.Update(t.Context(), func(tx *kv.Tx) error {
+				entry, _ := keystore.Get(tx, f.name.Ref())
+				entry.Versions[1].Info = bytes.Replace(entry.Versions[1].Info, []byte(`,"since":[]`), nil, 1)
+				_, err := keystore.SetInfo(tx, entry, entry.Info)
+				return err
+			}))
+		}
+		f.write("+ host=c", credential.Change{By: bob}) // the key stays its author's
+		f.write("key=new host=c", credential.Change{By: ann})
+		ending := &credential.Ending{Operator: ann}
+		f.check(f.Destroy(t.Context(), f.name, credential.Selector{Number: 3}, ending, f.now))
+		if len(ending.AlsoDestroyed) != c.reached {
+			t.Errorf("%+v: it reaches %v", c, ending.AlsoDestroyed)
+		}
+	}
+}
+
+func TestOnlyProgramsThatUseAnEndedFieldLoseTheirVersion(t *testing.T) {
+	for _, wait := range []time.Duration{0, day} {
+		f := openSecret(t)
+		for _, text := range []string{"key=leak host=a", "+ host=b", "+ key=new"} {
+			f.write(text, credential.Change{})
+		}
+		f.pass(wait)
+		f.destroy(1, true)
+		secret := f.get()
+		for used, want := range map[string]bool{"key": true, "host": false} {
+			if got := secret.HasDestroyed(2, secret.Versions[1].Created, func(field string) bool { return field == used }); got != want {
+				t.Errorf("after %s, for a program that uses the %s of version 2: got %t", wait, used, got)
+			}
+		}
+	}
+}
+
+func TestAnEndingReachesMoreThanFitsOneTransaction(t *testing.T) {
+	f := openSecret(t)
+	f.write("key=leak a=1", credential.Change{})
+	f.flood(240)
+	revision, ending := f.get().Revision, &credential.Ending{}
+	f.write("+ key=new", credential.Change{Ending: ending, IfRevision: &revision})
+	if len(ending.AlsoDestroyed) != 240 {
+		t.Errorf("it reports %d further versions", len(ending.AlsoDestroyed))
+	}
+	f.wantStored(1)
+}
+
+func (f *secretFixture) other(name string) *secretFixture {
+	other := *f
+	other.name, _ = credential.ParseHandle(name)
+	return &other
+}
+
+func (f *secretFixture) copyFrom(source *secretFixture, text string) {
+	active := source.get().Active()
+	original, err := f.ReadOriginal(f.t.Context(), source.name, active.Number, active.Created, f.now)
+	f.check(nil, err)
+	f.write(text, credential.Change{CopiedFrom: original})
+}
+
+func wantCopies(t *testing.T, ending *credential.Ending, want string) {
+	t.Helper()
+	var got []string
+	for _, c := range ending.Copies {
+		got = append(got, fmt.Sprint(c.Secret.Name, c.Versions[0].Number))
+	}
+	if strings.Join(got, ", ") != want {
+		t.Errorf("the copies are %q, want %q", got, want)
+	}
+}
+
+func TestAnEndingNamesTheCopiesOfItsOwnFamily(t *testing.T) {
+	f := openSecret(t)
+	b, c, joined := f.other("shop/b"), f.other("shop/c"), f.other("shop/joined")
+	unrelated, itsCopy := f.other("shop/unrelated"), f.other("shop/its-copy")
+	for _, root := range []*secretFixture{f, joined, unrelated} {
+		root.write("key=leak", credential.Change{})
+	}
+	itsCopy.copyFrom(unrelated, "key=leak")
+	b.copyFrom(f, "key=leak guess=other")
+	c.copyFrom(joined, "key=leak")
+	c.copyFrom(b, "key=leak")
+	c.remove(credential.Deletion{})
+
+	ending := &credential.Ending{}
+	b.remove(credential.Deletion{IsFinal: true, Ending: ending})
+	wantCopies(t, ending, "c 2, db 1, joined 1")
+
+	f.write("key=new", credential.Change{})
+	f.write("key=leak", credential.Change{})
+	f.write("key=other", credential.Change{})
+	wantCopies(t, f.destroy(3, false), "") // it may be a guess
+	wantCopies(t, f.destroy(1, false), "c 2, joined 1")
+	wantCopies(t, c.destroy(2, true), "joined 1")
+
+	wantMarks := func(want int) {
+		t.Helper()
+		f.check(nil, f.db.View(t.Context(), func(tx *kv.Tx) error {
+			for range tx.Scan(kv.K("secret-copy")) {
+				want--
+			}
+			return nil
+		}))
+		if want != 0 {
+			t.Errorf("the number of marks is off by %d", -want)
+		}
+	}
+	wantMarks(3)
+	itsCopy.remove(credential.Deletion{})
+	f.check(nil, f.ForgetCopies(t.Context(), f.now.Add(29*day)))
+	wantMarks(3)
+	f.check(nil, f.ForgetCopies(t.Context(), f.now.Add(30*day)))
+	wantMarks(2)
+}
+
+func TestAnUndoPassesLaterRotations(t *testing.T) {
+	for later, passes := range map[string]bool{"rotation": true, "rotation colleague": false, "colleague rotation": false, "note": false} {
+		f := openSecret(t)
+		f.write("a=right password=one", credential.Change{By: ann})
+		f.write("+ a=mistake", credential.Change{By: ann})
+		undo := credential.Change{IfRevision: new(f.get().Revision), Grace: time.Hour}
+		for step := range strings.FieldsSeq(later) {
+			switch step {
+			case "colleague":
+				f.write("+ b=x", credential.Change{By: ann})
+			case "note":
+				f.check(f.Annotate(t.Context(), f.name, credential.Metadata{Owner: new("bob")}, nil))
+			default:
+				f.check(nil, f.db.Update(t.Context(), func(tx *kv.Tx) error {
+					_, err := credential.ReplaceFields(tx, f.name, []string{"password"}, map[string]string{"password": "two"}, f.now)
+					return err
+				}))
+			}
+		}
+		if _, _, err := f.Restore(t.Context(), f.name, credential.Selector{Number: 1}, undo, f.now); (err == nil) != passes {
+			t.Errorf("after %s: %v", later, err)
+		}
+	}
+}
+
+var ann = identity.Principal{Kind: identity.Operator, Namespace: identity.MustName("shop"), Name: identity.MustName("ann")}

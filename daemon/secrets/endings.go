@@ -1,0 +1,117 @@
+package secrets
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"warder/api/verify"
+	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/feature"
+	"warder/daemon/core/requests/rpc"
+	"warder/daemon/secrets/consumer"
+	"warder/daemon/secrets/credential"
+	"warder/keystore"
+)
+
+// This file has what CredentialService needs to follow a value into its copies, and the jobs that end old values.
+
+// readOriginal returns the version from which a caller has copied its fields, or nil if it names none.
+func (s credentialService) readOriginal(ctx context.Context, source *warderv1.CopySource) (*credential.Original, error) {
+	if source == nil {
+		return nil, nil
+	}
+	tags, err := s.consumers.Versions.TagsOf(rpc.CallerOf(ctx).Principal)
+	if err != nil {
+		return nil, err
+	}
+	h, version, isValid := tags.Verify(source.GetSecret(), source.GetTag())
+	if !isValid {
+		return nil, fmt.Errorf("%w: the tag in copied_from is not one that you have got for that secret", rpc.ErrField)
+	}
+	return s.credentials.ReadOriginal(ctx, h, version.Number, time.Unix(0, version.Stored), s.clock())
+}
+
+// newEnding prepares the destruction of a value of the request's credential.
+func (s credentialService) newEnding(ctx context.Context) *credential.Ending {
+	_, mayRead := mayReveal(ctx, s.credentials, AuthorizedCredential(ctx), 0)
+	ending := &credential.Ending{MayCompare: mayRead}
+	if caller := rpc.CallerOf(ctx).Principal; caller.Kind == identity.Operator {
+		ending.Operator = caller
+	}
+	return ending
+}
+
+// describeEnding names what still has the values that a request has destroyed.
+func (s credentialService) describeEnding(ctx context.Context, ending *credential.Ending) *warderv1.Ending {
+	message := &warderv1.Ending{AlsoDestroyed: ending.AlsoDestroyed}
+	for _, c := range ending.Copies {
+		message.Holders = append(message.Holders, describeCopy(ctx, c))
+	}
+	h := AuthorizedCredential(ctx)
+	if r, err := s.sources.Get(ctx, h); err == nil && r.Keeps(ending.HasEnded) { // most credentials have no source
+		message.Holders = append(message.Holders, "the running rotation, until it ends; see warder rotation status "+h.String())
+	}
+	return message
+}
+
+func describeCopy(ctx context.Context, c credential.Copy) string {
+	if !readsSecret(c.Secret)(ctx) {
+		return "another secret, which you may not see; ask an administrator"
+	}
+	newest := c.Versions[0]
+	next := fmt.Sprintf("run warder secret destroy %s %d", c.Secret, newest.Number)
+	if newest.State == keystore.Active {
+		next = "store a new value there, and then " + next
+	}
+	numbers := make([]uint32, len(c.Versions))
+	for i, v := range c.Versions {
+		numbers[i] = v.Number
+	}
+	return fmt.Sprintf("the secret %s, in version %s; %s", c.Secret, numberRanges(numbers), next)
+}
+
+// numberRanges writes numbers as in "1-3, 7".
+func numberRanges(numbers []uint32) string {
+	numbers = slices.Compact(slices.Sorted(slices.Values(numbers)))
+	var ranges []string
+	for len(numbers) > 0 {
+		length := 1
+		for length < len(numbers) && numbers[length] == numbers[length-1]+1 {
+			length++
+		}
+		text := strconv.FormatUint(uint64(numbers[0]), 10)
+		if length > 1 {
+			text += "-" + strconv.FormatUint(uint64(numbers[length-1]), 10)
+		}
+		ranges, numbers = append(ranges, text), numbers[length:]
+	}
+	return strings.Join(ranges, ", ")
+}
+
+// thinningJob keeps each secret's history bounded.
+func thinningJob(n *feature.Node, credentials *credential.Store, consumers *consumer.Tracker) feature.Job {
+	return n.CleanUp(10*time.Second, func(ctx context.Context, _ time.Time) error {
+		collect := sync.OnceValues(func() ([]string, error) { return consumers.Collect(ctx) }) // a program may just have read a version
+		return credentials.Thin(ctx, credential.Thinning{
+			InUse: func(ctx context.Context, h credential.Handle) ([]uint32, error) {
+				if _, err := collect(); err != nil {
+					return nil, err
+				}
+				return consumers.InUse(ctx, h)
+			},
+			Audit: func(ctx context.Context, h credential.Handle, numbers []uint32) error {
+				return n.AuditOwnStep(ctx, feature.OwnStep{
+					Name: "ThinSecretHistory", Action: policy.CredentialDelete, Resource: h.Resource(),
+					Facts: map[string]any{verify.NoteVersion: numberRanges(numbers)},
+				})
+			},
+		})
+	})
+}
