@@ -60,10 +60,10 @@ func TestRestoreListsUndoneRevocations(t *testing.T) {
 		f.Pipe(enrolment, "device enrol --enrolment-token - --out $DIR/meter")
 		f.Warder("operator rotate data --yes") // encrypting a record again is not a change
 		f.BackUp("", "incremental")
-		f.Fails("backup restore --socket $SOCKET --from $DIR/backups --yes", "never overwrites a cluster")
+		f.Fails("backup restore --original-is-gone --socket $SOCKET --from $DIR/backups --yes", "never overwrites a cluster")
 
 		f.LoseDisk()
-		restore := "backup restore " + old + " --socket $SOCKET --from $DIR/backups --yes"
+		restore := "backup restore --original-is-gone " + old + " --socket $SOCKET --from $DIR/backups --yes"
 		f.Fails(restore, "--undo-revocations", "!untouched", "workload:default/revoked was revoked", "default/disabled was disabled", `demoted changed its groups from \[traders\] to \[readers\]`,
 			"credential default/deleted was deleted", "recreated version 1 was destroyed", "rotated version 1 was retired", "key default/destroyed version 1 was destroyed",
 			"policy default/deleted was deleted", "default/changed was changed", "default/added was added", "0123456789abcdef was revoked", "all trading was halted",
@@ -88,11 +88,11 @@ func TestRecoveryToAPointInTime(t *testing.T) {
 
 		f.StartEmptyNode("new")
 		flags := " --socket $SOCKET --from $DIR/backups --yes --at " + at
-		f.Fails("backup restore"+flags, "warder recovery run")
-		f.Fails("recovery run --share $DIR/other/a.txt --share $DIR/other/b.txt"+flags, "needs the shares of recovery key")
-		f.Fails("recovery run $SHARES"+flags, "cannot search the later backup", "--undo-revocations")
-		f.Warder("recovery run $SHARES --dry-run"+flags, "--exclude-hsm-keys")
-		f.Warder("recovery run $SHARES --undo-revocations"+flags, "state hash +"+hash, "new, instead of one")
+		f.Fails("backup restore --original-is-gone"+flags, "warder recovery run")
+		f.Fails("recovery run --original-is-gone --share $DIR/other/a.txt --share $DIR/other/b.txt"+flags, "needs the shares of recovery key")
+		f.Fails("recovery run --original-is-gone $SHARES"+flags, "cannot search the later backup", "--undo-revocations")
+		f.Warder("recovery run $SHARES --dry-run"+flags, "!--exclude-hsm-keys") // no key has custody hsm
+		f.Warder("recovery run --original-is-gone $SHARES --undo-revocations"+flags, "state hash +"+hash, "new, instead of one")
 		f.Warder("credential list", "early", "!late")
 		f.Warder("backup audit one", "credential:default/late")
 		f.Warder("recovery drill $SHARES")
@@ -134,9 +134,9 @@ func TestDamagedBackupIsRefusedAndReplaced(t *testing.T) {
 		f.Warder("status", "!backup")
 
 		f.LoseDisk()
-		f.Fails("backup restore --socket $SOCKET --from $DIR/backups --yes "+damaged, file)
+		f.Fails("backup restore --original-is-gone --socket $SOCKET --from $DIR/backups --yes "+damaged, file)
 		flipBit(f, "backups/manifests/"+newest+".json")
-		f.Fails("backup restore --socket $SOCKET --from $DIR/backups --yes", "damaged backup", newest)
+		f.Fails("backup restore --original-is-gone --socket $SOCKET --from $DIR/backups --yes", "damaged backup", newest)
 		f.Warder("backup list --from $DIR/backups", newest+" +unreadable")
 	})
 }
@@ -160,11 +160,11 @@ func TestForgedBackupIsRefused(t *testing.T) {
 		forge()
 		f.Fails("backup verify", "the backup is forged")
 		f.LoseDisk()
-		f.Fails("recovery run $SHARES --socket $SOCKET --from $DIR/backups --yes", "the backup is forged")
-		f.Fails("backup restore --socket $SOCKET --from $DIR/backups --yes", "the backup is forged")
+		f.Fails("recovery run --original-is-gone $SHARES --socket $SOCKET --from $DIR/backups --yes", "the backup is forged")
+		f.Fails("backup restore --original-is-gone --socket $SOCKET --from $DIR/backups --yes", "the backup is forged")
 		m.KeyringBindings["one"][10] ^= 1
 		forge()
-		f.Fails("backup restore --socket $SOCKET --from $DIR/backups --yes", "lacks this HSM's signature")
+		f.Fails("backup restore --original-is-gone --socket $SOCKET --from $DIR/backups --yes", "lacks this HSM's signature")
 	})
 }
 
@@ -215,7 +215,7 @@ func TestExportToFolderAndPipe(t *testing.T) {
 			t.Errorf("the output of a failed backup: %s", stderr)
 		}
 		f.LoseDisk()
-		f.Pipe(tarFile, "backup restore --from - --socket $SOCKET --yes")
+		f.Pipe(tarFile, "backup restore --original-is-gone --from - --socket $SOCKET --yes")
 		f.Warder("credential show "+testnode.CanaryName+" --reveal", testnode.CanarySecret)
 	})
 }
@@ -246,6 +246,6 @@ func TestRestoreAcceptsOnlyTheFilesOfAManifest(t *testing.T) {
 			t.Errorf("uploading node.json: %v", err)
 		}
 		f.Check(os.RemoveAll(filepath.Join(f.Dir, "backups", "data"))) // the node has kept the files of the first attempt
-		f.Warder("backup restore --socket $SOCKET --from $DIR/backups --yes")
+		f.Warder("backup restore --original-is-gone --socket $SOCKET --from $DIR/backups --yes")
 	})
 }

@@ -61,7 +61,7 @@ func TestLaterBackupWithWrongStateDoesNotPreventARestore(t *testing.T) {
 		rewriteBackup(f, f.BackUp("--full", "full"), openDestination(f), backupKey(f), func(m *archive.Manifest) { m.StateHash[0] ^= 1 })
 		f.Fails("backup verify", "does not match the hash")
 		f.LoseDisk()
-		restore := "backup restore --socket $SOCKET --from $DIR/backups --yes "
+		restore := "backup restore --original-is-gone --socket $SOCKET --from $DIR/backups --yes "
 		f.Fails(restore, "does not match the hash")
 		f.Fails(restore+good, "cannot search the later backup", "--undo-revocations")
 		f.Warder(restore + good + " --undo-revocations")
@@ -143,7 +143,7 @@ func TestRestoreListsALongerRetention(t *testing.T) {
 		f.Warder("backup schedule --keep 365d")
 		f.BackUp("", "incremental")
 		f.LoseDisk()
-		f.Fails("backup restore --socket $SOCKET --from $DIR/backups --yes "+old, "keep backups longer", "--undo-revocations")
+		f.Fails("backup restore --original-is-gone --socket $SOCKET --from $DIR/backups --yes "+old, "keep backups longer", "--undo-revocations")
 	})
 }
 

@@ -104,7 +104,7 @@ func TestBackupsOfEveryReleaseOpen(t *testing.T) {
 			}
 			b := launchWithBaseline(t, f.Node, f.Dir)
 			f.Node.SocketClient(t)
-			f.Warder("recovery run $SHARES --socket $SOCKET --from $DIR/backups --yes")
+			f.Warder("recovery run --original-is-gone $SHARES --socket $SOCKET --from $DIR/backups --yes")
 			f.Node.AwaitReady(t)
 			at := slices.IndexFunc(b.Calls, func(call recordedCall) bool { return call.Method == "TokenService/InspectToken" })
 			f.Node.CheckReason(t, "a token from before the restore", f.Node.Operator, "/warder.v1."+b.Calls[at].Method, b.Calls[at].Request,
@@ -135,7 +135,7 @@ func recoverWithoutBaseline(f *testnode.Fixture, id string) {
 	time.Sleep(time.Until(m.Time))
 	f.Node.Launch(f.T)
 	f.Node.SocketClient(f.T)
-	f.Warder("recovery run $SHARES --socket $SOCKET --from $DIR/backups --yes")
+	f.Warder("recovery run --original-is-gone $SHARES --socket $SOCKET --from $DIR/backups --yes")
 	f.Node.AwaitReady(f.T)
 	f.Warder("operator certificate rescue --socket $SOCKET --out $DIR/.config/warder")
 	f.Warder("credential show "+testnode.CanaryName+" --reveal", testnode.CanarySecret)

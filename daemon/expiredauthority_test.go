@@ -42,15 +42,15 @@ func regainAccess(f *testnode.Fixture) {
 
 //suite:slow
 func TestRestoreReplacesAnExpiredAuthority(t *testing.T) {
-	for _, restore := range []string{"backup restore", "recovery run $SHARES"} {
+	for _, restore := range []string{"backup restore --original-is-gone", "recovery run --original-is-gone $SHARES"} {
 		testnode.Subtest(t, strings.Fields(restore)[0], func(t *testing.T) {
 			f := newAncientFixture(t)
 			f.BackUp("--socket $SOCKET --to $DIR/export", "full")
 			f.LoseDisk()
-			restore += " --socket $SOCKET --from $DIR/export --yes"
+			restore += " --socket $SOCKET --from $DIR/export --yes --undo-revocations"
 			f.Warder(restore+" --dry-run", "!authority")
 			f.ClockOffset.Store(0)
-			f.Warder(restore, "authority expired", "warder operator certificate")
+			f.Warder(restore, "authority: it expired", "warder operator certificate")
 			regainAccess(f)
 
 			// Somebody may have stolen an old authority's key over the years. Setting the clocks back must not make it useful.

@@ -80,7 +80,7 @@ func TestAFeaturePlugsIn(t *testing.T) {
 		}
 		f.BackUp("", "incremental")
 		f.LoseDisk()
-		restore := "backup restore " + old + " --socket $SOCKET --from $DIR/backups --yes"
+		restore := "backup restore --original-is-gone " + old + " --socket $SOCKET --from $DIR/backups --yes"
 		f.Fails(restore, "note default/deleted was deleted", "!default/kept", "--undo-revocations")
 		f.Warder(restore + " --undo-revocations")
 		if count := f.Node.Metric(t, "warder_notes"); count != 2 {

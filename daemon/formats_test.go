@@ -88,7 +88,7 @@ func raiseVersionWithCRC(crcAt int) func([]byte) []byte {
 }
 
 func raiseIdentityVersion([]byte) []byte {
-	identity := json.RawMessage(`{"format":2,"node":{"of":"another type"}}`)
+	identity := json.RawMessage(`{"format":3,"node":{"of":"another type"}}`)
 	sum := sha256.Sum256(identity)
 	file, _ := json.Marshal(map[string]any{"identity": identity, "sha256": sum[:]})
 	return file

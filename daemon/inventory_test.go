@@ -135,7 +135,7 @@ func TestRestoreReplacesTheTokenKeys(t *testing.T) {
 		before := regexp.MustCompile(`[0-9a-f]{16}`).FindAllString(f.Warder("operator rotate tokens"), -1)
 		id := f.BackUp("", "full")
 		f.LoseDisk()
-		f.Says("backup restore "+id+" --socket $SOCKET --from $DIR/backups --yes", "CA and recovery key return")
+		f.Says("backup restore --original-is-gone "+id+" --socket $SOCKET --from $DIR/backups --yes", "CA and recovery key return")
 		f.Warder("operator rotate tokens", "!"+before[0], "!"+before[1])
 	})
 }

@@ -205,6 +205,7 @@ func otherMethods() []string {
 		"BackupService/CreateBackup", "BackupService/ExportBackup", "BackupService/VerifyBackup", "BackupService/ListBackups", "BackupService/ReadBackupAudit",
 		"BackupService/SearchBackupAudit", "BackupService/SetBackupSchedule", "BackupService/GetBackupStatus", "DiagnosisService/Diagnose", "DiagnosisService/GetDebugData",
 		"RestoreService/UploadManifest", "RestoreService/UploadFile", "RestoreService/PlanRestore", "RestoreService/ApplyRestore",
+		"BackupService/AcknowledgeRestore", "KeyService/ConfirmKey",
 		"QuorumService/PlanQuorumRecovery", "QuorumService/RecoverQuorum",
 		"SystemService/InitCluster", "SystemService/JoinCluster", "SystemService/Unseal", "SystemService/Seal", "SystemService/GetStatus",
 		"ClusterService/ListMembers", "ClusterService/JoinCluster", "ClusterService/RemoveMember", "ClusterService/StepDown",

@@ -104,7 +104,7 @@ func (e *environment) requestAdmission(ctx context.Context, keys nodeKeys, reque
 	admitted := seal.NodeIdentity{
 		ClusterID: answer.GetClusterId(), ClusterName: answer.GetClusterName(), TrustDomain: answer.GetTrustDomain(), Node: e.cfg.Node,
 		Commitment: answer.GetCommitment(), Roots: []byte(answer.GetCaCertificatePem()), Certificate: []byte(answer.GetNodeCertificatePem()),
-		ProofsRequired: answer.GetProofsRequired(),
+		ProofsRequired: answer.GetProofsRequired(), IsRehearsal: answer.GetRehearsal(),
 	}
 	for _, member := range answer.GetMembers() {
 		if member.GetId() != e.cfg.Node {

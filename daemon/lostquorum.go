@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"warder/daemon/core/custody/backup"
 	"warder/daemon/core/custody/seal"
 	"warder/daemon/devices/ca"
 	"warder/internal/wait"
@@ -61,6 +62,9 @@ func (m *member) evictOtherMembers(ctx context.Context) error {
 		return err
 	}
 	if err := m.keeper.EvictOthers(ctx); err != nil {
+		return err
+	}
+	if err := m.db.Update(ctx, func(tx *kv.Tx) error { return backup.NoteLostPeriod(tx, m.program.Clock()) }); err != nil {
 		return err
 	}
 	if err := m.db.Update(ctx, func(tx *kv.Tx) error { return ca.RaiseListNumbers(tx, m.program.Clock()) }); err != nil {

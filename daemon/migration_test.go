@@ -237,7 +237,9 @@ func TestNewNodesSayNothingOfAMigration(t *testing.T) {
 func TestRestoreEndsTheHoldOfItsBackup(t *testing.T) {
 	withOlderCluster(t, heldAt070, func(c olderCluster) {
 		c.StartEmptyNode("new")
-		c.Says("recovery run $SHARES --socket $SOCKET --from $DIR/backups --yes", "ends the backup's upgrade hold")
+		const restore = "recovery run --original-is-gone $SHARES --socket $SOCKET --from $DIR/backups --yes"
+		c.Fails(restore, "undoes +the backup's upgrade hold")
+		c.Warder(restore + " --undo-revocations")
 		c.wantWhole(c.Node)
 		c.Warder("upgrade check", `hold +none`, `release-0\.10\.0 .* is on`)
 	})

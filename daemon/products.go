@@ -74,7 +74,7 @@ func (m *member) wire(self seal.NodeIdentity) error {
 	sessions := session.New(session.Config{DB: db, Authority: authority, Registry: identities, Clock: clock})
 	issuers := issuer.New(issuer.Config{
 		DB: db, Sessions: sessions, Audience: audience, PrivateNetworks: config.ParseNetworks(m.cfg.Issuers.PrivateNetworks), Leeway: m.cfg.ClockSkew, Clock: clock,
-		Network: m.program.Network, Identities: identities, Proxy: m.cfg.Issuers.Proxy,
+		Network: m.featureNetwork(self), Identities: identities, Proxy: m.cfg.Issuers.Proxy,
 	})
 	tokens, err := token.New(token.Config{
 		DB: db, Identities: identities, Issuer: audience, Leeway: m.cfg.ClockSkew, Clock: clock,
@@ -95,9 +95,10 @@ func (m *member) wire(self seal.NodeIdentity) error {
 	})
 	observer := alerts.NewObserver(db, self.Node, m.cfg.Dev, clock)
 	n := &feature.Node{
-		Config: m.cfg, Settings: m.settings, Self: feature.Self{Node: self.Node, TrustDomain: self.TrustDomain},
+		Config: m.featureConfig(self), Settings: m.settings, Self: feature.Self{Node: self.Node, TrustDomain: self.TrustDomain},
 		Version: m.program.Version, URL: m.apiURL(), Clock: clock, Logger: m.logger, Observe: m.metrics.observe, LeaderEndpoint: m.leaderEndpoint,
-		Network: m.program.Network, Cluster: m.raft, DB: db, Derive: m.holder.Derive, Audit: m.audit, Anchors: audit.NewAnchorStore(db),
+		Network: m.featureNetwork(self), Cluster: m.raft, DB: db, Derive: m.holder.Derive, Audit: m.audit,
+		Anchors:   audit.NewAnchorStore(db),
 		Authority: authority, Identities: identities, Tokens: tokens, Policies: policies, Resources: m.resources, SteadyClock: m.steady.Now,
 		Approvals: approval.New(approval.Config{DB: db, Registry: identities, Policies: policies, Clock: clock, Logger: m.logger}),
 		Access: access.New(access.Config{

@@ -100,7 +100,7 @@ func TestOldSharesOpenNoLaterBackup(t *testing.T) {
 		f.Check(errors.Join(f.Runs[f.Nodes[0]].End(), f.Runs[f.Nodes[1]].End(), f.Runs[f.Nodes[2]].End()))
 		f.Run = f.Runs[f.Node]
 		f.LoseDisk()
-		f.Warder("backup restore " + early + " --socket $SOCKET --yes --from " + backups.Path) // the HSM finds the backup key
+		f.Warder("backup restore --original-is-gone " + early + " --socket $SOCKET --yes --from " + backups.Path) // the HSM finds the backup key
 		f.BackUp("", "full")
 	})
 }
@@ -120,7 +120,8 @@ func TestANewRecoveryKeyNamesTheMomentsThatCannotBeRestored(t *testing.T) {
 		f.Check(err)
 		next := ids[len(ids)-1] // the set-up has made it
 		f.LoseDisk()
-		f.Fails("backup restore --socket $SOCKET --from $DIR/backups --yes --at "+lost, "recovery key was replaced", last, next)
+		f.Fails("backup restore --original-is-gone --socket $SOCKET --from $DIR/backups --yes --at "+lost,
+			"recovery key was replaced", last, next)
 	})
 }
 

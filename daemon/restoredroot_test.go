@@ -25,7 +25,7 @@ func TestRotationAfterARestoreKeepsTheOriginalRootKey(t *testing.T) {
 		rotate("!earlier root keys")
 
 		f.LoseDisk()
-		f.Fails("backup restore "+rotated+" --socket $SOCKET --from $DIR/backups --yes", "HSM")
-		f.Warder("backup restore " + original + " --socket $SOCKET --from $DIR/backups --yes --undo-revocations")
+		f.Fails("backup restore --original-is-gone "+rotated+" --socket $SOCKET --from $DIR/backups --yes", "HSM")
+		f.Warder("backup restore --original-is-gone " + original + " --socket $SOCKET --from $DIR/backups --yes --undo-revocations")
 	})
 }

@@ -53,7 +53,9 @@ func newRestorer(env *environment) *backup.Restorer {
 	}
 	return backup.NewRestorer(backup.RestorerConfig{
 		Dir: env.dataPath(restoreFolder), Node: env.cfg.Node, TrustDomain: env.cfg.TrustDomain, CheckReadable: upgrade.CheckReadable,
-		Clock: env.program.Clock, Migrate: env.migrateRestored, Warnings: env.restoreWarnings, Finders: finders, Identities: registry.InRestore,
+		Clock: env.program.Clock, Migrate: env.migrateRestored, Finders: finders, Identities: registry.InRestore,
+		Warnings: restoreWarnings, FindExpired: env.findExpiredAuthority, KeysInHSM: signingkey.NamesInHSM,
+		KeepKeys:       slices.Concat(devices.KeyKeepers(), []backup.KeyKeeper{signingkey.KeepKeys, signer.KeepKeys, pki.KeepAuthority}),
 		Keep:           slices.Concat([]backup.RevocationKeeper{registry.KeepRevocations, firmware.KeepProgress}, signin.Keepers),
 		KeepForDevices: []backup.RevocationKeeper{devices.KeepRevocations, token.KeepRevocations, signer.KeepRevocations},
 		Losses:         append(devices.LossFinders(), signingkey.FindLostKeys, signer.FindLostKeys),
@@ -61,33 +63,36 @@ func newRestorer(env *environment) *backup.Restorer {
 }
 
 // migrateRestored brings a restored state to this program's formats, after noting what depends on the release of its backup.
-func (e *environment) migrateRestored(ctx context.Context, db *kv.DB) (warnings []string, _ error) {
+func (e *environment) migrateRestored(ctx context.Context, db *kv.DB) (endedHold string, _ error) {
 	if err := db.Update(ctx, func(tx *kv.Tx) error { return delegation.NoteRestore(tx, e.program.Clock()) }); err != nil {
-		return nil, err
+		return "", err
 	}
 	return upgrade.MigrateRestored(ctx, db)
 }
 
-// restoreWarnings says what a restore of db changes in it.
-func (e *environment) restoreWarnings(ctx context.Context, db *kv.DB) ([]string, error) {
-	authority, authorityErr := e.expiredAuthorityWarnings(ctx, db)
-	logins, err := brokerlogin.RestoreWarnings(ctx, db)
+// restoreWarnings says what the operator must do after a restore of db.
+func restoreWarnings(ctx context.Context, db *kv.DB, isRehearsal bool) ([]string, error) {
 	signers, signersErr := signer.RestoreWarnings(ctx, db)
+	if isRehearsal { // the rest concerns exchanges and databases
+		return signers, signersErr
+	}
+	logins, err := brokerlogin.RestoreWarnings(ctx, db)
 	sources, sourcesErr := rotation.RestoreWarnings(ctx, db)
 	coins, coinsErr := risk.RestoreWarnings(ctx, db)
-	return slices.Concat(authority, logins, signers, sources, coins), errors.Join(authorityErr, err, signersErr, sourcesErr, coinsErr)
+	return slices.Concat(logins, signers, sources, coins), errors.Join(err, signersErr, sourcesErr, coinsErr)
 }
 
-// expiredAuthorityWarnings warns if a restore of db would replace the CA. It shows the node's time, because the clock may be wrong.
-func (e *environment) expiredAuthorityWarnings(ctx context.Context, db *kv.DB) ([]string, error) {
+// findExpiredAuthority returns the CA if a restore of db would replace it. It shows the node's time, because the clock may be wrong.
+func (e *environment) findExpiredAuthority(ctx context.Context, db *kv.DB) (*warderv1.LostKey, error) {
 	notAfter, expired, err := pki.NewAuthority(db, e.cfg.TrustDomain, e.program.Clock).Expiry(ctx)
 	if err != nil || !expired {
 		return nil, err
 	}
-	return []string{
-		fmt.Sprintf("the certificate authority expired on %s, and this node's clock shows %s: stop if that clock is wrong",
+	return &warderv1.LostKey{
+		Object: "the certificate authority",
+		Effect: fmt.Sprintf("it expired on %s, and this node's clock shows %s: stop if that clock is wrong",
 			notAfter.Format(time.DateOnly), e.program.Clock().UTC().Format(time.DateOnly)),
-		"the restore creates a new authority, so all callers need new certificates: get yours with warder operator certificate",
+		Next: "the restore creates a new authority, so all callers need new certificates: get yours with warder operator certificate",
 	}, nil
 }
 
@@ -217,7 +222,7 @@ func (r *clusterRestore) prepareHSM(ctx context.Context) (err error) {
 	}
 	return r.restored.DB.View(ctx, func(tx *kv.Tx) error {
 		setup, err := seal.ReadRecovery(tx)
-		if err != nil || !setup.HasCustodyKey() || !r.hardware.Info().CustodyCapable { // the plan has warned of the last two cases
+		if err != nil || !setup.HasCustodyKey() || !r.hardware.Info().CustodyCapable { // the plan lists the keys that this loses
 			return err
 		}
 		return seal.RecoverCustodyKey(ctx, setup, *r.restored.RecoveryKey, r.hardware)
@@ -236,15 +241,16 @@ func (r *clusterRestore) discardNewRootKey(ctx context.Context) error {
 func (r *clusterRestore) replaceMembers(ctx context.Context) error {
 	original, commitment := r.restored.Cluster, r.restored.Keyring.Commitment()
 	r.identity = seal.NodeIdentity{ClusterID: original.ID, ClusterName: original.Name, TrustDomain: original.TrustDomain, Node: r.cfg.Node, Commitment: commitment[:]}
+	r.identity.IsRehearsal = r.restored.Plan.GetRehearsal()
 	err := r.restored.DB.Update(ctx, func(tx *kv.Tx) (err error) {
 		now := r.program.Clock()
 		r.identity.Evicted, err = seal.ReplaceMembers(tx, r.restored.Keyring, r.newMemberRecord(r.keys))
 		return errors.Join(err, token.ReplaceKeys(tx, now), brokerlogin.EndFragileLogins(tx), watch.NoteRestore(tx, now),
-			signingkey.NoteRestore(tx, now),
+			signingkey.NoteRestore(tx, now), backup.NoteLostPeriod(tx, now),
 			ledger.NoteRestore(tx, now), ca.RaiseListNumbers(tx, now), signer.NoteRestore(tx), closing.NoteRestore(tx), consumer.NoteRestore(tx))
 	})
 	if err == nil {
-		err = rotation.NoteRestore(ctx, r.restored.DB, r.program.Clock())
+		err = r.markSourcedSecrets(ctx)
 	}
 	if err != nil {
 		return fmt.Errorf("replace the members in the restored state: %w", err)
@@ -266,6 +272,14 @@ func (r *clusterRestore) replaceMembers(ctx context.Context) error {
 		return err
 	}
 	return r.keys.addToIdentity(ctx, &r.identity)
+}
+
+// markSourcedSecrets decides whether the restored secrets that have a source can be read before that source has accepted them.
+func (r *clusterRestore) markSourcedSecrets(ctx context.Context) error {
+	if r.identity.IsRehearsal {
+		return rotation.ServeUntested(ctx, r.restored.DB)
+	}
+	return rotation.NoteRestore(ctx, r.restored.DB, r.program.Clock())
 }
 
 // recordInAuditLog starts the node's audit log with a record that names the backup.

@@ -133,7 +133,7 @@ func TestSearchAfterARecovery(t *testing.T) {
 		f.Await("audit verify --format json", `"anchors": ?[1-9]`)
 		f.Warder("backup create")
 		f.LoseDisk()
-		f.Warder("backup restore --socket $SOCKET --from $DIR/backups --yes")
+		f.Warder("backup restore --original-is-gone --socket $SOCKET --from $DIR/backups --yes")
 		f.Await("policy list", "")
 		f.PutSecret("shop/after")
 		f.Warder("audit search --since 1d --action credential.write", `\A.*shop/before.*\n.*shop/after.*\n\z`)

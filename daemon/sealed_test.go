@@ -103,6 +103,7 @@ func TestCompletedChangeIsNotReportedAsSealed(t *testing.T) {
 		n.WrapLog = func(inner kv.Log) kv.Log { log.Log = inner; return log }
 		run := n.Launch(t)
 		n.InitCluster(t)
+		time.Sleep(time.Minute) // a job of the new node writes once, which would pass for the change of an RPC
 		local, changes := n.SocketClient(t), 0
 		seal := func() {
 			if _, err := local.System.Seal(t.Context(), &warderv1.SealRequest{}); err != nil {

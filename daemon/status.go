@@ -35,6 +35,7 @@ func (m *member) Status(ctx context.Context) (*warderv1.GetStatusResponse, error
 		AppliedIndex: m.store.Applied(), Staleness: fromStaleness(m.raft.Staleness()),
 		AuditMode: warderv1.AuditMode_AUDIT_MODE_ENFORCED, DevMode: m.cfg.Dev, StartedAt: rpc.Timestamp(m.started),
 		Now: rpc.Timestamp(m.program.Clock()), Commitment: self.Commitment, Role: warderv1.NodeRole_NODE_ROLE_FOLLOWER,
+		Rehearsal: self.IsRehearsal,
 	}
 	answer.Problems, _ = m.checkHealth()
 	if rpc.IsLocalCall(ctx) {

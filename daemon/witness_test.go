@@ -192,7 +192,7 @@ func TestVerifyShowsARestore(t *testing.T) {
 		whileStopped(f, func(folder string) error { return os.RemoveAll(filepath.Join(folder, "audit")) }) // the backup knows nothing of the next log
 		acknowledgeAll(f)
 		f.LoseDisk()
-		f.Warder("backup restore --socket $SOCKET --from $DIR/backups --yes")
+		f.Warder("backup restore --original-is-gone --socket $SOCKET --from $DIR/backups --yes")
 		f.Await("policy list", "")
 		f.WantExit(1, "audit verify", "restored: .* backup "+backup, `(?s)lost: .*seen: .* by this machine.*lost: `)
 		acknowledgeAll(f)

@@ -3,7 +3,7 @@ package keystore
 import "fmt"
 
 // State is the state of one version (after NIST SP 800-57 part 1 rev. 5, section 7). A version starts as active and can only
-// move down this list.
+// move down this list, except through [Reinstate].
 type State uint8
 
 // The states. An entry has at most one active version. The numbers are stored on disk, so they never change.

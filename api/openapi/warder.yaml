@@ -275,6 +275,19 @@ components:
           $ref: '#/components/schemas/warder.v1.AuditAcknowledgement'
       title: AcknowledgeAuditLossResponse
       additionalProperties: false
+    warder.v1.AcknowledgeRestoreRequest:
+      type: object
+      title: AcknowledgeRestoreRequest
+      additionalProperties: false
+    warder.v1.AcknowledgeRestoreResponse:
+      type: object
+      properties:
+        lostUntil:
+          title: lost_until
+          description: When the lost period ended. Absent if the cluster has never lost changes.
+          $ref: '#/components/schemas/google.protobuf.Timestamp'
+      title: AcknowledgeRestoreResponse
+      additionalProperties: false
     warder.v1.ActivateSignerKeyRequest:
       type: object
       properties:
@@ -2361,6 +2374,47 @@ components:
       title: ClusterFeature
       additionalProperties: false
       description: ClusterFeature is a stored format or a part of the protocol between nodes that the cluster has switched on.
+    warder.v1.ConfirmDelegationKeyRequest:
+      type: object
+      properties:
+        version:
+          type: integer
+          title: version
+          description: 0 means all unconfirmed versions.
+      title: ConfirmDelegationKeyRequest
+      additionalProperties: false
+    warder.v1.ConfirmDelegationKeyResponse:
+      type: object
+      properties:
+        version:
+          type: integer
+          title: version
+          description: The version that signs.
+      title: ConfirmDelegationKeyResponse
+      additionalProperties: false
+    warder.v1.ConfirmDeviceCARequest:
+      type: object
+      properties:
+        namespace:
+          type: string
+          title: namespace
+          maxLength: 63
+          pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
+        name:
+          type: string
+          title: name
+          maxLength: 63
+          pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
+      title: ConfirmDeviceCARequest
+      additionalProperties: false
+    warder.v1.ConfirmDeviceCAResponse:
+      type: object
+      properties:
+        ca:
+          title: ca
+          $ref: '#/components/schemas/warder.v1.DeviceCA'
+      title: ConfirmDeviceCAResponse
+      additionalProperties: false
     warder.v1.ConfirmInvitationRequest:
       type: object
       properties:
@@ -2378,6 +2432,33 @@ components:
     warder.v1.ConfirmInvitationResponse:
       type: object
       title: ConfirmInvitationResponse
+      additionalProperties: false
+    warder.v1.ConfirmKeyRequest:
+      type: object
+      properties:
+        namespace:
+          type: string
+          title: namespace
+          maxLength: 63
+          pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
+        name:
+          type: string
+          title: name
+          maxLength: 63
+          pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
+        version:
+          type: integer
+          title: version
+          description: 0 means all unconfirmed versions.
+      title: ConfirmKeyRequest
+      additionalProperties: false
+    warder.v1.ConfirmKeyResponse:
+      type: object
+      properties:
+        key:
+          title: key
+          $ref: '#/components/schemas/warder.v1.Key'
+      title: ConfirmKeyResponse
       additionalProperties: false
     warder.v1.ConfirmSignerRequest:
       type: object
@@ -3734,6 +3815,11 @@ components:
       additionalProperties: false
     warder.v1.DeleteDeviceResponse:
       type: object
+      properties:
+        missedCertificateExpiresAt:
+          title: missed_certificate_expires_at
+          description: As in SetDeviceStateResponse.
+          $ref: '#/components/schemas/google.protobuf.Timestamp'
       title: DeleteDeviceResponse
       additionalProperties: false
     warder.v1.DeleteExchangeProfileRequest:
@@ -5642,7 +5728,7 @@ components:
         verifiedId:
           type: string
           title: verified_id
-          description: The newest backup that was restored into a sandbox, and when it was made.
+          description: The newest backup that was verified, and when it was made.
         verifiedTime:
           title: verified_time
           $ref: '#/components/schemas/google.protobuf.Timestamp'
@@ -5651,6 +5737,10 @@ components:
           items:
             type: string
           title: warnings
+        rehearsal:
+          type: boolean
+          title: rehearsal
+          description: As in GetStatusResponse.
       title: GetBackupStatusResponse
       additionalProperties: false
     warder.v1.GetCredentialRequest:
@@ -6344,6 +6434,10 @@ components:
             type: string
           title: listed_warnings
           description: 'Those of the warnings that a list of their own shows too: open alerts, and secrets that expire.'
+        rehearsal:
+          type: boolean
+          title: rehearsal
+          description: The cluster is a copy that was restored as a rehearsal. It connects only to its peers and its seal, and stores no backups.
       title: GetStatusResponse
       additionalProperties: false
     warder.v1.GetUpgradeStatusRequest:
@@ -7525,6 +7619,10 @@ components:
           type: boolean
           title: proofs_required
           description: The node must accept a leader only if that proves its HSM's key.
+        rehearsal:
+          type: boolean
+          title: rehearsal
+          description: As in GetStatusResponse.
       title: JoinClusterResponse
       additionalProperties: false
     warder.v1.Key:
@@ -7578,6 +7676,12 @@ components:
           type: integer
           title: min_version
           description: 'For a key that encrypts: versions below this one neither decrypt nor encrypt.'
+        unconfirmedVersions:
+          type: array
+          items:
+            $ref: '#/components/schemas/warder.v1.KeyVersion'
+          title: unconfirmed_versions
+          description: The versions that a restore has kept from a later backup. An intruder may have made them, so they only decrypt. Do not trust them.
       title: Key
       additionalProperties: false
     warder.v1.KeyAlgorithm:
@@ -8324,6 +8428,12 @@ components:
           items:
             $ref: '#/components/schemas/warder.v1.DeviceProfile'
           title: profiles
+        unconfirmedCas:
+          type: array
+          items:
+            $ref: '#/components/schemas/warder.v1.DeviceCA'
+          title: unconfirmed_cas
+          description: The CAs that a restore has kept from a later backup. An intruder may have made them, so they sign nothing. Do not trust them.
       title: ListDeviceCAsResponse
       additionalProperties: false
     warder.v1.ListDevicesRequest:
@@ -9119,7 +9229,7 @@ components:
           description: For example "device:plant/meter-7".
       title: LostKey
       additionalProperties: false
-      description: LostKey is a key that the later backup has, and the restored state lacks. A restore never takes it over, because an intruder may have added it.
+      description: LostKey is a key that the later backup has, and the restored cluster cannot use.
     warder.v1.Member:
       type: object
       properties:
@@ -9948,6 +10058,10 @@ components:
           description: |
             Undo the later revocations of each identity that only this operator has revoked or disabled.
             string.max_bytes = 256
+        rehearsal:
+          type: boolean
+          title: rehearsal
+          description: The original cluster still runs, or will run again. See GetStatusResponse.rehearsal.
       title: PlanRestoreRequest
       additionalProperties: false
     warder.v1.PlanRestoreResponse:
@@ -9973,10 +10087,14 @@ components:
         keyless:
           title: keyless
           $ref: '#/components/schemas/warder.v1.KeylessIdentity'
+        unconfirmed:
+          title: unconfirmed
+          description: Like lost, for a key that the restore keeps. Its effect lasts until an operator confirms the key.
+          $ref: '#/components/schemas/warder.v1.LostKey'
       title: PlanRestoreResponse
       additionalProperties: false
       description: |-
-        PlanRestoreResponse contains progress, or one undone or kept revocation, one lost key or one identity without a key,
+        PlanRestoreResponse contains progress, or one undone or kept revocation, one lost or unconfirmed key or one identity without a key,
          or, in the last message, the plan.
     warder.v1.PlanStep:
       type: object
@@ -11842,6 +11960,22 @@ components:
           type: integer
           title: next_version
           description: The lowest number that a new version of a key or secret gets after the restore.
+        unconfirmed:
+          type: array
+          items:
+            $ref: '#/components/schemas/warder.v1.LostKey'
+          title: unconfirmed
+          description: Like undone, for the later keys that the restore keeps unconfirmed.
+        unchecked:
+          type: array
+          items:
+            type: string
+          title: unchecked
+          description: Why some backups could not be searched for revocations and keys.
+        rehearsal:
+          type: boolean
+          title: rehearsal
+          description: As in the request.
       title: RestorePlan
       additionalProperties: false
     warder.v1.RestoreSecretRequest:
@@ -12358,6 +12492,11 @@ components:
       additionalProperties: false
     warder.v1.RotateAuthorityRequest:
       type: object
+      properties:
+        confirmKept:
+          type: boolean
+          title: confirm_kept
+          description: Rotate to the authority that a restore has kept from a later backup, instead of a new one.
       title: RotateAuthorityRequest
       additionalProperties: false
     warder.v1.RotateAuthorityResponse:
@@ -13364,7 +13503,9 @@ components:
           deprecated: true
         missedCertificateExpiresAt:
           title: missed_certificate_expires_at
-          description: Set if a restore may have forgotten the device's enrolment. No CRL then has its certificate, which expires by this time.
+          description: |-
+            Set if a restore may have forgotten an enrolment or a renewal of the device, until BackupService.AcknowledgeRestore.
+             No CRL has such a certificate, which expires by this time.
           $ref: '#/components/schemas/google.protobuf.Timestamp'
       title: SetDeviceStateResponse
       additionalProperties: false
@@ -15218,10 +15359,10 @@ components:
             - string
           title: records
           format: int64
-          description: The number of records that were decrypted.
+          description: The number of records that were decrypted in a sandbox. It is 0 if only the files of an incremental backup were read.
       title: VerifiedBackup
       additionalProperties: false
-      description: VerifiedBackup is a backup that was restored into a sandbox.
+      description: VerifiedBackup is a backup that was read back from its storage.
     warder.v1.VerifyBackupRequest:
       type: object
       properties:
@@ -16129,6 +16270,42 @@ paths:
               schema:
                 $ref: '#/components/schemas/warder.v1.SearchAuditResponse'
   /warder.v1.AuditService/TailAudit: {}
+  /warder.v1.BackupService/AcknowledgeRestore:
+    post:
+      tags:
+        - BackupService
+      summary: AcknowledgeRestore
+      description: AcknowledgeRestore accepts that no revocation can list the certificates which the last restore or quorum recovery has forgotten.
+      operationId: BackupService_AcknowledgeRestore
+      parameters:
+        - name: Connect-Protocol-Version
+          in: header
+          required: true
+          schema:
+            $ref: '#/components/schemas/connect-protocol-version'
+        - name: Connect-Timeout-Ms
+          in: header
+          schema:
+            $ref: '#/components/schemas/connect-timeout-header'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/warder.v1.AcknowledgeRestoreRequest'
+        required: true
+      responses:
+        default:
+          description: Error
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/connect.error'
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/warder.v1.AcknowledgeRestoreResponse'
   /warder.v1.BackupService/CreateBackup: {}
   /warder.v1.BackupService/ExportBackup: {}
   /warder.v1.BackupService/GetBackupStatus:
@@ -18084,6 +18261,42 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/warder.v1.RotateDatabasePasswordResponse'
+  /warder.v1.DelegationService/ConfirmDelegationKey:
+    post:
+      tags:
+        - DelegationService
+      summary: ConfirmDelegationKey
+      description: ConfirmDelegationKey publishes the keys that a restore has kept from a later backup, so that their tokens verify again.
+      operationId: DelegationService_ConfirmDelegationKey
+      parameters:
+        - name: Connect-Protocol-Version
+          in: header
+          required: true
+          schema:
+            $ref: '#/components/schemas/connect-protocol-version'
+        - name: Connect-Timeout-Ms
+          in: header
+          schema:
+            $ref: '#/components/schemas/connect-timeout-header'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/warder.v1.ConfirmDelegationKeyRequest'
+        required: true
+      responses:
+        default:
+          description: Error
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/connect.error'
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/warder.v1.ConfirmDelegationKeyResponse'
   /warder.v1.DelegationService/IssueDelegatedToken:
     post:
       tags:
@@ -18156,6 +18369,42 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/warder.v1.RotateDelegationKeyResponse'
+  /warder.v1.DeviceCAService/ConfirmDeviceCA:
+    post:
+      tags:
+        - DeviceCAService
+      summary: ConfirmDeviceCA
+      description: ConfirmDeviceCA brings back a CA that a restore has kept from a later backup.
+      operationId: DeviceCAService_ConfirmDeviceCA
+      parameters:
+        - name: Connect-Protocol-Version
+          in: header
+          required: true
+          schema:
+            $ref: '#/components/schemas/connect-protocol-version'
+        - name: Connect-Timeout-Ms
+          in: header
+          schema:
+            $ref: '#/components/schemas/connect-timeout-header'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/warder.v1.ConfirmDeviceCARequest'
+        required: true
+      responses:
+        default:
+          description: Error
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/connect.error'
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/warder.v1.ConfirmDeviceCAResponse'
   /warder.v1.DeviceCAService/CountDependentDevices:
     post:
       tags:
@@ -20631,6 +20880,42 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/warder.v1.ListFillsResponse'
+  /warder.v1.KeyService/ConfirmKey:
+    post:
+      tags:
+        - KeyService
+      summary: ConfirmKey
+      description: ConfirmKey trusts versions that a restore has kept from a later backup. The newest one becomes active, unless the active one is newer.
+      operationId: KeyService_ConfirmKey
+      parameters:
+        - name: Connect-Protocol-Version
+          in: header
+          required: true
+          schema:
+            $ref: '#/components/schemas/connect-protocol-version'
+        - name: Connect-Timeout-Ms
+          in: header
+          schema:
+            $ref: '#/components/schemas/connect-timeout-header'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/warder.v1.ConfirmKeyRequest'
+        required: true
+      responses:
+        default:
+          description: Error
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/connect.error'
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/warder.v1.ConfirmKeyResponse'
   /warder.v1.KeyService/CreateKey:
     post:
       tags:

@@ -306,7 +306,7 @@ func TestRestoreKeepsWhatACMEHasEnded(t *testing.T) {
 		f.Warder("identity revoke workload:plant/web --yes")
 		f.BackUp("", "incremental")
 		f.LoseDisk()
-		f.Warder("backup restore "+backup+" --socket $SOCKET --yes --from $DIR/backups --undo-revocations", "!undoes +ACME",
+		f.Warder("backup restore --original-is-gone "+backup+" --socket $SOCKET --yes --from $DIR/backups --undo-revocations", "!undoes +ACME",
 			"keeps +ACME key of workload:plant/broker was used", "keeps +ACME account .* was deactivated", "keeps +ACME account .* another key")
 
 		f.Await("device acme list -n plant", "later.plant.example")

@@ -49,6 +49,7 @@ func newCAService(db *kv.DB, cas *ca.Store, devices *fleet.Store, tokens *delega
 		"CreateDeviceCA":  configure(byName, access.Loosens("adds a CA, whose certificates the cluster accepts"), 8),
 		"InstallDeviceCA": configure(byName, access.Loosens("sets the chain with which the CA issues certificates"), 3),
 		"DeleteDeviceCA":  configure(byName, access.Destroys("destroys the CA's key, so it signs no further revocation list"), 3),
+		"ConfirmDeviceCA": configure(byName, access.Loosens("trusts a CA that an intruder may have made"), 2),
 		"ListDeviceCAs":   {Action: deviceRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
 		"PutDeviceProfile": {
 			Action: deviceConfigure, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: profileTarget,
@@ -87,6 +88,15 @@ func (s caService) DeleteDeviceCA(ctx context.Context, request *warderv1.DeleteD
 	return &warderv1.DeleteDeviceCAResponse{}, s.devices.DeleteCA(ctx, at.Namespace, at.Name, request.GetStolen())
 }
 
+func (s caService) ConfirmDeviceCA(ctx context.Context, _ *warderv1.ConfirmDeviceCARequest) (*warderv1.ConfirmDeviceCAResponse, error) {
+	at := rpc.AuthorizedResource(ctx)
+	confirmed, err := s.cas.Confirm(ctx, at.Namespace, at.Name)
+	if err != nil {
+		return nil, err
+	}
+	return &warderv1.ConfirmDeviceCAResponse{Ca: fromCA(confirmed)}, nil
+}
+
 func (s caService) ListDeviceCAs(ctx context.Context, _ *warderv1.ListDeviceCAsRequest) (*warderv1.ListDeviceCAsResponse, error) {
 	namespace, response := rpc.AuthorizedResource(ctx).Namespace, &warderv1.ListDeviceCAsResponse{}
 	err := s.db.View(ctx, func(tx *kv.Tx) error {
@@ -94,6 +104,11 @@ func (s caService) ListDeviceCAs(ctx context.Context, _ *warderv1.ListDeviceCAsR
 		if err != nil {
 			return err
 		}
+		kept, err := ca.ListKept(tx, namespace)
+		if err != nil {
+			return err
+		}
+		response.UnconfirmedCas = rpc.ConvertAll(kept, fromCA)
 		profiles, err := ca.ListProfiles(tx, namespace)
 		response.Cas, response.Profiles = rpc.ConvertAll(cas, fromCA), rpc.ConvertAll(profiles, fromProfile)
 		return err

@@ -28,6 +28,10 @@ func newDelegationService(tokens *delegation.Service, clock func() time.Time) *r
 			Action: rotateDelegation, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget,
 			Judge: access.Interrupts("verifiers refuse new tokens until they have the new key"), JudgedFields: 1, StaysOn: true,
 		},
+		"ConfirmDelegationKey": {
+			Action: rotateDelegation, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget,
+			Judge: access.Loosens("makes verifiers trust a key that an intruder may have made"), JudgedFields: 1,
+		},
 	})
 }
 
@@ -58,4 +62,11 @@ func (s delegationService) IssueDelegatedToken(ctx context.Context, request *war
 func (s delegationService) RotateDelegationKey(ctx context.Context, request *warderv1.RotateDelegationKeyRequest) (*warderv1.RotateDelegationKeyResponse, error) {
 	version, err := s.tokens.Rotate(ctx, request.GetDropOld())
 	return &warderv1.RotateDelegationKeyResponse{Version: version}, err
+}
+
+func (s delegationService) ConfirmDelegationKey(
+	ctx context.Context, request *warderv1.ConfirmDelegationKeyRequest,
+) (*warderv1.ConfirmDelegationKeyResponse, error) {
+	version, err := s.tokens.Confirm(ctx, request.GetVersion())
+	return &warderv1.ConfirmDelegationKeyResponse{Version: version}, err
 }

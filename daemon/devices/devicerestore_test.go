@@ -18,7 +18,8 @@ func (f fleetFixture) restoreKeeping(id string, patterns ...string) {
 	f.T.Helper()
 	before := f.crl()
 	f.LoseDisk()
-	f.Warder("backup restore "+id+" --socket $SOCKET --yes --from $DIR/backups", append(patterns, "!undoes", "!warning")...)
+	f.Warder("backup restore --original-is-gone "+id+" --socket $SOCKET --yes --from $DIR/backups",
+		append(patterns, "!undoes", "!afterwards ")...)
 	if after := f.crl(); after.Number.Cmp(before.Number) <= 0 || after.ThisUpdate.Before(before.ThisUpdate) {
 		f.T.Errorf("the list %s of %s follows the list %s of %s", after.Number, after.ThisUpdate, before.Number, before.ThisUpdate)
 	}
@@ -68,7 +69,7 @@ func TestRestoreKeepsWhatLaterBackupsHaveRevoked(t *testing.T) {
 		f.BackUp("", "incremental")
 		f.restoreKeeping(backup, "keeps +device plant/stolen was revoked", "keeps +device plant/paused was suspended", "keeps +device plant/added has enrolled",
 			"keeps +enrolment token of device:plant/invited", "!keeps .*honest", "!spare",
-			"loses +delegation key version 1.*\n +affected +device:plant/honest, device:plant/paused\n")
+			"unconfirmed +delegation key version 1.*\n +affected +device:plant/honest, device:plant/paused\n")
 
 		revoked := []*tls.Certificate{first["stolen"], stolen.certificate, formerHardware.certificate, scrapped.certificate, returned.certificate, addedStolen.certificate}
 		f.wantRevoked(append(revoked, first["paused"], paused.certificate, addedPaused.certificate)...)
@@ -84,6 +85,7 @@ func TestRestoreKeepsWhatLaterBackupsHaveRevoked(t *testing.T) {
 			t.Error("a reading of the revoked device verifies")
 		}
 
+		f.Warder("backup acknowledge --yes")
 		t.Log("The others go on, and a new revocation names all that they got after the backup.")
 		f.obtain(nil, enrolPath, spare, newDeviceKey(t))
 		f.Warder("device resume plant/paused")
@@ -142,7 +144,7 @@ func TestRestoreSearchesTheBackupsBeforeAnEarlierRestore(t *testing.T) {
 		f.Warder("device suspend plant/paused")
 		f.BackUp("", "incremental")
 		f.LoseDisk()
-		f.Warder("backup restore "+backup+" --socket $SOCKET --from $DIR/copy --yes", "!keeps")
+		f.Warder("backup restore --original-is-gone "+backup+" --socket $SOCKET --from $DIR/copy --yes", "!keeps")
 		passTime(f.Fixture, 0)
 		first := stolen.certificate
 		f.Check(stolen.renewOverEST(""))
@@ -163,7 +165,7 @@ func TestReadmittedDeviceOutlastsTheNextRestore(t *testing.T) {
 		f.BackUp("", "incremental")
 		before := f.crl()
 		f.LoseDisk()
-		restore := "backup restore " + backup + " --socket $SOCKET --from $DIR/backups --yes --readmit-devices"
+		restore := "backup restore --original-is-gone " + backup + " --socket $SOCKET --from $DIR/backups --yes --readmit-devices"
 		f.Fails(restore, "--undo-revocations", "undoes +device plant/mistaken", "!keeps")
 		f.Warder(restore + " --undo-revocations")
 		if f.crl().Number.Cmp(before.Number) <= 0 {
@@ -193,19 +195,20 @@ func TestRevocationEndsTokensThatNoBackupHas(t *testing.T) {
 		}
 		f.restoreKeeping(backup)
 
-		f.Warder("device suspend plant/first")
+		f.WantExit(3, "device suspend plant/first")
 		f.wantReadings(first, 0, "after its suspension")
 		f.Warder("device resume plant/first")
 		f.Fails("device replace plant/first --yes", "may have signed readings")
 		f.Pipe("name\nadded\n", "device import - -n plant --profile meters")
 		f.Fails("device delete plant/added --yes", "may have forgotten", "device revoke")
-		f.WantExit(3, "device suspend plant/added", "brokers may admit it", "no CRL has its certificate")
+		f.WantExit(3, "device suspend plant/added", "brokers may admit it", "no CRL has a certificate")
+		f.Warder("backup acknowledge --yes")
 		f.wantReadings(added, 0, "after its suspension, although no backup has its enrolment")
 		f.Warder("device resume plant/added")
 		f.Fails("device replace plant/added --yes", "may have signed readings")
 		for _, d := range []*simulatedDevice{first, replaced, added} {
 			f.wantReadings(d, 1, "before its revocation")
-			f.WantExit(map[bool]int{true: 3}[d == added], "device revoke --yes plant/"+d.name)
+			f.Warder("device revoke --yes plant/" + d.name)
 			f.wantReadings(d, 0, "after its revocation")
 		}
 		f.Warder("device delete plant/added --yes")

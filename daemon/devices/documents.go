@@ -120,7 +120,7 @@ func (d documents) clusterCA(ctx context.Context, rest string) (string, []byte, 
 	return pemType, roots, err
 }
 
-// publicKeys serves the public keys of a key's versions that are not destroyed, the newest first.
+// publicKeys serves the public keys of a key's versions that verifiers may trust, the newest first.
 func (d documents) publicKeys(ctx context.Context, rest string) (_ string, text []byte, _ error) {
 	namespace, name, err := identity.ParseFullName(rest)
 	if err != nil {
@@ -131,7 +131,7 @@ func (d documents) publicKeys(ctx context.Context, rest string) (_ string, text 
 		err = errNoDocument
 	}
 	for _, version := range slices.Backward(key.Versions) {
-		if version.State != keystore.Destroyed {
+		if version.IsPublished() {
 			text = append(text, pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: version.Public})...)
 		}
 	}

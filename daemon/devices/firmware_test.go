@@ -116,7 +116,7 @@ func TestRestoreListsWhatDevicesWouldRegain(t *testing.T) {
 		f.Warder("firmware sign boot " + newerImage + " --out $DIR/signed")
 		f.BackUp("", "incremental")
 		f.LoseDisk()
-		restore := "backup restore " + old + " --socket $SOCKET --from $DIR/backups --yes"
+		restore := "backup restore --original-is-gone " + old + " --socket $SOCKET --from $DIR/backups --yes"
 		f.Fails(restore, "keeps +device plant/a was revoked", "keeps +the delegated tokens", "undoes +device profile plant/meters was changed")
 		restore += " --readmit-devices"
 		f.Fails(restore, "undoes +device plant/a was revoked", "undoes +the delegated tokens of series",

@@ -13,6 +13,7 @@ import (
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/core/requests/rpc"
+	"warder/daemon/core/storage/kvread"
 	"warder/daemon/devices/delegation"
 	"warder/daemon/devices/fleet"
 	"warder/keystore/kv"
@@ -180,5 +181,11 @@ func (s fleetService) deletionTarget(ctx context.Context, caller access.Caller, 
 
 func (s fleetService) DeleteDevice(ctx context.Context, _ *warderv1.DeleteDeviceRequest) (*warderv1.DeleteDeviceResponse, error) {
 	at := rpc.AuthorizedResource(ctx)
-	return &warderv1.DeleteDeviceResponse{}, s.devices.Delete(rpc.Rejudging(ctx), fleet.Principal(at.Namespace, at.Name), needsResume(ctx))
+	device := fleet.Principal(at.Namespace, at.Name)
+	found, _ := s.devices.Get(ctx, device) // Delete reports a missing device
+	if err := s.devices.Delete(rpc.Rejudging(ctx), device, needsResume(ctx)); err != nil {
+		return nil, err
+	}
+	end, err := kvread.View(ctx, s.db, func(tx *kv.Tx) (time.Time, error) { return fleet.ForgottenCertificateEnd(tx, found, s.clock()) })
+	return &warderv1.DeleteDeviceResponse{MissedCertificateExpiresAt: rpc.Timestamp(end)}, kv.WrapPostCommitReadError(err)
 }

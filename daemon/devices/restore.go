@@ -33,6 +33,9 @@ func KeepRevocations(ctx context.Context, m backup.Merge) error {
 	)
 }
 
+// KeyKeepers returns what keeps the device CAs and the delegation keys of later backups.
+func KeyKeepers() []backup.KeyKeeper { return []backup.KeyKeeper{fleet.KeepCAs, delegation.KeepKeys} }
+
 // LossFinders returns what names the device CAs, the moves to them, and the delegation keys that a restore loses.
 func LossFinders() []backup.LossFinder {
 	return []backup.LossFinder{fleet.FindLostCAs, fleet.FindLostMoves, delegation.FindLostKeys}

@@ -105,7 +105,7 @@ func TestLeakedTokensEndInEveryState(t *testing.T) {
 }
 
 //suite:slow
-func TestRestoreNamesWhatItLoses(t *testing.T) {
+func TestRestoreNamesWhoDependsOnUnconfirmedKeys(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := setUpFleet(testnode.NewBackupFixture(t), "")
 		moved := f.enrol("moved")
@@ -121,11 +121,13 @@ func TestRestoreNamesWhatItLoses(t *testing.T) {
 		f.Warder("identity renew" + moved)
 		f.BackUp("", "incremental")
 		f.LoseDisk()
-		restore := "backup restore " + backup + " --socket $SOCKET --from $DIR/backups"
-		f.Warder(restore+" --dry-run --format json", `(?s)"lost".*"device CA plant/second".*"affected": \[\s*"device:plant/moved"\s*\]`)
-		f.Warder(restore+" --yes --undo-revocations", `loses +device CA plant/second.*\n +affected +device:plant/moved\n +next .*identity renew`,
-			`loses +delegation key version 2.*\n +affected +device:plant/moved\n +next .*feed token`, "loses +firmware key plant/releases version 2",
-			"loses +key .* of signer plant/ssh", "!loses +device CA plant/devices", "!loses .* version 1", "!plant/stayed")
+		restore := "backup restore --original-is-gone " + backup + " --socket $SOCKET --from $DIR/backups"
+		f.Warder(restore+" --dry-run --format json", `(?s)"unconfirmed".*"device CA plant/second".*"affected": \[\s*"device:plant/moved"\s*\]`)
+		f.Warder(restore+" --yes --undo-revocations",
+			`unconfirmed +device CA plant/second.*\n +affected +device:plant/moved\n +next .*identity renew`,
+			`unconfirmed +delegation key version 2.*\n +affected +device:plant/moved\n +next .*feed token`,
+			"unconfirmed +firmware key plant/releases version 2", "unconfirmed +key .* of signer plant/ssh",
+			"!unconfirmed +device CA plant/devices", "!unconfirmed .* version 1", "!plant/stayed", "!loses")
 		f.Warder("device ca create plant/second") // another key under the same name
 		f.Warder("device list -n plant", "plant/moved: .*lost its CA second.*identity renew", "!plant/stayed:")
 		f.Warder("device show plant/moved", "problem .*lost its CA")
@@ -265,7 +267,7 @@ func TestRestoreNamesAnUndoneMoveToAKnownCA(t *testing.T) {
 		f.Warder("identity renew" + moved)
 		f.BackUp("", "incremental")
 		f.LoseDisk()
-		f.Warder("backup restore "+backup+" --socket $SOCKET --from $DIR/backups --yes --undo-revocations",
+		f.Warder("backup restore --original-is-gone "+backup+" --socket $SOCKET --from $DIR/backups --yes --undo-revocations",
 			`loses +the move of the profile meters to the device CA plant/second.*\n +affected +device:plant/moved\n +next .*device ca rotate`)
 		f.Warder("device list -n plant", "plant/moved: .*CA second.*identity renew", "!plant/stayed:", "!plant/gateway:")
 		f.Warder("device ca rotate --yes plant/devices --to second")
@@ -309,7 +311,8 @@ func TestALeakedManufacturerIsFoundEverywhere(t *testing.T) {
 		f.obtain(leaked("later"), enrolPath, "", newDeviceKey(t))
 		f.BackUp("", "incremental")
 		f.LoseDisk()
-		f.Warder("backup restore " + backup + " --socket $SOCKET --from $DIR/backups --yes --undo-revocations")
+		f.Warder("backup restore --original-is-gone " + backup + " --socket $SOCKET --from $DIR/backups --yes --undo-revocations")
+		f.Warder("backup acknowledge --yes")
 
 		const put = "device profile put plant/meters --issuer devices --group meters --manufacturer $DIR/sound"
 		_, notices, _ := f.Try(put, "")

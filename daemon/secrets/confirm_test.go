@@ -95,9 +95,9 @@ var askingCalls = []askingCall{
 	{call: "close --credential trading/bot", setUp: withOpenTrade},
 	{call: "bot remove trading/bot", setUp: withOpenTrade},
 	{call: "recovery setup", setUp: withRecoveryKey},
-	{call: "backup restore", setUp: withLostDisk("")},
-	{call: "backup restore --undo-revocations", setUp: withLaterRevocation},
-	{call: "recovery run", setUp: withLostDisk(" $SHARES")},
+	{call: "backup restore --original-is-gone", setUp: withLostDisk("")},
+	{call: "backup restore --original-is-gone --undo-revocations", setUp: withLaterRevocation},
+	{call: "recovery run --original-is-gone", setUp: withLostDisk(" $SHARES")},
 	{call: "operator recover-quorum", setUp: withLostQuorum},
 }
 

@@ -163,7 +163,7 @@ func TestDatabaseTroublesAndRestore(t *testing.T) {
 		f.Warder("database rotate shop/main")
 		f.BackUp("", "incremental")
 		f.LoseDisk()
-		restore := "backup restore " + old + " --socket $SOCKET --from $DIR/backups --yes"
+		restore := "backup restore --original-is-gone " + old + " --socket $SOCKET --from $DIR/backups --yes"
 		f.Fails(restore, "database shop/main has a newer password")
 		f.Warder(restore + " --undo-revocations")
 		f.awaitOutput("status", "can neither renew nor end", true)

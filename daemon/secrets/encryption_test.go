@@ -100,10 +100,10 @@ func TestKeysThatEncrypt(t *testing.T) {
 		f.Warder("key decrypt cards $DIR/two --associated-data row-7")
 		f.Warder("backup create")
 
-		// A restore names the versions that it loses, and their numbers are not used again.
+		// A restore keeps the later versions, and their numbers are not used again.
 		f.LoseDisk()
-		f.Warder("backup restore "+old+" --socket $SOCKET --from $DIR/backups --yes --undo-revocations",
-			"key default/cards version 2 was created: after this restore, nothing can decrypt", "key default/cards got the lowest version 2", "!moved", "!device-key")
+		f.Warder("backup restore --original-is-gone "+old+" --socket $SOCKET --from $DIR/backups --yes --undo-revocations",
+			"unconfirmed +encryption key default/cards version 2", "key default/cards got the lowest version 2", "!moved", "!device-key")
 		f.Retry("key decrypt cards $DIR/one --associated-data row-7")
 		f.Pipe("x", "key encrypt cards")
 		f.Warder("rotation schedule cards --every 1d")
@@ -111,7 +111,7 @@ func TestKeysThatEncrypt(t *testing.T) {
 		f.AwaitOutput("key show cards", `(?s)active version +10\d\d.*encryptions: \d`)
 		f.Warder("key rotate cards", `active version +10\d\d`)
 		f.Warder("key rotate signer", `active version +10\d\d`)
-		f.Fails("key decrypt cards $DIR/two --associated-data row-7", "no such version", "restored backup")
+		f.Warder("key decrypt cards $DIR/two --associated-data row-7")
 
 		// A new version does not wait for the next scheduled backup.
 		before := strings.Count(f.Warder("backup list"), "\n")

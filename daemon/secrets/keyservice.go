@@ -1,6 +1,7 @@
 package secrets
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -45,6 +46,10 @@ func NewKeyService(keys *signingkey.Keys, encrypting *encryption.Service) *rpc.S
 		"RotateKey": {
 			Action: policy.KeyRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.storedKeyTarget,
 			Judge: access.Neutral, JudgedFields: 2,
+		},
+		"ConfirmKey": {
+			Action: policy.KeyCreate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.storedKeyTarget,
+			Judge: access.Loosens("trusts a key that an intruder may have made"), JudgedFields: 3,
 		},
 		"SignWithKey": {Action: policy.KeySign, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: s.signingTarget},
 		"DestroyKeyVersion": {
@@ -98,7 +103,7 @@ func (s keyService) GetKey(ctx context.Context, _ *warderv1.GetKeyRequest) (*war
 	if err == nil {
 		err = s.addUses(ctx, key, message)
 	}
-	for _, version := range message.GetVersions() {
+	for _, version := range allVersions(message) {
 		if err == nil && key.Spec.Purpose == signingkey.PurposeFirmware {
 			version.CertificatePem, err = s.keys.Certificate(ctx, key, version.GetNumber())
 		} else if err == nil && key.Spec.Purpose == signingkey.PurposeEncryption {
@@ -112,6 +117,12 @@ func (s keyService) RotateKey(ctx context.Context, _ *warderv1.RotateKeyRequest)
 	at := rpc.AuthorizedResource(ctx)
 	key, err := s.keys.Rotate(ctx, at.Namespace, at.Name)
 	return &warderv1.RotateKeyResponse{Key: fromKey(key)}, err
+}
+
+func (s keyService) ConfirmKey(ctx context.Context, request *warderv1.ConfirmKeyRequest) (*warderv1.ConfirmKeyResponse, error) {
+	at := rpc.AuthorizedResource(ctx)
+	key, err := s.keys.Confirm(ctx, at.Namespace, at.Name, request.GetVersion())
+	return &warderv1.ConfirmKeyResponse{Key: fromKey(key)}, err
 }
 
 func (s keyService) SignWithKey(ctx context.Context, request *warderv1.SignWithKeyRequest) (*warderv1.SignWithKeyResponse, error) {
@@ -140,6 +151,13 @@ func (s keyService) DestroyKeyVersion(ctx context.Context, request *warderv1.Des
 	return &warderv1.DestroyKeyVersionResponse{Key: fromKey(key)}, err
 }
 
+// allVersions returns the confirmed and the unconfirmed versions, in the order of [signingkey.Key.Versions].
+func allVersions(key *warderv1.Key) []*warderv1.KeyVersion {
+	all := slices.Concat(key.GetVersions(), key.GetUnconfirmedVersions())
+	slices.SortFunc(all, func(a, b *warderv1.KeyVersion) int { return cmp.Compare(a.GetNumber(), b.GetNumber()) })
+	return all
+}
+
 func fromKey(key signingkey.Key) *warderv1.Key {
 	message := &warderv1.Key{
 		Namespace: key.Namespace.String(), Name: key.Name.String(), Revision: key.Revision,
@@ -158,7 +176,11 @@ func fromKey(key signingkey.Key) *warderv1.Key {
 		if i == 0 {
 			message.CreatedAt = rpc.Timestamp(version.Created)
 		}
-		message.Versions = append(message.Versions, &warderv1.KeyVersion{
+		list := &message.Versions
+		if version.IsUnconfirmed {
+			list = &message.UnconfirmedVersions // clients trust the public keys in the other list
+		}
+		*list = append(*list, &warderv1.KeyVersion{
 			Number: version.Number, State: versionStates.Wire(version.State), PublicKey: version.Public,
 			CreatedAt: rpc.Timestamp(version.Created), RetiredAt: rpc.Timestamp(version.Retired), Imported: version.Imported,
 		})

@@ -22,8 +22,9 @@ func (s encryptionService) noteUse(ctx context.Context, kind signingkey.UseKind,
 // addUses adds who last used each version to the message of a key.
 func (s keyService) addUses(ctx context.Context, key signingkey.Key, message *warderv1.Key) error {
 	all, err := s.keys.Evidence(ctx, key)
+	versions := allVersions(message)
 	for i, evidence := range all {
-		version := message.GetVersions()[i]
+		version := versions[i]
 		version.LastUse, version.LastDecryption = fromUse(evidence.LastUse), fromUse(evidence.LastDecryption)
 		version.UnrecordedUntil = rpc.Timestamp(evidence.UnrecordedUntil)
 	}

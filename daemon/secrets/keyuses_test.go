@@ -42,7 +42,7 @@ func TestKeysRetireOnEvidence(t *testing.T) {
 		f.Warder("key rotate idle")
 		backup := f.BackUp("", "full")
 		f.LoseDisk()
-		f.Warder("backup restore " + backup + " --socket $SOCKET --from $DIR/backups --yes")
+		f.Warder("backup restore --original-is-gone " + backup + " --socket $SOCKET --from $DIR/backups --yes")
 		f.AwaitOutput("key show cards", `last decrypted .* by operator:`)
 		f.Fails("key min-version idle 2", "version 1, which may be in use")
 		f.ClockOffset.Store(int64(30*24*time.Hour + 10*time.Minute))

@@ -73,7 +73,8 @@ func TestRestoreASecret(t *testing.T) {
 		f.Fails("secret history shop/db", "NOT_FOUND")
 
 		f.LoseDisk()
-		f.Warder("backup restore "+earlier+" --socket $SOCKET --from $DIR/backups --yes --undo-revocations", "undoes +kept-secret shop/db")
+		f.Warder("backup restore --original-is-gone "+earlier+" --socket $SOCKET --from $DIR/backups --yes --undo-revocations",
+			"undoes +kept-secret shop/db")
 		f.Retry("secret list")
 		f.Warder("secret restore shop/db", `active version +10\d\d`)
 		f.Warder("secret get shop/db a", "^second$")

@@ -25,7 +25,7 @@ import (
 // Restores is the part of secrets in a restore.
 var Restores = feature.Restores{
 	"secrets":         {keystore.FindRevocations}, // the keystore holds the versions of credentials and keys
-	"encryption":      {signingkey.FindLostVersions},
+	"encryption":      {signingkey.FindRaisedMinimums},
 	"rotation":        {keyschedule.FindRevocations},
 	"databases":       {database.FindRevocations},
 	"sources":         {rotation.FindRevocations},

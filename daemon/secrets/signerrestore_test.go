@@ -18,7 +18,7 @@ func TestARestoreKeepsSignerKeysDropped(t *testing.T) {
 		f := testnode.NewBackupFixture(t)
 		restore := func(id, flags string) {
 			f.LoseDisk()
-			f.Warder("backup restore " + id + " --socket $SOCKET --from $DIR/backups --yes --undo-revocations" + flags)
+			f.Warder("backup restore --original-is-gone " + id + " --socket $SOCKET --from $DIR/backups --yes --undo-revocations" + flags)
 		}
 		empty := f.BackUp("", "full")
 		addSSHSigner(f)

@@ -145,7 +145,7 @@ func TestRestoreListsChangedSources(t *testing.T) {
 		f.Warder("rotation start shop/added --no-wait")
 		f.BackUp("", "incremental")
 		f.LoseDisk()
-		f.Fails("backup restore "+old+" --socket $SOCKET --from $DIR/backups --yes", "!bystander",
+		f.Fails("backup restore --original-is-gone "+old+" --socket $SOCKET --from $DIR/backups --yes", "!bystander",
 			"source of shop/changed was changed", "source of shop/removed was changed or removed", "source of shop/added was set")
 	})
 }

@@ -313,7 +313,7 @@ func TestRestoredValueIsNotServedUntilItWorks(t *testing.T) {
 		f.Warder("rotation start shop/app")
 		second := web.field(t, "password")
 		f.LoseDisk()
-		f.Warder("backup restore "+backup+" --socket $SOCKET --from $DIR/backups --yes", "reads of each fail until its source")
+		f.Warder("backup restore --original-is-gone "+backup+" --socket $SOCKET --from $DIR/backups --yes", "reads of each fail until its source")
 		f.Await(showRotation, "refuses the active value")
 		f.Fails("credential show shop/app --reveal --timeout 1s", "from a backup")
 		f.Fails("credential update shop/app --remove host --timeout 1s", "from a backup")

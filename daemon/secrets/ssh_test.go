@@ -140,7 +140,8 @@ func TestSignersRotateInTwoStepsAndWaitAfterARestore(t *testing.T) {
 		f.BackUp("", "incremental")
 
 		f.LoseDisk()
-		f.Says("backup restore "+backup+" --socket $SOCKET --from $DIR/backups --yes --undo-revocations", "signer confirm shop/servers", second+".*was dropped")
+		f.Says("backup restore --original-is-gone "+backup+" --socket $SOCKET --from $DIR/backups --yes --undo-revocations",
+			"signer confirm shop/servers", second+".*was dropped")
 		f.Says("status", "signer confirm shop/servers", "signer confirm shop/cloud")
 		for _, command := range []string{certify, "signer export shop/servers --out $DIR", "signer export shop/cloud --out $DIR", "signer activate shop/servers " + first} {
 			f.Fails(command, "nothing after the restore")

@@ -93,7 +93,7 @@ func TestEachNodeEndsAGrant(t *testing.T) {
 		}
 		f.Run = cluster.Runs[f.Node]
 		f.LoseDisk()
-		f.Warder("backup restore " + backup + " --socket $SOCKET --yes --from " + backups)
+		f.Warder("backup restore --original-is-gone " + backup + " --socket $SOCKET --yes --from " + backups)
 		f.Await("policy grants --namespace shop", "reader")
 		cluster.Nodes = []*testnode.Node{f.Node, testnode.NewMember(t, "four"), testnode.NewMember(t, "five")}
 		for _, n := range cluster.Nodes[1:] {

@@ -10,7 +10,7 @@ import (
 const getStatus = "/warder.v1.SystemService/GetStatus"
 
 func planRestore(id string) string {
-	return "backup restore " + id + " --socket $SOCKET --from $DIR/backups --yes"
+	return "backup restore --original-is-gone " + id + " --socket $SOCKET --from $DIR/backups --yes"
 }
 
 //suite:slow

@@ -76,7 +76,7 @@ func TestRestoreKeepsStoredProfilesAndPins(t *testing.T) {
 		f.BackUp("", "incremental")
 		f.LoseDisk()
 
-		restore := "backup restore " + old + " --socket $SOCKET --from $DIR/backups --yes"
+		restore := "backup restore --original-is-gone " + old + " --socket $SOCKET --from $DIR/backups --yes"
 		f.Fails(restore, "--undo-revocations", "!untouched", "default/moved was moved from the profile binance@1 to binance@2", "profile binance@3 was deleted")
 		f.Warder(restore + " --undo-revocations")
 		f.Warder("credential show moved", "binance@1")

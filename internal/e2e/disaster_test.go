@@ -146,7 +146,7 @@ func (d *disaster) replaceAllNodes(t *testing.T) {
 }
 
 func (d *disaster) recoveryArgs(more ...string) []string {
-	args := []string{"recovery", "run", "--socket", d.Nodes[0].Socket(), "--from", d.s3.Location, "--yes"}
+	args := []string{"recovery", "run", "--original-is-gone", "--socket", d.Nodes[0].Socket(), "--from", d.s3.Location, "--yes"}
 	for _, holder := range []string{"alice", "carol"} {
 		args = append(args, "--share", filepath.Join(d.Dir, "shares", holder+".age"), "--identity", filepath.Join(d.Dir, holder))
 	}

@@ -93,7 +93,7 @@ func TestAFleetsSecondYear(t *testing.T) {
 	}
 	node.Start(t)
 	expect(`warder operator status --socket $SOCKET | grep sha256:`) // the node has opened its HSM
-	do(`warder backup restore $(cat first-year) --socket $SOCKET --from $BACKUPS --yes --undo-revocations`,
+	do(`warder backup restore --original-is-gone $(cat first-year) --socket $SOCKET --from $BACKUPS --yes --undo-revocations`,
 		`loses +device CA plant/second.*\n +affected +device:plant/steady\n`,
 		`loses +delegation key version 2.*\n +affected .*device:plant/steady`,
 		"undoes +device profile plant/meters", "undoes +identity device:plant/resold .*group", "keeps +device plant/recalled was revoked")

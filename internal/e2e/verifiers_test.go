@@ -30,7 +30,7 @@ func (s deviceShell) restoreNewest(t *testing.T) {
 	node.Program = os.Getenv(testcluster.BinaryEnv)
 	node.Start(t)
 	s.await(t, `warder operator status --socket $SOCKET | grep sha256:`) // the node has opened its HSM
-	s.run(t, `warder backup restore --socket $SOCKET --from $BACKUPS --yes`)
+	s.run(t, `warder backup restore --original-is-gone --socket $SOCKET --from $BACKUPS --yes`)
 }
 
 func TestOtherVerifiersSeeHoldsAndRevocations(t *testing.T) {

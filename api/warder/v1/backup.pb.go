@@ -227,11 +227,11 @@ func (x *Progress) GetUnit() string {
 	return ""
 }
 
-// VerifiedBackup is a backup that was restored into a sandbox.
+// VerifiedBackup is a backup that was read back from its storage.
 type VerifiedBackup struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Backup *Backup                `protobuf:"bytes,1,opt,name=backup,proto3" json:"backup,omitempty"`
-	// The number of records that were decrypted.
+	// The number of records that were decrypted in a sandbox. It is 0 if only the files of an incremental backup were read.
 	Records       uint64 `protobuf:"varint,2,opt,name=records,proto3" json:"records,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1105,10 +1105,12 @@ type GetBackupStatusResponse struct {
 	Schedule *BackupSchedule `protobuf:"bytes,1,opt,name=schedule,proto3" json:"schedule,omitempty"`
 	// The destination of the node that answers; empty if it has none.
 	Destination string `protobuf:"bytes,2,opt,name=destination,proto3" json:"destination,omitempty"`
-	// The newest backup that was restored into a sandbox, and when it was made.
-	VerifiedId    string                 `protobuf:"bytes,3,opt,name=verified_id,json=verifiedId,proto3" json:"verified_id,omitempty"`
-	VerifiedTime  *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=verified_time,json=verifiedTime,proto3" json:"verified_time,omitempty"`
-	Warnings      []string               `protobuf:"bytes,5,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// The newest backup that was verified, and when it was made.
+	VerifiedId   string                 `protobuf:"bytes,3,opt,name=verified_id,json=verifiedId,proto3" json:"verified_id,omitempty"`
+	VerifiedTime *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=verified_time,json=verifiedTime,proto3" json:"verified_time,omitempty"`
+	Warnings     []string               `protobuf:"bytes,5,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// As in GetStatusResponse.
+	Rehearsal     bool `protobuf:"varint,6,opt,name=rehearsal,proto3" json:"rehearsal,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1178,6 +1180,94 @@ func (x *GetBackupStatusResponse) GetWarnings() []string {
 	return nil
 }
 
+func (x *GetBackupStatusResponse) GetRehearsal() bool {
+	if x != nil {
+		return x.Rehearsal
+	}
+	return false
+}
+
+type AcknowledgeRestoreRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AcknowledgeRestoreRequest) Reset() {
+	*x = AcknowledgeRestoreRequest{}
+	mi := &file_warder_v1_backup_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AcknowledgeRestoreRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AcknowledgeRestoreRequest) ProtoMessage() {}
+
+func (x *AcknowledgeRestoreRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_backup_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AcknowledgeRestoreRequest.ProtoReflect.Descriptor instead.
+func (*AcknowledgeRestoreRequest) Descriptor() ([]byte, []int) {
+	return file_warder_v1_backup_proto_rawDescGZIP(), []int{20}
+}
+
+type AcknowledgeRestoreResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// When the lost period ended. Absent if the cluster has never lost changes.
+	LostUntil     *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=lost_until,json=lostUntil,proto3" json:"lost_until,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AcknowledgeRestoreResponse) Reset() {
+	*x = AcknowledgeRestoreResponse{}
+	mi := &file_warder_v1_backup_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AcknowledgeRestoreResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AcknowledgeRestoreResponse) ProtoMessage() {}
+
+func (x *AcknowledgeRestoreResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_backup_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AcknowledgeRestoreResponse.ProtoReflect.Descriptor instead.
+func (*AcknowledgeRestoreResponse) Descriptor() ([]byte, []int) {
+	return file_warder_v1_backup_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *AcknowledgeRestoreResponse) GetLostUntil() *timestamppb.Timestamp {
+	if x != nil {
+		return x.LostUntil
+	}
+	return nil
+}
+
 type UploadManifestRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Manifest      []byte                 `protobuf:"bytes,1,opt,name=manifest,proto3" json:"manifest,omitempty"`
@@ -1187,7 +1277,7 @@ type UploadManifestRequest struct {
 
 func (x *UploadManifestRequest) Reset() {
 	*x = UploadManifestRequest{}
-	mi := &file_warder_v1_backup_proto_msgTypes[20]
+	mi := &file_warder_v1_backup_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1199,7 +1289,7 @@ func (x *UploadManifestRequest) String() string {
 func (*UploadManifestRequest) ProtoMessage() {}
 
 func (x *UploadManifestRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_backup_proto_msgTypes[20]
+	mi := &file_warder_v1_backup_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1212,7 +1302,7 @@ func (x *UploadManifestRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UploadManifestRequest.ProtoReflect.Descriptor instead.
 func (*UploadManifestRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_backup_proto_rawDescGZIP(), []int{20}
+	return file_warder_v1_backup_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *UploadManifestRequest) GetManifest() []byte {
@@ -1231,7 +1321,7 @@ type UploadManifestResponse struct {
 
 func (x *UploadManifestResponse) Reset() {
 	*x = UploadManifestResponse{}
-	mi := &file_warder_v1_backup_proto_msgTypes[21]
+	mi := &file_warder_v1_backup_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1243,7 +1333,7 @@ func (x *UploadManifestResponse) String() string {
 func (*UploadManifestResponse) ProtoMessage() {}
 
 func (x *UploadManifestResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_backup_proto_msgTypes[21]
+	mi := &file_warder_v1_backup_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1256,7 +1346,7 @@ func (x *UploadManifestResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UploadManifestResponse.ProtoReflect.Descriptor instead.
 func (*UploadManifestResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_backup_proto_rawDescGZIP(), []int{21}
+	return file_warder_v1_backup_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *UploadManifestResponse) GetMissingFiles() []string {
@@ -1278,7 +1368,7 @@ type UploadFileRequest struct {
 
 func (x *UploadFileRequest) Reset() {
 	*x = UploadFileRequest{}
-	mi := &file_warder_v1_backup_proto_msgTypes[22]
+	mi := &file_warder_v1_backup_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1290,7 +1380,7 @@ func (x *UploadFileRequest) String() string {
 func (*UploadFileRequest) ProtoMessage() {}
 
 func (x *UploadFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_backup_proto_msgTypes[22]
+	mi := &file_warder_v1_backup_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1303,7 +1393,7 @@ func (x *UploadFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UploadFileRequest.ProtoReflect.Descriptor instead.
 func (*UploadFileRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_backup_proto_rawDescGZIP(), []int{22}
+	return file_warder_v1_backup_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *UploadFileRequest) GetBackupId() string {
@@ -1335,7 +1425,7 @@ type UploadFileResponse struct {
 
 func (x *UploadFileResponse) Reset() {
 	*x = UploadFileResponse{}
-	mi := &file_warder_v1_backup_proto_msgTypes[23]
+	mi := &file_warder_v1_backup_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1347,7 +1437,7 @@ func (x *UploadFileResponse) String() string {
 func (*UploadFileResponse) ProtoMessage() {}
 
 func (x *UploadFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_backup_proto_msgTypes[23]
+	mi := &file_warder_v1_backup_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1360,7 +1450,7 @@ func (x *UploadFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UploadFileResponse.ProtoReflect.Descriptor instead.
 func (*UploadFileResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_backup_proto_rawDescGZIP(), []int{23}
+	return file_warder_v1_backup_proto_rawDescGZIP(), []int{25}
 }
 
 type PlanRestoreRequest struct {
@@ -1382,13 +1472,15 @@ type PlanRestoreRequest struct {
 	Readmit []string `protobuf:"bytes,8,rep,name=readmit,proto3" json:"readmit,omitempty"`
 	// Undo the later revocations of each identity that only this operator has revoked or disabled.
 	ReadmitRevokedBy string `protobuf:"bytes,9,opt,name=readmit_revoked_by,json=readmitRevokedBy,proto3" json:"readmit_revoked_by,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// The original cluster still runs, or will run again. See GetStatusResponse.rehearsal.
+	Rehearsal     bool `protobuf:"varint,10,opt,name=rehearsal,proto3" json:"rehearsal,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PlanRestoreRequest) Reset() {
 	*x = PlanRestoreRequest{}
-	mi := &file_warder_v1_backup_proto_msgTypes[24]
+	mi := &file_warder_v1_backup_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1400,7 +1492,7 @@ func (x *PlanRestoreRequest) String() string {
 func (*PlanRestoreRequest) ProtoMessage() {}
 
 func (x *PlanRestoreRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_backup_proto_msgTypes[24]
+	mi := &file_warder_v1_backup_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1413,7 +1505,7 @@ func (x *PlanRestoreRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanRestoreRequest.ProtoReflect.Descriptor instead.
 func (*PlanRestoreRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_backup_proto_rawDescGZIP(), []int{24}
+	return file_warder_v1_backup_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *PlanRestoreRequest) GetBackupId() string {
@@ -1479,7 +1571,14 @@ func (x *PlanRestoreRequest) GetReadmitRevokedBy() string {
 	return ""
 }
 
-// PlanRestoreResponse contains progress, or one undone or kept revocation, one lost key or one identity without a key,
+func (x *PlanRestoreRequest) GetRehearsal() bool {
+	if x != nil {
+		return x.Rehearsal
+	}
+	return false
+}
+
+// PlanRestoreResponse contains progress, or one undone or kept revocation, one lost or unconfirmed key or one identity without a key,
 // or, in the last message, the plan.
 type PlanRestoreResponse struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -1489,15 +1588,17 @@ type PlanRestoreResponse struct {
 	// A revocation from another backup that the restored cluster will have too.
 	Kept *UndoneRevocation `protobuf:"bytes,4,opt,name=kept,proto3" json:"kept,omitempty"`
 	// The key's affected identities follow in further messages with the same object, because there can be many.
-	Lost          *LostKey         `protobuf:"bytes,5,opt,name=lost,proto3" json:"lost,omitempty"`
-	Keyless       *KeylessIdentity `protobuf:"bytes,6,opt,name=keyless,proto3" json:"keyless,omitempty"`
+	Lost    *LostKey         `protobuf:"bytes,5,opt,name=lost,proto3" json:"lost,omitempty"`
+	Keyless *KeylessIdentity `protobuf:"bytes,6,opt,name=keyless,proto3" json:"keyless,omitempty"`
+	// Like lost, for a key that the restore keeps. Its effect lasts until an operator confirms the key.
+	Unconfirmed   *LostKey `protobuf:"bytes,7,opt,name=unconfirmed,proto3" json:"unconfirmed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PlanRestoreResponse) Reset() {
 	*x = PlanRestoreResponse{}
-	mi := &file_warder_v1_backup_proto_msgTypes[25]
+	mi := &file_warder_v1_backup_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1509,7 +1610,7 @@ func (x *PlanRestoreResponse) String() string {
 func (*PlanRestoreResponse) ProtoMessage() {}
 
 func (x *PlanRestoreResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_backup_proto_msgTypes[25]
+	mi := &file_warder_v1_backup_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1522,7 +1623,7 @@ func (x *PlanRestoreResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanRestoreResponse.ProtoReflect.Descriptor instead.
 func (*PlanRestoreResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_backup_proto_rawDescGZIP(), []int{25}
+	return file_warder_v1_backup_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *PlanRestoreResponse) GetProgress() *Progress {
@@ -1567,6 +1668,13 @@ func (x *PlanRestoreResponse) GetKeyless() *KeylessIdentity {
 	return nil
 }
 
+func (x *PlanRestoreResponse) GetUnconfirmed() *LostKey {
+	if x != nil {
+		return x.Unconfirmed
+	}
+	return nil
+}
+
 // KeylessIdentity is an enabled operator or workload whose certificate will not work after the restore.
 type KeylessIdentity struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1580,7 +1688,7 @@ type KeylessIdentity struct {
 
 func (x *KeylessIdentity) Reset() {
 	*x = KeylessIdentity{}
-	mi := &file_warder_v1_backup_proto_msgTypes[26]
+	mi := &file_warder_v1_backup_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1592,7 +1700,7 @@ func (x *KeylessIdentity) String() string {
 func (*KeylessIdentity) ProtoMessage() {}
 
 func (x *KeylessIdentity) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_backup_proto_msgTypes[26]
+	mi := &file_warder_v1_backup_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1605,7 +1713,7 @@ func (x *KeylessIdentity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeylessIdentity.ProtoReflect.Descriptor instead.
 func (*KeylessIdentity) Descriptor() ([]byte, []int) {
-	return file_warder_v1_backup_proto_rawDescGZIP(), []int{26}
+	return file_warder_v1_backup_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *KeylessIdentity) GetIdentity() string {
@@ -1622,7 +1730,7 @@ func (x *KeylessIdentity) GetNext() string {
 	return ""
 }
 
-// LostKey is a key that the later backup has, and the restored state lacks. A restore never takes it over, because an intruder may have added it.
+// LostKey is a key that the later backup has, and the restored cluster cannot use.
 type LostKey struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// For example "device CA plant/second".
@@ -1638,7 +1746,7 @@ type LostKey struct {
 
 func (x *LostKey) Reset() {
 	*x = LostKey{}
-	mi := &file_warder_v1_backup_proto_msgTypes[27]
+	mi := &file_warder_v1_backup_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1650,7 +1758,7 @@ func (x *LostKey) String() string {
 func (*LostKey) ProtoMessage() {}
 
 func (x *LostKey) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_backup_proto_msgTypes[27]
+	mi := &file_warder_v1_backup_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1663,7 +1771,7 @@ func (x *LostKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LostKey.ProtoReflect.Descriptor instead.
 func (*LostKey) Descriptor() ([]byte, []int) {
-	return file_warder_v1_backup_proto_rawDescGZIP(), []int{27}
+	return file_warder_v1_backup_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *LostKey) GetObject() string {
@@ -1707,7 +1815,7 @@ type UndoneRevocation struct {
 
 func (x *UndoneRevocation) Reset() {
 	*x = UndoneRevocation{}
-	mi := &file_warder_v1_backup_proto_msgTypes[28]
+	mi := &file_warder_v1_backup_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1719,7 +1827,7 @@ func (x *UndoneRevocation) String() string {
 func (*UndoneRevocation) ProtoMessage() {}
 
 func (x *UndoneRevocation) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_backup_proto_msgTypes[28]
+	mi := &file_warder_v1_backup_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1732,7 +1840,7 @@ func (x *UndoneRevocation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoneRevocation.ProtoReflect.Descriptor instead.
 func (*UndoneRevocation) Descriptor() ([]byte, []int) {
-	return file_warder_v1_backup_proto_rawDescGZIP(), []int{28}
+	return file_warder_v1_backup_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *UndoneRevocation) GetObject() string {
@@ -1773,14 +1881,20 @@ type RestorePlan struct {
 	// Like undone, for the identities that need a new certificate.
 	Keyless []*KeylessIdentity `protobuf:"bytes,14,rep,name=keyless,proto3" json:"keyless,omitempty"`
 	// The lowest number that a new version of a key or secret gets after the restore.
-	NextVersion   uint32 `protobuf:"varint,15,opt,name=next_version,json=nextVersion,proto3" json:"next_version,omitempty"`
+	NextVersion uint32 `protobuf:"varint,15,opt,name=next_version,json=nextVersion,proto3" json:"next_version,omitempty"`
+	// Like undone, for the later keys that the restore keeps unconfirmed.
+	Unconfirmed []*LostKey `protobuf:"bytes,16,rep,name=unconfirmed,proto3" json:"unconfirmed,omitempty"`
+	// Why some backups could not be searched for revocations and keys.
+	Unchecked []string `protobuf:"bytes,17,rep,name=unchecked,proto3" json:"unchecked,omitempty"`
+	// As in the request.
+	Rehearsal     bool `protobuf:"varint,18,opt,name=rehearsal,proto3" json:"rehearsal,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RestorePlan) Reset() {
 	*x = RestorePlan{}
-	mi := &file_warder_v1_backup_proto_msgTypes[29]
+	mi := &file_warder_v1_backup_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1792,7 +1906,7 @@ func (x *RestorePlan) String() string {
 func (*RestorePlan) ProtoMessage() {}
 
 func (x *RestorePlan) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_backup_proto_msgTypes[29]
+	mi := &file_warder_v1_backup_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1805,7 +1919,7 @@ func (x *RestorePlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestorePlan.ProtoReflect.Descriptor instead.
 func (*RestorePlan) Descriptor() ([]byte, []int) {
-	return file_warder_v1_backup_proto_rawDescGZIP(), []int{29}
+	return file_warder_v1_backup_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RestorePlan) GetId() string {
@@ -1913,6 +2027,27 @@ func (x *RestorePlan) GetNextVersion() uint32 {
 	return 0
 }
 
+func (x *RestorePlan) GetUnconfirmed() []*LostKey {
+	if x != nil {
+		return x.Unconfirmed
+	}
+	return nil
+}
+
+func (x *RestorePlan) GetUnchecked() []string {
+	if x != nil {
+		return x.Unchecked
+	}
+	return nil
+}
+
+func (x *RestorePlan) GetRehearsal() bool {
+	if x != nil {
+		return x.Rehearsal
+	}
+	return false
+}
+
 type ApplyRestoreRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	PlanId string                 `protobuf:"bytes,1,opt,name=plan_id,json=planId,proto3" json:"plan_id,omitempty"`
@@ -1924,7 +2059,7 @@ type ApplyRestoreRequest struct {
 
 func (x *ApplyRestoreRequest) Reset() {
 	*x = ApplyRestoreRequest{}
-	mi := &file_warder_v1_backup_proto_msgTypes[30]
+	mi := &file_warder_v1_backup_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1936,7 +2071,7 @@ func (x *ApplyRestoreRequest) String() string {
 func (*ApplyRestoreRequest) ProtoMessage() {}
 
 func (x *ApplyRestoreRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_backup_proto_msgTypes[30]
+	mi := &file_warder_v1_backup_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1949,7 +2084,7 @@ func (x *ApplyRestoreRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyRestoreRequest.ProtoReflect.Descriptor instead.
 func (*ApplyRestoreRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_backup_proto_rawDescGZIP(), []int{30}
+	return file_warder_v1_backup_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ApplyRestoreRequest) GetPlanId() string {
@@ -1977,7 +2112,7 @@ type ApplyRestoreResponse struct {
 
 func (x *ApplyRestoreResponse) Reset() {
 	*x = ApplyRestoreResponse{}
-	mi := &file_warder_v1_backup_proto_msgTypes[31]
+	mi := &file_warder_v1_backup_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1989,7 +2124,7 @@ func (x *ApplyRestoreResponse) String() string {
 func (*ApplyRestoreResponse) ProtoMessage() {}
 
 func (x *ApplyRestoreResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_backup_proto_msgTypes[31]
+	mi := &file_warder_v1_backup_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2002,7 +2137,7 @@ func (x *ApplyRestoreResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyRestoreResponse.ProtoReflect.Descriptor instead.
 func (*ApplyRestoreResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_backup_proto_rawDescGZIP(), []int{31}
+	return file_warder_v1_backup_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ApplyRestoreResponse) GetProgress() *Progress {
@@ -2094,14 +2229,19 @@ const file_warder_v1_backup_proto_rawDesc = "" +
 	"\x18SetBackupScheduleRequest\x125\n" +
 	"\bschedule\x18\x01 \x01(\v2\x19.warder.v1.BackupScheduleR\bschedule\"\x1b\n" +
 	"\x19SetBackupScheduleResponse\"\x18\n" +
-	"\x16GetBackupStatusRequest\"\xf0\x01\n" +
+	"\x16GetBackupStatusRequest\"\x8e\x02\n" +
 	"\x17GetBackupStatusResponse\x125\n" +
 	"\bschedule\x18\x01 \x01(\v2\x19.warder.v1.BackupScheduleR\bschedule\x12 \n" +
 	"\vdestination\x18\x02 \x01(\tR\vdestination\x12\x1f\n" +
 	"\vverified_id\x18\x03 \x01(\tR\n" +
 	"verifiedId\x12?\n" +
 	"\rverified_time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\fverifiedTime\x12\x1a\n" +
-	"\bwarnings\x18\x05 \x03(\tR\bwarnings\">\n" +
+	"\bwarnings\x18\x05 \x03(\tR\bwarnings\x12\x1c\n" +
+	"\trehearsal\x18\x06 \x01(\bR\trehearsal\"\x1b\n" +
+	"\x19AcknowledgeRestoreRequest\"W\n" +
+	"\x1aAcknowledgeRestoreResponse\x129\n" +
+	"\n" +
+	"lost_until\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\tlostUntil\">\n" +
 	"\x15UploadManifestRequest\x12%\n" +
 	"\bmanifest\x18\x01 \x01(\fB\t\xbaH\x06z\x04\x18\x80\x80\x10R\bmanifest\"=\n" +
 	"\x16UploadManifestResponse\x12#\n" +
@@ -2110,7 +2250,7 @@ const file_warder_v1_backup_proto_rawDesc = "" +
 	"\tbackup_id\x18\x01 \x01(\tB\a\xbaH\x04r\x02(@R\bbackupId\x12\x1c\n" +
 	"\x04name\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\x04name\x12\x1d\n" +
 	"\x04file\x18\x03 \x01(\fB\t\xbaH\x06z\x04\x18\x80\x80\x18R\x04file\"\x14\n" +
-	"\x12UploadFileResponse\"\xc2\x03\n" +
+	"\x12UploadFileResponse\"\xe0\x03\n" +
 	"\x12PlanRestoreRequest\x12&\n" +
 	"\tbackup_id\x18\x01 \x01(\tB\t\xbaH\x06r\x04\x10\x01(@R\bbackupId\x120\n" +
 	"\x05until\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\x12/\n" +
@@ -2122,14 +2262,17 @@ const file_warder_v1_backup_proto_rawDesc = "" +
 	"\x11accept_weaker_key\x18\a \x01(\bR\x0facceptWeakerKey\x12*\n" +
 	"\areadmit\x18\b \x03(\tB\x10\xbaH\r\x92\x01\n" +
 	"\x10\xe8\a\"\x05r\x03(\x80\x02R\areadmit\x126\n" +
-	"\x12readmit_revoked_by\x18\t \x01(\tB\b\xbaH\x05r\x03(\x80\x02R\x10readmitRevokedBy\"\xb6\x02\n" +
+	"\x12readmit_revoked_by\x18\t \x01(\tB\b\xbaH\x05r\x03(\x80\x02R\x10readmitRevokedBy\x12\x1c\n" +
+	"\trehearsal\x18\n" +
+	" \x01(\bR\trehearsal\"\xec\x02\n" +
 	"\x13PlanRestoreResponse\x12/\n" +
 	"\bprogress\x18\x01 \x01(\v2\x13.warder.v1.ProgressR\bprogress\x123\n" +
 	"\x06undone\x18\x02 \x01(\v2\x1b.warder.v1.UndoneRevocationR\x06undone\x12*\n" +
 	"\x04plan\x18\x03 \x01(\v2\x16.warder.v1.RestorePlanR\x04plan\x12/\n" +
 	"\x04kept\x18\x04 \x01(\v2\x1b.warder.v1.UndoneRevocationR\x04kept\x12&\n" +
 	"\x04lost\x18\x05 \x01(\v2\x12.warder.v1.LostKeyR\x04lost\x124\n" +
-	"\akeyless\x18\x06 \x01(\v2\x1a.warder.v1.KeylessIdentityR\akeyless\"A\n" +
+	"\akeyless\x18\x06 \x01(\v2\x1a.warder.v1.KeylessIdentityR\akeyless\x124\n" +
+	"\vunconfirmed\x18\a \x01(\v2\x12.warder.v1.LostKeyR\vunconfirmed\"A\n" +
 	"\x0fKeylessIdentity\x12\x1a\n" +
 	"\bidentity\x18\x01 \x01(\tR\bidentity\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\tR\x04next\"i\n" +
@@ -2140,7 +2283,7 @@ const file_warder_v1_backup_proto_rawDesc = "" +
 	"\baffected\x18\x04 \x03(\tR\baffected\"B\n" +
 	"\x10UndoneRevocation\x12\x16\n" +
 	"\x06object\x18\x01 \x01(\tR\x06object\x12\x16\n" +
-	"\x06change\x18\x02 \x01(\tR\x06change\"\xd8\x04\n" +
+	"\x06change\x18\x02 \x01(\tR\x06change\"\xca\x05\n" +
 	"\vRestorePlan\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12)\n" +
 	"\x06backup\x18\x02 \x01(\v2\x11.warder.v1.BackupR\x06backup\x12.\n" +
@@ -2159,14 +2302,17 @@ const file_warder_v1_backup_proto_rawDesc = "" +
 	"\x04kept\x18\f \x03(\v2\x1b.warder.v1.UndoneRevocationR\x04kept\x12&\n" +
 	"\x04lost\x18\r \x03(\v2\x12.warder.v1.LostKeyR\x04lost\x124\n" +
 	"\akeyless\x18\x0e \x03(\v2\x1a.warder.v1.KeylessIdentityR\akeyless\x12!\n" +
-	"\fnext_version\x18\x0f \x01(\rR\vnextVersion\"f\n" +
+	"\fnext_version\x18\x0f \x01(\rR\vnextVersion\x124\n" +
+	"\vunconfirmed\x18\x10 \x03(\v2\x12.warder.v1.LostKeyR\vunconfirmed\x12\x1c\n" +
+	"\tunchecked\x18\x11 \x03(\tR\tunchecked\x12\x1c\n" +
+	"\trehearsal\x18\x12 \x01(\bR\trehearsal\"f\n" +
 	"\x13ApplyRestoreRequest\x12 \n" +
 	"\aplan_id\x18\x01 \x01(\tB\a\xbaH\x04r\x02(@R\x06planId\x12-\n" +
 	"\frecovery_key\x18\x02 \x01(\fB\n" +
 	"\xbaH\x04z\x02\x18 \x80\x01\x01R\vrecoveryKey\"c\n" +
 	"\x14ApplyRestoreResponse\x12/\n" +
 	"\bprogress\x18\x01 \x01(\v2\x13.warder.v1.ProgressR\bprogress\x12\x1a\n" +
-	"\bendpoint\x18\x02 \x01(\tR\bendpoint2\xdd\x05\n" +
+	"\bendpoint\x18\x02 \x01(\tR\bendpoint2\xc5\x06\n" +
 	"\rBackupService\x12Q\n" +
 	"\fCreateBackup\x12\x1e.warder.v1.CreateBackupRequest\x1a\x1f.warder.v1.CreateBackupResponse0\x01\x12Q\n" +
 	"\fExportBackup\x12\x1e.warder.v1.ExportBackupRequest\x1a\x1f.warder.v1.ExportBackupResponse0\x01\x12Q\n" +
@@ -2175,7 +2321,8 @@ const file_warder_v1_backup_proto_rawDesc = "" +
 	"\x0fReadBackupAudit\x12!.warder.v1.ReadBackupAuditRequest\x1a\".warder.v1.ReadBackupAuditResponse0\x01\x12`\n" +
 	"\x11SearchBackupAudit\x12#.warder.v1.SearchBackupAuditRequest\x1a$.warder.v1.SearchBackupAuditResponse0\x01\x12c\n" +
 	"\x11SetBackupSchedule\x12#.warder.v1.SetBackupScheduleRequest\x1a$.warder.v1.SetBackupScheduleResponse\"\x03\x90\x02\x02\x12]\n" +
-	"\x0fGetBackupStatus\x12!.warder.v1.GetBackupStatusRequest\x1a\".warder.v1.GetBackupStatusResponse\"\x03\x90\x02\x022\xdf\x02\n" +
+	"\x0fGetBackupStatus\x12!.warder.v1.GetBackupStatusRequest\x1a\".warder.v1.GetBackupStatusResponse\"\x03\x90\x02\x02\x12f\n" +
+	"\x12AcknowledgeRestore\x12$.warder.v1.AcknowledgeRestoreRequest\x1a%.warder.v1.AcknowledgeRestoreResponse\"\x03\x90\x02\x022\xdf\x02\n" +
 	"\x0eRestoreService\x12Z\n" +
 	"\x0eUploadManifest\x12 .warder.v1.UploadManifestRequest\x1a!.warder.v1.UploadManifestResponse\"\x03\x90\x02\x02\x12N\n" +
 	"\n" +
@@ -2195,47 +2342,49 @@ func file_warder_v1_backup_proto_rawDescGZIP() []byte {
 	return file_warder_v1_backup_proto_rawDescData
 }
 
-var file_warder_v1_backup_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
+var file_warder_v1_backup_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
 var file_warder_v1_backup_proto_goTypes = []any{
-	(*Backup)(nil),                    // 0: warder.v1.Backup
-	(*Progress)(nil),                  // 1: warder.v1.Progress
-	(*VerifiedBackup)(nil),            // 2: warder.v1.VerifiedBackup
-	(*CreateBackupRequest)(nil),       // 3: warder.v1.CreateBackupRequest
-	(*CreateBackupResponse)(nil),      // 4: warder.v1.CreateBackupResponse
-	(*ExportBackupRequest)(nil),       // 5: warder.v1.ExportBackupRequest
-	(*ExportBackupResponse)(nil),      // 6: warder.v1.ExportBackupResponse
-	(*VerifyBackupRequest)(nil),       // 7: warder.v1.VerifyBackupRequest
-	(*VerifyBackupResponse)(nil),      // 8: warder.v1.VerifyBackupResponse
-	(*ListBackupsRequest)(nil),        // 9: warder.v1.ListBackupsRequest
-	(*ListBackupsResponse)(nil),       // 10: warder.v1.ListBackupsResponse
-	(*ReadBackupAuditRequest)(nil),    // 11: warder.v1.ReadBackupAuditRequest
-	(*ReadBackupAuditResponse)(nil),   // 12: warder.v1.ReadBackupAuditResponse
-	(*SearchBackupAuditRequest)(nil),  // 13: warder.v1.SearchBackupAuditRequest
-	(*SearchBackupAuditResponse)(nil), // 14: warder.v1.SearchBackupAuditResponse
-	(*BackupSchedule)(nil),            // 15: warder.v1.BackupSchedule
-	(*SetBackupScheduleRequest)(nil),  // 16: warder.v1.SetBackupScheduleRequest
-	(*SetBackupScheduleResponse)(nil), // 17: warder.v1.SetBackupScheduleResponse
-	(*GetBackupStatusRequest)(nil),    // 18: warder.v1.GetBackupStatusRequest
-	(*GetBackupStatusResponse)(nil),   // 19: warder.v1.GetBackupStatusResponse
-	(*UploadManifestRequest)(nil),     // 20: warder.v1.UploadManifestRequest
-	(*UploadManifestResponse)(nil),    // 21: warder.v1.UploadManifestResponse
-	(*UploadFileRequest)(nil),         // 22: warder.v1.UploadFileRequest
-	(*UploadFileResponse)(nil),        // 23: warder.v1.UploadFileResponse
-	(*PlanRestoreRequest)(nil),        // 24: warder.v1.PlanRestoreRequest
-	(*PlanRestoreResponse)(nil),       // 25: warder.v1.PlanRestoreResponse
-	(*KeylessIdentity)(nil),           // 26: warder.v1.KeylessIdentity
-	(*LostKey)(nil),                   // 27: warder.v1.LostKey
-	(*UndoneRevocation)(nil),          // 28: warder.v1.UndoneRevocation
-	(*RestorePlan)(nil),               // 29: warder.v1.RestorePlan
-	(*ApplyRestoreRequest)(nil),       // 30: warder.v1.ApplyRestoreRequest
-	(*ApplyRestoreResponse)(nil),      // 31: warder.v1.ApplyRestoreResponse
-	(*timestamppb.Timestamp)(nil),     // 32: google.protobuf.Timestamp
-	(*TailAuditResponse)(nil),         // 33: warder.v1.TailAuditResponse
-	(*SearchAuditRequest)(nil),        // 34: warder.v1.SearchAuditRequest
-	(*durationpb.Duration)(nil),       // 35: google.protobuf.Duration
+	(*Backup)(nil),                     // 0: warder.v1.Backup
+	(*Progress)(nil),                   // 1: warder.v1.Progress
+	(*VerifiedBackup)(nil),             // 2: warder.v1.VerifiedBackup
+	(*CreateBackupRequest)(nil),        // 3: warder.v1.CreateBackupRequest
+	(*CreateBackupResponse)(nil),       // 4: warder.v1.CreateBackupResponse
+	(*ExportBackupRequest)(nil),        // 5: warder.v1.ExportBackupRequest
+	(*ExportBackupResponse)(nil),       // 6: warder.v1.ExportBackupResponse
+	(*VerifyBackupRequest)(nil),        // 7: warder.v1.VerifyBackupRequest
+	(*VerifyBackupResponse)(nil),       // 8: warder.v1.VerifyBackupResponse
+	(*ListBackupsRequest)(nil),         // 9: warder.v1.ListBackupsRequest
+	(*ListBackupsResponse)(nil),        // 10: warder.v1.ListBackupsResponse
+	(*ReadBackupAuditRequest)(nil),     // 11: warder.v1.ReadBackupAuditRequest
+	(*ReadBackupAuditResponse)(nil),    // 12: warder.v1.ReadBackupAuditResponse
+	(*SearchBackupAuditRequest)(nil),   // 13: warder.v1.SearchBackupAuditRequest
+	(*SearchBackupAuditResponse)(nil),  // 14: warder.v1.SearchBackupAuditResponse
+	(*BackupSchedule)(nil),             // 15: warder.v1.BackupSchedule
+	(*SetBackupScheduleRequest)(nil),   // 16: warder.v1.SetBackupScheduleRequest
+	(*SetBackupScheduleResponse)(nil),  // 17: warder.v1.SetBackupScheduleResponse
+	(*GetBackupStatusRequest)(nil),     // 18: warder.v1.GetBackupStatusRequest
+	(*GetBackupStatusResponse)(nil),    // 19: warder.v1.GetBackupStatusResponse
+	(*AcknowledgeRestoreRequest)(nil),  // 20: warder.v1.AcknowledgeRestoreRequest
+	(*AcknowledgeRestoreResponse)(nil), // 21: warder.v1.AcknowledgeRestoreResponse
+	(*UploadManifestRequest)(nil),      // 22: warder.v1.UploadManifestRequest
+	(*UploadManifestResponse)(nil),     // 23: warder.v1.UploadManifestResponse
+	(*UploadFileRequest)(nil),          // 24: warder.v1.UploadFileRequest
+	(*UploadFileResponse)(nil),         // 25: warder.v1.UploadFileResponse
+	(*PlanRestoreRequest)(nil),         // 26: warder.v1.PlanRestoreRequest
+	(*PlanRestoreResponse)(nil),        // 27: warder.v1.PlanRestoreResponse
+	(*KeylessIdentity)(nil),            // 28: warder.v1.KeylessIdentity
+	(*LostKey)(nil),                    // 29: warder.v1.LostKey
+	(*UndoneRevocation)(nil),           // 30: warder.v1.UndoneRevocation
+	(*RestorePlan)(nil),                // 31: warder.v1.RestorePlan
+	(*ApplyRestoreRequest)(nil),        // 32: warder.v1.ApplyRestoreRequest
+	(*ApplyRestoreResponse)(nil),       // 33: warder.v1.ApplyRestoreResponse
+	(*timestamppb.Timestamp)(nil),      // 34: google.protobuf.Timestamp
+	(*TailAuditResponse)(nil),          // 35: warder.v1.TailAuditResponse
+	(*SearchAuditRequest)(nil),         // 36: warder.v1.SearchAuditRequest
+	(*durationpb.Duration)(nil),        // 37: google.protobuf.Duration
 }
 var file_warder_v1_backup_proto_depIdxs = []int32{
-	32, // 0: warder.v1.Backup.time:type_name -> google.protobuf.Timestamp
+	34, // 0: warder.v1.Backup.time:type_name -> google.protobuf.Timestamp
 	0,  // 1: warder.v1.VerifiedBackup.backup:type_name -> warder.v1.Backup
 	1,  // 2: warder.v1.CreateBackupResponse.progress:type_name -> warder.v1.Progress
 	2,  // 3: warder.v1.CreateBackupResponse.result:type_name -> warder.v1.VerifiedBackup
@@ -2243,58 +2392,63 @@ var file_warder_v1_backup_proto_depIdxs = []int32{
 	1,  // 5: warder.v1.VerifyBackupResponse.progress:type_name -> warder.v1.Progress
 	2,  // 6: warder.v1.VerifyBackupResponse.result:type_name -> warder.v1.VerifiedBackup
 	0,  // 7: warder.v1.ListBackupsResponse.backups:type_name -> warder.v1.Backup
-	33, // 8: warder.v1.ReadBackupAuditResponse.entry:type_name -> warder.v1.TailAuditResponse
-	34, // 9: warder.v1.SearchBackupAuditRequest.query:type_name -> warder.v1.SearchAuditRequest
-	33, // 10: warder.v1.SearchBackupAuditResponse.entry:type_name -> warder.v1.TailAuditResponse
-	35, // 11: warder.v1.BackupSchedule.every:type_name -> google.protobuf.Duration
-	35, // 12: warder.v1.BackupSchedule.keep:type_name -> google.protobuf.Duration
+	35, // 8: warder.v1.ReadBackupAuditResponse.entry:type_name -> warder.v1.TailAuditResponse
+	36, // 9: warder.v1.SearchBackupAuditRequest.query:type_name -> warder.v1.SearchAuditRequest
+	35, // 10: warder.v1.SearchBackupAuditResponse.entry:type_name -> warder.v1.TailAuditResponse
+	37, // 11: warder.v1.BackupSchedule.every:type_name -> google.protobuf.Duration
+	37, // 12: warder.v1.BackupSchedule.keep:type_name -> google.protobuf.Duration
 	15, // 13: warder.v1.SetBackupScheduleRequest.schedule:type_name -> warder.v1.BackupSchedule
 	15, // 14: warder.v1.GetBackupStatusResponse.schedule:type_name -> warder.v1.BackupSchedule
-	32, // 15: warder.v1.GetBackupStatusResponse.verified_time:type_name -> google.protobuf.Timestamp
-	32, // 16: warder.v1.PlanRestoreRequest.until:type_name -> google.protobuf.Timestamp
-	1,  // 17: warder.v1.PlanRestoreResponse.progress:type_name -> warder.v1.Progress
-	28, // 18: warder.v1.PlanRestoreResponse.undone:type_name -> warder.v1.UndoneRevocation
-	29, // 19: warder.v1.PlanRestoreResponse.plan:type_name -> warder.v1.RestorePlan
-	28, // 20: warder.v1.PlanRestoreResponse.kept:type_name -> warder.v1.UndoneRevocation
-	27, // 21: warder.v1.PlanRestoreResponse.lost:type_name -> warder.v1.LostKey
-	26, // 22: warder.v1.PlanRestoreResponse.keyless:type_name -> warder.v1.KeylessIdentity
-	0,  // 23: warder.v1.RestorePlan.backup:type_name -> warder.v1.Backup
-	32, // 24: warder.v1.RestorePlan.time:type_name -> google.protobuf.Timestamp
-	32, // 25: warder.v1.RestorePlan.compared_until:type_name -> google.protobuf.Timestamp
-	28, // 26: warder.v1.RestorePlan.undone:type_name -> warder.v1.UndoneRevocation
-	28, // 27: warder.v1.RestorePlan.kept:type_name -> warder.v1.UndoneRevocation
-	27, // 28: warder.v1.RestorePlan.lost:type_name -> warder.v1.LostKey
-	26, // 29: warder.v1.RestorePlan.keyless:type_name -> warder.v1.KeylessIdentity
-	1,  // 30: warder.v1.ApplyRestoreResponse.progress:type_name -> warder.v1.Progress
-	3,  // 31: warder.v1.BackupService.CreateBackup:input_type -> warder.v1.CreateBackupRequest
-	5,  // 32: warder.v1.BackupService.ExportBackup:input_type -> warder.v1.ExportBackupRequest
-	7,  // 33: warder.v1.BackupService.VerifyBackup:input_type -> warder.v1.VerifyBackupRequest
-	9,  // 34: warder.v1.BackupService.ListBackups:input_type -> warder.v1.ListBackupsRequest
-	11, // 35: warder.v1.BackupService.ReadBackupAudit:input_type -> warder.v1.ReadBackupAuditRequest
-	13, // 36: warder.v1.BackupService.SearchBackupAudit:input_type -> warder.v1.SearchBackupAuditRequest
-	16, // 37: warder.v1.BackupService.SetBackupSchedule:input_type -> warder.v1.SetBackupScheduleRequest
-	18, // 38: warder.v1.BackupService.GetBackupStatus:input_type -> warder.v1.GetBackupStatusRequest
-	20, // 39: warder.v1.RestoreService.UploadManifest:input_type -> warder.v1.UploadManifestRequest
-	22, // 40: warder.v1.RestoreService.UploadFile:input_type -> warder.v1.UploadFileRequest
-	24, // 41: warder.v1.RestoreService.PlanRestore:input_type -> warder.v1.PlanRestoreRequest
-	30, // 42: warder.v1.RestoreService.ApplyRestore:input_type -> warder.v1.ApplyRestoreRequest
-	4,  // 43: warder.v1.BackupService.CreateBackup:output_type -> warder.v1.CreateBackupResponse
-	6,  // 44: warder.v1.BackupService.ExportBackup:output_type -> warder.v1.ExportBackupResponse
-	8,  // 45: warder.v1.BackupService.VerifyBackup:output_type -> warder.v1.VerifyBackupResponse
-	10, // 46: warder.v1.BackupService.ListBackups:output_type -> warder.v1.ListBackupsResponse
-	12, // 47: warder.v1.BackupService.ReadBackupAudit:output_type -> warder.v1.ReadBackupAuditResponse
-	14, // 48: warder.v1.BackupService.SearchBackupAudit:output_type -> warder.v1.SearchBackupAuditResponse
-	17, // 49: warder.v1.BackupService.SetBackupSchedule:output_type -> warder.v1.SetBackupScheduleResponse
-	19, // 50: warder.v1.BackupService.GetBackupStatus:output_type -> warder.v1.GetBackupStatusResponse
-	21, // 51: warder.v1.RestoreService.UploadManifest:output_type -> warder.v1.UploadManifestResponse
-	23, // 52: warder.v1.RestoreService.UploadFile:output_type -> warder.v1.UploadFileResponse
-	25, // 53: warder.v1.RestoreService.PlanRestore:output_type -> warder.v1.PlanRestoreResponse
-	31, // 54: warder.v1.RestoreService.ApplyRestore:output_type -> warder.v1.ApplyRestoreResponse
-	43, // [43:55] is the sub-list for method output_type
-	31, // [31:43] is the sub-list for method input_type
-	31, // [31:31] is the sub-list for extension type_name
-	31, // [31:31] is the sub-list for extension extendee
-	0,  // [0:31] is the sub-list for field type_name
+	34, // 15: warder.v1.GetBackupStatusResponse.verified_time:type_name -> google.protobuf.Timestamp
+	34, // 16: warder.v1.AcknowledgeRestoreResponse.lost_until:type_name -> google.protobuf.Timestamp
+	34, // 17: warder.v1.PlanRestoreRequest.until:type_name -> google.protobuf.Timestamp
+	1,  // 18: warder.v1.PlanRestoreResponse.progress:type_name -> warder.v1.Progress
+	30, // 19: warder.v1.PlanRestoreResponse.undone:type_name -> warder.v1.UndoneRevocation
+	31, // 20: warder.v1.PlanRestoreResponse.plan:type_name -> warder.v1.RestorePlan
+	30, // 21: warder.v1.PlanRestoreResponse.kept:type_name -> warder.v1.UndoneRevocation
+	29, // 22: warder.v1.PlanRestoreResponse.lost:type_name -> warder.v1.LostKey
+	28, // 23: warder.v1.PlanRestoreResponse.keyless:type_name -> warder.v1.KeylessIdentity
+	29, // 24: warder.v1.PlanRestoreResponse.unconfirmed:type_name -> warder.v1.LostKey
+	0,  // 25: warder.v1.RestorePlan.backup:type_name -> warder.v1.Backup
+	34, // 26: warder.v1.RestorePlan.time:type_name -> google.protobuf.Timestamp
+	34, // 27: warder.v1.RestorePlan.compared_until:type_name -> google.protobuf.Timestamp
+	30, // 28: warder.v1.RestorePlan.undone:type_name -> warder.v1.UndoneRevocation
+	30, // 29: warder.v1.RestorePlan.kept:type_name -> warder.v1.UndoneRevocation
+	29, // 30: warder.v1.RestorePlan.lost:type_name -> warder.v1.LostKey
+	28, // 31: warder.v1.RestorePlan.keyless:type_name -> warder.v1.KeylessIdentity
+	29, // 32: warder.v1.RestorePlan.unconfirmed:type_name -> warder.v1.LostKey
+	1,  // 33: warder.v1.ApplyRestoreResponse.progress:type_name -> warder.v1.Progress
+	3,  // 34: warder.v1.BackupService.CreateBackup:input_type -> warder.v1.CreateBackupRequest
+	5,  // 35: warder.v1.BackupService.ExportBackup:input_type -> warder.v1.ExportBackupRequest
+	7,  // 36: warder.v1.BackupService.VerifyBackup:input_type -> warder.v1.VerifyBackupRequest
+	9,  // 37: warder.v1.BackupService.ListBackups:input_type -> warder.v1.ListBackupsRequest
+	11, // 38: warder.v1.BackupService.ReadBackupAudit:input_type -> warder.v1.ReadBackupAuditRequest
+	13, // 39: warder.v1.BackupService.SearchBackupAudit:input_type -> warder.v1.SearchBackupAuditRequest
+	16, // 40: warder.v1.BackupService.SetBackupSchedule:input_type -> warder.v1.SetBackupScheduleRequest
+	18, // 41: warder.v1.BackupService.GetBackupStatus:input_type -> warder.v1.GetBackupStatusRequest
+	20, // 42: warder.v1.BackupService.AcknowledgeRestore:input_type -> warder.v1.AcknowledgeRestoreRequest
+	22, // 43: warder.v1.RestoreService.UploadManifest:input_type -> warder.v1.UploadManifestRequest
+	24, // 44: warder.v1.RestoreService.UploadFile:input_type -> warder.v1.UploadFileRequest
+	26, // 45: warder.v1.RestoreService.PlanRestore:input_type -> warder.v1.PlanRestoreRequest
+	32, // 46: warder.v1.RestoreService.ApplyRestore:input_type -> warder.v1.ApplyRestoreRequest
+	4,  // 47: warder.v1.BackupService.CreateBackup:output_type -> warder.v1.CreateBackupResponse
+	6,  // 48: warder.v1.BackupService.ExportBackup:output_type -> warder.v1.ExportBackupResponse
+	8,  // 49: warder.v1.BackupService.VerifyBackup:output_type -> warder.v1.VerifyBackupResponse
+	10, // 50: warder.v1.BackupService.ListBackups:output_type -> warder.v1.ListBackupsResponse
+	12, // 51: warder.v1.BackupService.ReadBackupAudit:output_type -> warder.v1.ReadBackupAuditResponse
+	14, // 52: warder.v1.BackupService.SearchBackupAudit:output_type -> warder.v1.SearchBackupAuditResponse
+	17, // 53: warder.v1.BackupService.SetBackupSchedule:output_type -> warder.v1.SetBackupScheduleResponse
+	19, // 54: warder.v1.BackupService.GetBackupStatus:output_type -> warder.v1.GetBackupStatusResponse
+	21, // 55: warder.v1.BackupService.AcknowledgeRestore:output_type -> warder.v1.AcknowledgeRestoreResponse
+	23, // 56: warder.v1.RestoreService.UploadManifest:output_type -> warder.v1.UploadManifestResponse
+	25, // 57: warder.v1.RestoreService.UploadFile:output_type -> warder.v1.UploadFileResponse
+	27, // 58: warder.v1.RestoreService.PlanRestore:output_type -> warder.v1.PlanRestoreResponse
+	33, // 59: warder.v1.RestoreService.ApplyRestore:output_type -> warder.v1.ApplyRestoreResponse
+	47, // [47:60] is the sub-list for method output_type
+	34, // [34:47] is the sub-list for method input_type
+	34, // [34:34] is the sub-list for extension type_name
+	34, // [34:34] is the sub-list for extension extendee
+	0,  // [0:34] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_backup_proto_init() }
@@ -2309,7 +2463,7 @@ func file_warder_v1_backup_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_backup_proto_rawDesc), len(file_warder_v1_backup_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   32,
+			NumMessages:   34,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -830,8 +830,10 @@ type JoinClusterResponse struct {
 	Commitment []byte `protobuf:"bytes,7,opt,name=commitment,proto3" json:"commitment,omitempty"`
 	// The node must accept a leader only if that proves its HSM's key.
 	ProofsRequired bool `protobuf:"varint,8,opt,name=proofs_required,json=proofsRequired,proto3" json:"proofs_required,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// As in GetStatusResponse.
+	Rehearsal     bool `protobuf:"varint,9,opt,name=rehearsal,proto3" json:"rehearsal,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *JoinClusterResponse) Reset() {
@@ -916,6 +918,13 @@ func (x *JoinClusterResponse) GetCommitment() []byte {
 func (x *JoinClusterResponse) GetProofsRequired() bool {
 	if x != nil {
 		return x.ProofsRequired
+	}
+	return false
+}
+
+func (x *JoinClusterResponse) GetRehearsal() bool {
+	if x != nil {
+		return x.Rehearsal
 	}
 	return false
 }
@@ -1307,7 +1316,9 @@ func (x *RotateDataResponse) GetRotation() *RotationStatus {
 }
 
 type RotateAuthorityRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Rotate to the authority that a restore has kept from a later backup, instead of a new one.
+	ConfirmKept   bool `protobuf:"varint,1,opt,name=confirm_kept,json=confirmKept,proto3" json:"confirm_kept,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1340,6 +1351,13 @@ func (x *RotateAuthorityRequest) ProtoReflect() protoreflect.Message {
 // Deprecated: Use RotateAuthorityRequest.ProtoReflect.Descriptor instead.
 func (*RotateAuthorityRequest) Descriptor() ([]byte, []int) {
 	return file_warder_v1_cluster_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *RotateAuthorityRequest) GetConfirmKept() bool {
+	if x != nil {
+		return x.ConfirmKept
+	}
+	return false
 }
 
 type RotateAuthorityResponse struct {
@@ -1776,7 +1794,7 @@ const file_warder_v1_cluster_proto_rawDesc = "" +
 	"apiAddress\x12(\n" +
 	"\tsignature\x18\v \x01(\fB\n" +
 	"\xbaH\az\x05\x10\b\x18\x80\x01R\tsignature\x12+\n" +
-	"\bfeatures\x18\f \x03(\tB\x0f\xbaH\f\x92\x01\t\x10\xf4\x03\"\x04r\x02(@R\bfeatures\"\xd0\x02\n" +
+	"\bfeatures\x18\f \x03(\tB\x0f\xbaH\f\x92\x01\t\x10\xf4\x03\"\x04r\x02(@R\bfeatures\"\xee\x02\n" +
 	"\x13JoinClusterResponse\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12!\n" +
@@ -1788,7 +1806,8 @@ const file_warder_v1_cluster_proto_rawDesc = "" +
 	"\n" +
 	"commitment\x18\a \x01(\fR\n" +
 	"commitment\x12'\n" +
-	"\x0fproofs_required\x18\b \x01(\bR\x0eproofsRequired\"Q\n" +
+	"\x0fproofs_required\x18\b \x01(\bR\x0eproofsRequired\x12\x1c\n" +
+	"\trehearsal\x18\t \x01(\bR\trehearsal\"Q\n" +
 	"\x13RemoveMemberRequest\x12:\n" +
 	"\anode_id\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x06nodeId\"\x8e\x01\n" +
 	"\x14RemoveMemberResponse\x125\n" +
@@ -1808,8 +1827,9 @@ const file_warder_v1_cluster_proto_rawDesc = "" +
 	"skipBackup\x12P\n" +
 	"\x0fpin_changed_for\x18\x02 \x03(\tB(\xbaH%\x92\x01\"\x10@\"\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\rpinChangedFor\"K\n" +
 	"\x12RotateDataResponse\x125\n" +
-	"\brotation\x18\x01 \x01(\v2\x19.warder.v1.RotationStatusR\brotation\"\x18\n" +
-	"\x16RotateAuthorityRequest\"P\n" +
+	"\brotation\x18\x01 \x01(\v2\x19.warder.v1.RotationStatusR\brotation\";\n" +
+	"\x16RotateAuthorityRequest\x12!\n" +
+	"\fconfirm_kept\x18\x01 \x01(\bR\vconfirmKept\"P\n" +
 	"\x17RotateAuthorityResponse\x125\n" +
 	"\brotation\x18\x01 \x01(\v2\x19.warder.v1.RotationStatusR\brotation\"\x19\n" +
 	"\x17DropOldAuthorityRequest\"Q\n" +

@@ -307,6 +307,96 @@ func (x *RotateDelegationKeyResponse) GetVersion() uint32 {
 	return 0
 }
 
+type ConfirmDelegationKeyRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// 0 means all unconfirmed versions.
+	Version       uint32 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ConfirmDelegationKeyRequest) Reset() {
+	*x = ConfirmDelegationKeyRequest{}
+	mi := &file_warder_v1_delegation_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ConfirmDelegationKeyRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ConfirmDelegationKeyRequest) ProtoMessage() {}
+
+func (x *ConfirmDelegationKeyRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_delegation_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ConfirmDelegationKeyRequest.ProtoReflect.Descriptor instead.
+func (*ConfirmDelegationKeyRequest) Descriptor() ([]byte, []int) {
+	return file_warder_v1_delegation_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *ConfirmDelegationKeyRequest) GetVersion() uint32 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
+type ConfirmDelegationKeyResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The version that signs.
+	Version       uint32 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ConfirmDelegationKeyResponse) Reset() {
+	*x = ConfirmDelegationKeyResponse{}
+	mi := &file_warder_v1_delegation_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ConfirmDelegationKeyResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ConfirmDelegationKeyResponse) ProtoMessage() {}
+
+func (x *ConfirmDelegationKeyResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_delegation_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ConfirmDelegationKeyResponse.ProtoReflect.Descriptor instead.
+func (*ConfirmDelegationKeyResponse) Descriptor() ([]byte, []int) {
+	return file_warder_v1_delegation_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *ConfirmDelegationKeyResponse) GetVersion() uint32 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
 var File_warder_v1_delegation_proto protoreflect.FileDescriptor
 
 const file_warder_v1_delegation_proto_rawDesc = "" +
@@ -329,14 +419,19 @@ const file_warder_v1_delegation_proto_rawDesc = "" +
 	"\x1aRotateDelegationKeyRequest\x12\x19\n" +
 	"\bdrop_old\x18\x01 \x01(\bR\adropOld\"7\n" +
 	"\x1bRotateDelegationKeyResponse\x12\x18\n" +
+	"\aversion\x18\x01 \x01(\rR\aversion\"7\n" +
+	"\x1bConfirmDelegationKeyRequest\x12\x18\n" +
+	"\aversion\x18\x01 \x01(\rR\aversion\"8\n" +
+	"\x1cConfirmDelegationKeyResponse\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion*~\n" +
 	"\x14DelegatedTokenFormat\x12&\n" +
 	"\"DELEGATED_TOKEN_FORMAT_UNSPECIFIED\x10\x00\x12\x1e\n" +
 	"\x1aDELEGATED_TOKEN_FORMAT_JWT\x10\x01\x12\x1e\n" +
-	"\x1aDELEGATED_TOKEN_FORMAT_CWT\x10\x022\xe4\x01\n" +
+	"\x1aDELEGATED_TOKEN_FORMAT_CWT\x10\x022\xcd\x02\n" +
 	"\x11DelegationService\x12i\n" +
 	"\x13IssueDelegatedToken\x12%.warder.v1.IssueDelegatedTokenRequest\x1a&.warder.v1.IssueDelegatedTokenResponse\"\x03\x90\x02\x02\x12d\n" +
-	"\x13RotateDelegationKey\x12%.warder.v1.RotateDelegationKeyRequest\x1a&.warder.v1.RotateDelegationKeyResponseB\x1fZ\x1dwarder/api/warder/v1;warderv1b\x06proto3"
+	"\x13RotateDelegationKey\x12%.warder.v1.RotateDelegationKeyRequest\x1a&.warder.v1.RotateDelegationKeyResponse\x12g\n" +
+	"\x14ConfirmDelegationKey\x12&.warder.v1.ConfirmDelegationKeyRequest\x1a'.warder.v1.ConfirmDelegationKeyResponseB\x1fZ\x1dwarder/api/warder/v1;warderv1b\x06proto3"
 
 var (
 	file_warder_v1_delegation_proto_rawDescOnce sync.Once
@@ -351,28 +446,32 @@ func file_warder_v1_delegation_proto_rawDescGZIP() []byte {
 }
 
 var file_warder_v1_delegation_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_warder_v1_delegation_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
+var file_warder_v1_delegation_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
 var file_warder_v1_delegation_proto_goTypes = []any{
-	(DelegatedTokenFormat)(0),           // 0: warder.v1.DelegatedTokenFormat
-	(*IssueDelegatedTokenRequest)(nil),  // 1: warder.v1.IssueDelegatedTokenRequest
-	(*IssueDelegatedTokenResponse)(nil), // 2: warder.v1.IssueDelegatedTokenResponse
-	(*RotateDelegationKeyRequest)(nil),  // 3: warder.v1.RotateDelegationKeyRequest
-	(*RotateDelegationKeyResponse)(nil), // 4: warder.v1.RotateDelegationKeyResponse
-	(KeyPurpose)(0),                     // 5: warder.v1.KeyPurpose
-	(*durationpb.Duration)(nil),         // 6: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil),       // 7: google.protobuf.Timestamp
+	(DelegatedTokenFormat)(0),            // 0: warder.v1.DelegatedTokenFormat
+	(*IssueDelegatedTokenRequest)(nil),   // 1: warder.v1.IssueDelegatedTokenRequest
+	(*IssueDelegatedTokenResponse)(nil),  // 2: warder.v1.IssueDelegatedTokenResponse
+	(*RotateDelegationKeyRequest)(nil),   // 3: warder.v1.RotateDelegationKeyRequest
+	(*RotateDelegationKeyResponse)(nil),  // 4: warder.v1.RotateDelegationKeyResponse
+	(*ConfirmDelegationKeyRequest)(nil),  // 5: warder.v1.ConfirmDelegationKeyRequest
+	(*ConfirmDelegationKeyResponse)(nil), // 6: warder.v1.ConfirmDelegationKeyResponse
+	(KeyPurpose)(0),                      // 7: warder.v1.KeyPurpose
+	(*durationpb.Duration)(nil),          // 8: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil),        // 9: google.protobuf.Timestamp
 }
 var file_warder_v1_delegation_proto_depIdxs = []int32{
-	5, // 0: warder.v1.IssueDelegatedTokenRequest.purpose:type_name -> warder.v1.KeyPurpose
-	6, // 1: warder.v1.IssueDelegatedTokenRequest.ttl:type_name -> google.protobuf.Duration
+	7, // 0: warder.v1.IssueDelegatedTokenRequest.purpose:type_name -> warder.v1.KeyPurpose
+	8, // 1: warder.v1.IssueDelegatedTokenRequest.ttl:type_name -> google.protobuf.Duration
 	0, // 2: warder.v1.IssueDelegatedTokenRequest.format:type_name -> warder.v1.DelegatedTokenFormat
-	7, // 3: warder.v1.IssueDelegatedTokenResponse.expires_at:type_name -> google.protobuf.Timestamp
+	9, // 3: warder.v1.IssueDelegatedTokenResponse.expires_at:type_name -> google.protobuf.Timestamp
 	1, // 4: warder.v1.DelegationService.IssueDelegatedToken:input_type -> warder.v1.IssueDelegatedTokenRequest
 	3, // 5: warder.v1.DelegationService.RotateDelegationKey:input_type -> warder.v1.RotateDelegationKeyRequest
-	2, // 6: warder.v1.DelegationService.IssueDelegatedToken:output_type -> warder.v1.IssueDelegatedTokenResponse
-	4, // 7: warder.v1.DelegationService.RotateDelegationKey:output_type -> warder.v1.RotateDelegationKeyResponse
-	6, // [6:8] is the sub-list for method output_type
-	4, // [4:6] is the sub-list for method input_type
+	5, // 6: warder.v1.DelegationService.ConfirmDelegationKey:input_type -> warder.v1.ConfirmDelegationKeyRequest
+	2, // 7: warder.v1.DelegationService.IssueDelegatedToken:output_type -> warder.v1.IssueDelegatedTokenResponse
+	4, // 8: warder.v1.DelegationService.RotateDelegationKey:output_type -> warder.v1.RotateDelegationKeyResponse
+	6, // 9: warder.v1.DelegationService.ConfirmDelegationKey:output_type -> warder.v1.ConfirmDelegationKeyResponse
+	7, // [7:10] is the sub-list for method output_type
+	4, // [4:7] is the sub-list for method input_type
 	4, // [4:4] is the sub-list for extension type_name
 	4, // [4:4] is the sub-list for extension extendee
 	0, // [0:4] is the sub-list for field type_name
@@ -390,7 +489,7 @@ func file_warder_v1_delegation_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_delegation_proto_rawDesc), len(file_warder_v1_delegation_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   4,
+			NumMessages:   6,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

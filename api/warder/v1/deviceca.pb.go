@@ -444,11 +444,13 @@ func (x *ListDeviceCAsRequest) GetNamespace() string {
 }
 
 type ListDeviceCAsResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Cas           []*DeviceCA            `protobuf:"bytes,1,rep,name=cas,proto3" json:"cas,omitempty"`
-	Profiles      []*DeviceProfile       `protobuf:"bytes,2,rep,name=profiles,proto3" json:"profiles,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Cas      []*DeviceCA            `protobuf:"bytes,1,rep,name=cas,proto3" json:"cas,omitempty"`
+	Profiles []*DeviceProfile       `protobuf:"bytes,2,rep,name=profiles,proto3" json:"profiles,omitempty"`
+	// The CAs that a restore has kept from a later backup. An intruder may have made them, so they sign nothing. Do not trust them.
+	UnconfirmedCas []*DeviceCA `protobuf:"bytes,3,rep,name=unconfirmed_cas,json=unconfirmedCas,proto3" json:"unconfirmed_cas,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ListDeviceCAsResponse) Reset() {
@@ -495,6 +497,109 @@ func (x *ListDeviceCAsResponse) GetProfiles() []*DeviceProfile {
 	return nil
 }
 
+func (x *ListDeviceCAsResponse) GetUnconfirmedCas() []*DeviceCA {
+	if x != nil {
+		return x.UnconfirmedCas
+	}
+	return nil
+}
+
+type ConfirmDeviceCARequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Namespace     string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ConfirmDeviceCARequest) Reset() {
+	*x = ConfirmDeviceCARequest{}
+	mi := &file_warder_v1_deviceca_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ConfirmDeviceCARequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ConfirmDeviceCARequest) ProtoMessage() {}
+
+func (x *ConfirmDeviceCARequest) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_deviceca_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ConfirmDeviceCARequest.ProtoReflect.Descriptor instead.
+func (*ConfirmDeviceCARequest) Descriptor() ([]byte, []int) {
+	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *ConfirmDeviceCARequest) GetNamespace() string {
+	if x != nil {
+		return x.Namespace
+	}
+	return ""
+}
+
+func (x *ConfirmDeviceCARequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+type ConfirmDeviceCAResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Ca            *DeviceCA              `protobuf:"bytes,1,opt,name=ca,proto3" json:"ca,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ConfirmDeviceCAResponse) Reset() {
+	*x = ConfirmDeviceCAResponse{}
+	mi := &file_warder_v1_deviceca_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ConfirmDeviceCAResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ConfirmDeviceCAResponse) ProtoMessage() {}
+
+func (x *ConfirmDeviceCAResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_deviceca_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ConfirmDeviceCAResponse.ProtoReflect.Descriptor instead.
+func (*ConfirmDeviceCAResponse) Descriptor() ([]byte, []int) {
+	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *ConfirmDeviceCAResponse) GetCa() *DeviceCA {
+	if x != nil {
+		return x.Ca
+	}
+	return nil
+}
+
 type DeleteDeviceCARequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
@@ -507,7 +612,7 @@ type DeleteDeviceCARequest struct {
 
 func (x *DeleteDeviceCARequest) Reset() {
 	*x = DeleteDeviceCARequest{}
-	mi := &file_warder_v1_deviceca_proto_msgTypes[7]
+	mi := &file_warder_v1_deviceca_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -519,7 +624,7 @@ func (x *DeleteDeviceCARequest) String() string {
 func (*DeleteDeviceCARequest) ProtoMessage() {}
 
 func (x *DeleteDeviceCARequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_deviceca_proto_msgTypes[7]
+	mi := &file_warder_v1_deviceca_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -532,7 +637,7 @@ func (x *DeleteDeviceCARequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteDeviceCARequest.ProtoReflect.Descriptor instead.
 func (*DeleteDeviceCARequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{7}
+	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *DeleteDeviceCARequest) GetNamespace() string {
@@ -564,7 +669,7 @@ type DeleteDeviceCAResponse struct {
 
 func (x *DeleteDeviceCAResponse) Reset() {
 	*x = DeleteDeviceCAResponse{}
-	mi := &file_warder_v1_deviceca_proto_msgTypes[8]
+	mi := &file_warder_v1_deviceca_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -576,7 +681,7 @@ func (x *DeleteDeviceCAResponse) String() string {
 func (*DeleteDeviceCAResponse) ProtoMessage() {}
 
 func (x *DeleteDeviceCAResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_deviceca_proto_msgTypes[8]
+	mi := &file_warder_v1_deviceca_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -589,7 +694,7 @@ func (x *DeleteDeviceCAResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteDeviceCAResponse.ProtoReflect.Descriptor instead.
 func (*DeleteDeviceCAResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{8}
+	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{10}
 }
 
 // DeviceProfile says who may enrol, and what the certificate contains. Nothing but the key comes from the device's request.
@@ -629,7 +734,7 @@ type DeviceProfile struct {
 
 func (x *DeviceProfile) Reset() {
 	*x = DeviceProfile{}
-	mi := &file_warder_v1_deviceca_proto_msgTypes[9]
+	mi := &file_warder_v1_deviceca_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -641,7 +746,7 @@ func (x *DeviceProfile) String() string {
 func (*DeviceProfile) ProtoMessage() {}
 
 func (x *DeviceProfile) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_deviceca_proto_msgTypes[9]
+	mi := &file_warder_v1_deviceca_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -654,7 +759,7 @@ func (x *DeviceProfile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceProfile.ProtoReflect.Descriptor instead.
 func (*DeviceProfile) Descriptor() ([]byte, []int) {
-	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{9}
+	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *DeviceProfile) GetNamespace() string {
@@ -773,7 +878,7 @@ type PutDeviceProfileRequest struct {
 
 func (x *PutDeviceProfileRequest) Reset() {
 	*x = PutDeviceProfileRequest{}
-	mi := &file_warder_v1_deviceca_proto_msgTypes[10]
+	mi := &file_warder_v1_deviceca_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -785,7 +890,7 @@ func (x *PutDeviceProfileRequest) String() string {
 func (*PutDeviceProfileRequest) ProtoMessage() {}
 
 func (x *PutDeviceProfileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_deviceca_proto_msgTypes[10]
+	mi := &file_warder_v1_deviceca_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -798,7 +903,7 @@ func (x *PutDeviceProfileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutDeviceProfileRequest.ProtoReflect.Descriptor instead.
 func (*PutDeviceProfileRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{10}
+	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *PutDeviceProfileRequest) GetProfile() *DeviceProfile {
@@ -826,7 +931,7 @@ type PutDeviceProfileResponse struct {
 
 func (x *PutDeviceProfileResponse) Reset() {
 	*x = PutDeviceProfileResponse{}
-	mi := &file_warder_v1_deviceca_proto_msgTypes[11]
+	mi := &file_warder_v1_deviceca_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -838,7 +943,7 @@ func (x *PutDeviceProfileResponse) String() string {
 func (*PutDeviceProfileResponse) ProtoMessage() {}
 
 func (x *PutDeviceProfileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_deviceca_proto_msgTypes[11]
+	mi := &file_warder_v1_deviceca_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -851,7 +956,7 @@ func (x *PutDeviceProfileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutDeviceProfileResponse.ProtoReflect.Descriptor instead.
 func (*PutDeviceProfileResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{11}
+	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *PutDeviceProfileResponse) GetProfile() *DeviceProfile {
@@ -878,7 +983,7 @@ type DeleteDeviceProfileRequest struct {
 
 func (x *DeleteDeviceProfileRequest) Reset() {
 	*x = DeleteDeviceProfileRequest{}
-	mi := &file_warder_v1_deviceca_proto_msgTypes[12]
+	mi := &file_warder_v1_deviceca_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -890,7 +995,7 @@ func (x *DeleteDeviceProfileRequest) String() string {
 func (*DeleteDeviceProfileRequest) ProtoMessage() {}
 
 func (x *DeleteDeviceProfileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_deviceca_proto_msgTypes[12]
+	mi := &file_warder_v1_deviceca_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -903,7 +1008,7 @@ func (x *DeleteDeviceProfileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteDeviceProfileRequest.ProtoReflect.Descriptor instead.
 func (*DeleteDeviceProfileRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{12}
+	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *DeleteDeviceProfileRequest) GetNamespace() string {
@@ -928,7 +1033,7 @@ type DeleteDeviceProfileResponse struct {
 
 func (x *DeleteDeviceProfileResponse) Reset() {
 	*x = DeleteDeviceProfileResponse{}
-	mi := &file_warder_v1_deviceca_proto_msgTypes[13]
+	mi := &file_warder_v1_deviceca_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -940,7 +1045,7 @@ func (x *DeleteDeviceProfileResponse) String() string {
 func (*DeleteDeviceProfileResponse) ProtoMessage() {}
 
 func (x *DeleteDeviceProfileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_deviceca_proto_msgTypes[13]
+	mi := &file_warder_v1_deviceca_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -953,7 +1058,7 @@ func (x *DeleteDeviceProfileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteDeviceProfileResponse.ProtoReflect.Descriptor instead.
 func (*DeleteDeviceProfileResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{13}
+	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{15}
 }
 
 type CountDependentDevicesRequest struct {
@@ -966,7 +1071,7 @@ type CountDependentDevicesRequest struct {
 
 func (x *CountDependentDevicesRequest) Reset() {
 	*x = CountDependentDevicesRequest{}
-	mi := &file_warder_v1_deviceca_proto_msgTypes[14]
+	mi := &file_warder_v1_deviceca_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -978,7 +1083,7 @@ func (x *CountDependentDevicesRequest) String() string {
 func (*CountDependentDevicesRequest) ProtoMessage() {}
 
 func (x *CountDependentDevicesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_deviceca_proto_msgTypes[14]
+	mi := &file_warder_v1_deviceca_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -991,7 +1096,7 @@ func (x *CountDependentDevicesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountDependentDevicesRequest.ProtoReflect.Descriptor instead.
 func (*CountDependentDevicesRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{14}
+	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *CountDependentDevicesRequest) GetNamespace() string {
@@ -1020,7 +1125,7 @@ type CountDependentDevicesResponse struct {
 
 func (x *CountDependentDevicesResponse) Reset() {
 	*x = CountDependentDevicesResponse{}
-	mi := &file_warder_v1_deviceca_proto_msgTypes[15]
+	mi := &file_warder_v1_deviceca_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1032,7 +1137,7 @@ func (x *CountDependentDevicesResponse) String() string {
 func (*CountDependentDevicesResponse) ProtoMessage() {}
 
 func (x *CountDependentDevicesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_deviceca_proto_msgTypes[15]
+	mi := &file_warder_v1_deviceca_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1045,7 +1150,7 @@ func (x *CountDependentDevicesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountDependentDevicesResponse.ProtoReflect.Descriptor instead.
 func (*CountDependentDevicesResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{15}
+	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *CountDependentDevicesResponse) GetCas() []*DeviceCount {
@@ -1093,7 +1198,7 @@ type DeviceCount struct {
 
 func (x *DeviceCount) Reset() {
 	*x = DeviceCount{}
-	mi := &file_warder_v1_deviceca_proto_msgTypes[16]
+	mi := &file_warder_v1_deviceca_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1105,7 +1210,7 @@ func (x *DeviceCount) String() string {
 func (*DeviceCount) ProtoMessage() {}
 
 func (x *DeviceCount) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_deviceca_proto_msgTypes[16]
+	mi := &file_warder_v1_deviceca_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1118,7 +1223,7 @@ func (x *DeviceCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceCount.ProtoReflect.Descriptor instead.
 func (*DeviceCount) Descriptor() ([]byte, []int) {
-	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{16}
+	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *DeviceCount) GetName() string {
@@ -1172,10 +1277,16 @@ const file_warder_v1_deviceca_proto_rawDesc = "" +
 	"\x02ca\x18\x01 \x01(\v2\x13.warder.v1.DeviceCAR\x02ca\x12\x1a\n" +
 	"\bwarnings\x18\x02 \x03(\tR\bwarnings\"W\n" +
 	"\x14ListDeviceCAsRequest\x12?\n" +
-	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\"t\n" +
+	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\"\xb2\x01\n" +
 	"\x15ListDeviceCAsResponse\x12%\n" +
 	"\x03cas\x18\x01 \x03(\v2\x13.warder.v1.DeviceCAR\x03cas\x124\n" +
-	"\bprofiles\x18\x02 \x03(\v2\x18.warder.v1.DeviceProfileR\bprofiles\"\xa7\x01\n" +
+	"\bprofiles\x18\x02 \x03(\v2\x18.warder.v1.DeviceProfileR\bprofiles\x12<\n" +
+	"\x0funconfirmed_cas\x18\x03 \x03(\v2\x13.warder.v1.DeviceCAR\x0eunconfirmedCas\"\x90\x01\n" +
+	"\x16ConfirmDeviceCARequest\x12?\n" +
+	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
+	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\">\n" +
+	"\x17ConfirmDeviceCAResponse\x12#\n" +
+	"\x02ca\x18\x01 \x01(\v2\x13.warder.v1.DeviceCAR\x02ca\"\xa7\x01\n" +
 	"\x15DeleteDeviceCARequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12\x16\n" +
@@ -1220,12 +1331,13 @@ const file_warder_v1_deviceca_proto_rawDesc = "" +
 	"\rtoken_holders\x18\x05 \x01(\x04R\ftokenHolders\";\n" +
 	"\vDeviceCount\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
-	"\adevices\x18\x02 \x01(\x04R\adevices2\xb0\x05\n" +
+	"\adevices\x18\x02 \x01(\x04R\adevices2\x8a\x06\n" +
 	"\x0fDeviceCAService\x12U\n" +
 	"\x0eCreateDeviceCA\x12 .warder.v1.CreateDeviceCARequest\x1a!.warder.v1.CreateDeviceCAResponse\x12]\n" +
 	"\x0fInstallDeviceCA\x12!.warder.v1.InstallDeviceCARequest\x1a\".warder.v1.InstallDeviceCAResponse\"\x03\x90\x02\x02\x12W\n" +
 	"\rListDeviceCAs\x12\x1f.warder.v1.ListDeviceCAsRequest\x1a .warder.v1.ListDeviceCAsResponse\"\x03\x90\x02\x02\x12U\n" +
-	"\x0eDeleteDeviceCA\x12 .warder.v1.DeleteDeviceCARequest\x1a!.warder.v1.DeleteDeviceCAResponse\x12`\n" +
+	"\x0eDeleteDeviceCA\x12 .warder.v1.DeleteDeviceCARequest\x1a!.warder.v1.DeleteDeviceCAResponse\x12X\n" +
+	"\x0fConfirmDeviceCA\x12!.warder.v1.ConfirmDeviceCARequest\x1a\".warder.v1.ConfirmDeviceCAResponse\x12`\n" +
 	"\x10PutDeviceProfile\x12\".warder.v1.PutDeviceProfileRequest\x1a#.warder.v1.PutDeviceProfileResponse\"\x03\x90\x02\x02\x12d\n" +
 	"\x13DeleteDeviceProfile\x12%.warder.v1.DeleteDeviceProfileRequest\x1a&.warder.v1.DeleteDeviceProfileResponse\x12o\n" +
 	"\x15CountDependentDevices\x12'.warder.v1.CountDependentDevicesRequest\x1a(.warder.v1.CountDependentDevicesResponse\"\x03\x90\x02\x02B\x1fZ\x1dwarder/api/warder/v1;warderv1b\x06proto3"
@@ -1242,7 +1354,7 @@ func file_warder_v1_deviceca_proto_rawDescGZIP() []byte {
 	return file_warder_v1_deviceca_proto_rawDescData
 }
 
-var file_warder_v1_deviceca_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+var file_warder_v1_deviceca_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
 var file_warder_v1_deviceca_proto_goTypes = []any{
 	(*DeviceCA)(nil),                      // 0: warder.v1.DeviceCA
 	(*CreateDeviceCARequest)(nil),         // 1: warder.v1.CreateDeviceCARequest
@@ -1251,59 +1363,65 @@ var file_warder_v1_deviceca_proto_goTypes = []any{
 	(*InstallDeviceCAResponse)(nil),       // 4: warder.v1.InstallDeviceCAResponse
 	(*ListDeviceCAsRequest)(nil),          // 5: warder.v1.ListDeviceCAsRequest
 	(*ListDeviceCAsResponse)(nil),         // 6: warder.v1.ListDeviceCAsResponse
-	(*DeleteDeviceCARequest)(nil),         // 7: warder.v1.DeleteDeviceCARequest
-	(*DeleteDeviceCAResponse)(nil),        // 8: warder.v1.DeleteDeviceCAResponse
-	(*DeviceProfile)(nil),                 // 9: warder.v1.DeviceProfile
-	(*PutDeviceProfileRequest)(nil),       // 10: warder.v1.PutDeviceProfileRequest
-	(*PutDeviceProfileResponse)(nil),      // 11: warder.v1.PutDeviceProfileResponse
-	(*DeleteDeviceProfileRequest)(nil),    // 12: warder.v1.DeleteDeviceProfileRequest
-	(*DeleteDeviceProfileResponse)(nil),   // 13: warder.v1.DeleteDeviceProfileResponse
-	(*CountDependentDevicesRequest)(nil),  // 14: warder.v1.CountDependentDevicesRequest
-	(*CountDependentDevicesResponse)(nil), // 15: warder.v1.CountDependentDevicesResponse
-	(*DeviceCount)(nil),                   // 16: warder.v1.DeviceCount
-	(KeyAlgorithm)(0),                     // 17: warder.v1.KeyAlgorithm
-	(KeyCustody)(0),                       // 18: warder.v1.KeyCustody
-	(*timestamppb.Timestamp)(nil),         // 19: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),           // 20: google.protobuf.Duration
+	(*ConfirmDeviceCARequest)(nil),        // 7: warder.v1.ConfirmDeviceCARequest
+	(*ConfirmDeviceCAResponse)(nil),       // 8: warder.v1.ConfirmDeviceCAResponse
+	(*DeleteDeviceCARequest)(nil),         // 9: warder.v1.DeleteDeviceCARequest
+	(*DeleteDeviceCAResponse)(nil),        // 10: warder.v1.DeleteDeviceCAResponse
+	(*DeviceProfile)(nil),                 // 11: warder.v1.DeviceProfile
+	(*PutDeviceProfileRequest)(nil),       // 12: warder.v1.PutDeviceProfileRequest
+	(*PutDeviceProfileResponse)(nil),      // 13: warder.v1.PutDeviceProfileResponse
+	(*DeleteDeviceProfileRequest)(nil),    // 14: warder.v1.DeleteDeviceProfileRequest
+	(*DeleteDeviceProfileResponse)(nil),   // 15: warder.v1.DeleteDeviceProfileResponse
+	(*CountDependentDevicesRequest)(nil),  // 16: warder.v1.CountDependentDevicesRequest
+	(*CountDependentDevicesResponse)(nil), // 17: warder.v1.CountDependentDevicesResponse
+	(*DeviceCount)(nil),                   // 18: warder.v1.DeviceCount
+	(KeyAlgorithm)(0),                     // 19: warder.v1.KeyAlgorithm
+	(KeyCustody)(0),                       // 20: warder.v1.KeyCustody
+	(*timestamppb.Timestamp)(nil),         // 21: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),           // 22: google.protobuf.Duration
 }
 var file_warder_v1_deviceca_proto_depIdxs = []int32{
-	17, // 0: warder.v1.DeviceCA.algorithm:type_name -> warder.v1.KeyAlgorithm
-	18, // 1: warder.v1.DeviceCA.custody:type_name -> warder.v1.KeyCustody
-	19, // 2: warder.v1.DeviceCA.not_after:type_name -> google.protobuf.Timestamp
-	20, // 3: warder.v1.DeviceCA.crl_lifetime:type_name -> google.protobuf.Duration
-	17, // 4: warder.v1.CreateDeviceCARequest.algorithm:type_name -> warder.v1.KeyAlgorithm
-	18, // 5: warder.v1.CreateDeviceCARequest.custody:type_name -> warder.v1.KeyCustody
-	20, // 6: warder.v1.CreateDeviceCARequest.lifetime:type_name -> google.protobuf.Duration
-	20, // 7: warder.v1.CreateDeviceCARequest.crl_lifetime:type_name -> google.protobuf.Duration
+	19, // 0: warder.v1.DeviceCA.algorithm:type_name -> warder.v1.KeyAlgorithm
+	20, // 1: warder.v1.DeviceCA.custody:type_name -> warder.v1.KeyCustody
+	21, // 2: warder.v1.DeviceCA.not_after:type_name -> google.protobuf.Timestamp
+	22, // 3: warder.v1.DeviceCA.crl_lifetime:type_name -> google.protobuf.Duration
+	19, // 4: warder.v1.CreateDeviceCARequest.algorithm:type_name -> warder.v1.KeyAlgorithm
+	20, // 5: warder.v1.CreateDeviceCARequest.custody:type_name -> warder.v1.KeyCustody
+	22, // 6: warder.v1.CreateDeviceCARequest.lifetime:type_name -> google.protobuf.Duration
+	22, // 7: warder.v1.CreateDeviceCARequest.crl_lifetime:type_name -> google.protobuf.Duration
 	0,  // 8: warder.v1.CreateDeviceCAResponse.ca:type_name -> warder.v1.DeviceCA
 	0,  // 9: warder.v1.InstallDeviceCAResponse.ca:type_name -> warder.v1.DeviceCA
 	0,  // 10: warder.v1.ListDeviceCAsResponse.cas:type_name -> warder.v1.DeviceCA
-	9,  // 11: warder.v1.ListDeviceCAsResponse.profiles:type_name -> warder.v1.DeviceProfile
-	20, // 12: warder.v1.DeviceProfile.lifetime:type_name -> google.protobuf.Duration
-	20, // 13: warder.v1.DeviceProfile.renew_after_expiry:type_name -> google.protobuf.Duration
-	9,  // 14: warder.v1.PutDeviceProfileRequest.profile:type_name -> warder.v1.DeviceProfile
-	9,  // 15: warder.v1.PutDeviceProfileResponse.profile:type_name -> warder.v1.DeviceProfile
-	16, // 16: warder.v1.CountDependentDevicesResponse.cas:type_name -> warder.v1.DeviceCount
-	16, // 17: warder.v1.CountDependentDevicesResponse.profiles:type_name -> warder.v1.DeviceCount
-	1,  // 18: warder.v1.DeviceCAService.CreateDeviceCA:input_type -> warder.v1.CreateDeviceCARequest
-	3,  // 19: warder.v1.DeviceCAService.InstallDeviceCA:input_type -> warder.v1.InstallDeviceCARequest
-	5,  // 20: warder.v1.DeviceCAService.ListDeviceCAs:input_type -> warder.v1.ListDeviceCAsRequest
-	7,  // 21: warder.v1.DeviceCAService.DeleteDeviceCA:input_type -> warder.v1.DeleteDeviceCARequest
-	10, // 22: warder.v1.DeviceCAService.PutDeviceProfile:input_type -> warder.v1.PutDeviceProfileRequest
-	12, // 23: warder.v1.DeviceCAService.DeleteDeviceProfile:input_type -> warder.v1.DeleteDeviceProfileRequest
-	14, // 24: warder.v1.DeviceCAService.CountDependentDevices:input_type -> warder.v1.CountDependentDevicesRequest
-	2,  // 25: warder.v1.DeviceCAService.CreateDeviceCA:output_type -> warder.v1.CreateDeviceCAResponse
-	4,  // 26: warder.v1.DeviceCAService.InstallDeviceCA:output_type -> warder.v1.InstallDeviceCAResponse
-	6,  // 27: warder.v1.DeviceCAService.ListDeviceCAs:output_type -> warder.v1.ListDeviceCAsResponse
-	8,  // 28: warder.v1.DeviceCAService.DeleteDeviceCA:output_type -> warder.v1.DeleteDeviceCAResponse
-	11, // 29: warder.v1.DeviceCAService.PutDeviceProfile:output_type -> warder.v1.PutDeviceProfileResponse
-	13, // 30: warder.v1.DeviceCAService.DeleteDeviceProfile:output_type -> warder.v1.DeleteDeviceProfileResponse
-	15, // 31: warder.v1.DeviceCAService.CountDependentDevices:output_type -> warder.v1.CountDependentDevicesResponse
-	25, // [25:32] is the sub-list for method output_type
-	18, // [18:25] is the sub-list for method input_type
-	18, // [18:18] is the sub-list for extension type_name
-	18, // [18:18] is the sub-list for extension extendee
-	0,  // [0:18] is the sub-list for field type_name
+	11, // 11: warder.v1.ListDeviceCAsResponse.profiles:type_name -> warder.v1.DeviceProfile
+	0,  // 12: warder.v1.ListDeviceCAsResponse.unconfirmed_cas:type_name -> warder.v1.DeviceCA
+	0,  // 13: warder.v1.ConfirmDeviceCAResponse.ca:type_name -> warder.v1.DeviceCA
+	22, // 14: warder.v1.DeviceProfile.lifetime:type_name -> google.protobuf.Duration
+	22, // 15: warder.v1.DeviceProfile.renew_after_expiry:type_name -> google.protobuf.Duration
+	11, // 16: warder.v1.PutDeviceProfileRequest.profile:type_name -> warder.v1.DeviceProfile
+	11, // 17: warder.v1.PutDeviceProfileResponse.profile:type_name -> warder.v1.DeviceProfile
+	18, // 18: warder.v1.CountDependentDevicesResponse.cas:type_name -> warder.v1.DeviceCount
+	18, // 19: warder.v1.CountDependentDevicesResponse.profiles:type_name -> warder.v1.DeviceCount
+	1,  // 20: warder.v1.DeviceCAService.CreateDeviceCA:input_type -> warder.v1.CreateDeviceCARequest
+	3,  // 21: warder.v1.DeviceCAService.InstallDeviceCA:input_type -> warder.v1.InstallDeviceCARequest
+	5,  // 22: warder.v1.DeviceCAService.ListDeviceCAs:input_type -> warder.v1.ListDeviceCAsRequest
+	9,  // 23: warder.v1.DeviceCAService.DeleteDeviceCA:input_type -> warder.v1.DeleteDeviceCARequest
+	7,  // 24: warder.v1.DeviceCAService.ConfirmDeviceCA:input_type -> warder.v1.ConfirmDeviceCARequest
+	12, // 25: warder.v1.DeviceCAService.PutDeviceProfile:input_type -> warder.v1.PutDeviceProfileRequest
+	14, // 26: warder.v1.DeviceCAService.DeleteDeviceProfile:input_type -> warder.v1.DeleteDeviceProfileRequest
+	16, // 27: warder.v1.DeviceCAService.CountDependentDevices:input_type -> warder.v1.CountDependentDevicesRequest
+	2,  // 28: warder.v1.DeviceCAService.CreateDeviceCA:output_type -> warder.v1.CreateDeviceCAResponse
+	4,  // 29: warder.v1.DeviceCAService.InstallDeviceCA:output_type -> warder.v1.InstallDeviceCAResponse
+	6,  // 30: warder.v1.DeviceCAService.ListDeviceCAs:output_type -> warder.v1.ListDeviceCAsResponse
+	10, // 31: warder.v1.DeviceCAService.DeleteDeviceCA:output_type -> warder.v1.DeleteDeviceCAResponse
+	8,  // 32: warder.v1.DeviceCAService.ConfirmDeviceCA:output_type -> warder.v1.ConfirmDeviceCAResponse
+	13, // 33: warder.v1.DeviceCAService.PutDeviceProfile:output_type -> warder.v1.PutDeviceProfileResponse
+	15, // 34: warder.v1.DeviceCAService.DeleteDeviceProfile:output_type -> warder.v1.DeleteDeviceProfileResponse
+	17, // 35: warder.v1.DeviceCAService.CountDependentDevices:output_type -> warder.v1.CountDependentDevicesResponse
+	28, // [28:36] is the sub-list for method output_type
+	20, // [20:28] is the sub-list for method input_type
+	20, // [20:20] is the sub-list for extension type_name
+	20, // [20:20] is the sub-list for extension extendee
+	0,  // [0:20] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_deviceca_proto_init() }
@@ -1318,7 +1436,7 @@ func file_warder_v1_deviceca_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_deviceca_proto_rawDesc), len(file_warder_v1_deviceca_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   17,
+			NumMessages:   19,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -907,7 +907,8 @@ type SetDeviceStateResponse struct {
 	//
 	// Deprecated: Marked as deprecated in warder/v1/fleet.proto.
 	Warnings []string `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
-	// Set if a restore may have forgotten the device's enrolment. No CRL then has its certificate, which expires by this time.
+	// Set if a restore may have forgotten an enrolment or a renewal of the device, until BackupService.AcknowledgeRestore.
+	// No CRL has such a certificate, which expires by this time.
 	MissedCertificateExpiresAt *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=missed_certificate_expires_at,json=missedCertificateExpiresAt,proto3" json:"missed_certificate_expires_at,omitempty"`
 	unknownFields              protoimpl.UnknownFields
 	sizeCache                  protoimpl.SizeCache
@@ -1025,9 +1026,11 @@ func (x *DeleteDeviceRequest) GetName() string {
 }
 
 type DeleteDeviceResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// As in SetDeviceStateResponse.
+	MissedCertificateExpiresAt *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=missed_certificate_expires_at,json=missedCertificateExpiresAt,proto3" json:"missed_certificate_expires_at,omitempty"`
+	unknownFields              protoimpl.UnknownFields
+	sizeCache                  protoimpl.SizeCache
 }
 
 func (x *DeleteDeviceResponse) Reset() {
@@ -1058,6 +1061,13 @@ func (x *DeleteDeviceResponse) ProtoReflect() protoreflect.Message {
 // Deprecated: Use DeleteDeviceResponse.ProtoReflect.Descriptor instead.
 func (*DeleteDeviceResponse) Descriptor() ([]byte, []int) {
 	return file_warder_v1_fleet_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *DeleteDeviceResponse) GetMissedCertificateExpiresAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.MissedCertificateExpiresAt
+	}
+	return nil
 }
 
 var File_warder_v1_fleet_proto protoreflect.FileDescriptor
@@ -1133,8 +1143,9 @@ const file_warder_v1_fleet_proto_rawDesc = "" +
 	"\x1dmissed_certificate_expires_at\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x1amissedCertificateExpiresAt\"\x8d\x01\n" +
 	"\x13DeleteDeviceRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
-	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\"\x16\n" +
-	"\x14DeleteDeviceResponse*\xae\x01\n" +
+	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\"u\n" +
+	"\x14DeleteDeviceResponse\x12]\n" +
+	"\x1dmissed_certificate_expires_at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x1amissedCertificateExpiresAt*\xae\x01\n" +
 	"\vDeviceState\x12\x1c\n" +
 	"\x18DEVICE_STATE_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14DEVICE_STATE_PENDING\x10\x01\x12\x17\n" +
@@ -1201,21 +1212,22 @@ var file_warder_v1_fleet_proto_depIdxs = []int32{
 	2,  // 10: warder.v1.SetDeviceStateResponse.device:type_name -> warder.v1.Device
 	15, // 11: warder.v1.SetDeviceStateResponse.missed_tokens_expire_at:type_name -> google.protobuf.Timestamp
 	15, // 12: warder.v1.SetDeviceStateResponse.missed_certificate_expires_at:type_name -> google.protobuf.Timestamp
-	4,  // 13: warder.v1.FleetService.ImportDevices:input_type -> warder.v1.ImportDevicesRequest
-	7,  // 14: warder.v1.FleetService.GetDevice:input_type -> warder.v1.GetDeviceRequest
-	9,  // 15: warder.v1.FleetService.ListDevices:input_type -> warder.v1.ListDevicesRequest
-	11, // 16: warder.v1.FleetService.SetDeviceState:input_type -> warder.v1.SetDeviceStateRequest
-	13, // 17: warder.v1.FleetService.DeleteDevice:input_type -> warder.v1.DeleteDeviceRequest
-	6,  // 18: warder.v1.FleetService.ImportDevices:output_type -> warder.v1.ImportDevicesResponse
-	8,  // 19: warder.v1.FleetService.GetDevice:output_type -> warder.v1.GetDeviceResponse
-	10, // 20: warder.v1.FleetService.ListDevices:output_type -> warder.v1.ListDevicesResponse
-	12, // 21: warder.v1.FleetService.SetDeviceState:output_type -> warder.v1.SetDeviceStateResponse
-	14, // 22: warder.v1.FleetService.DeleteDevice:output_type -> warder.v1.DeleteDeviceResponse
-	18, // [18:23] is the sub-list for method output_type
-	13, // [13:18] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	15, // 13: warder.v1.DeleteDeviceResponse.missed_certificate_expires_at:type_name -> google.protobuf.Timestamp
+	4,  // 14: warder.v1.FleetService.ImportDevices:input_type -> warder.v1.ImportDevicesRequest
+	7,  // 15: warder.v1.FleetService.GetDevice:input_type -> warder.v1.GetDeviceRequest
+	9,  // 16: warder.v1.FleetService.ListDevices:input_type -> warder.v1.ListDevicesRequest
+	11, // 17: warder.v1.FleetService.SetDeviceState:input_type -> warder.v1.SetDeviceStateRequest
+	13, // 18: warder.v1.FleetService.DeleteDevice:input_type -> warder.v1.DeleteDeviceRequest
+	6,  // 19: warder.v1.FleetService.ImportDevices:output_type -> warder.v1.ImportDevicesResponse
+	8,  // 20: warder.v1.FleetService.GetDevice:output_type -> warder.v1.GetDeviceResponse
+	10, // 21: warder.v1.FleetService.ListDevices:output_type -> warder.v1.ListDevicesResponse
+	12, // 22: warder.v1.FleetService.SetDeviceState:output_type -> warder.v1.SetDeviceStateResponse
+	14, // 23: warder.v1.FleetService.DeleteDevice:output_type -> warder.v1.DeleteDeviceResponse
+	19, // [19:24] is the sub-list for method output_type
+	14, // [14:19] is the sub-list for method input_type
+	14, // [14:14] is the sub-list for extension type_name
+	14, // [14:14] is the sub-list for extension extendee
+	0,  // [0:14] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_fleet_proto_init() }

@@ -422,9 +422,11 @@ type Key struct {
 	// Anyone can read the public keys at /keys/NAMESPACE/NAME.
 	Published bool `protobuf:"varint,12,opt,name=published,proto3" json:"published,omitempty"`
 	// For a key that encrypts: versions below this one neither decrypt nor encrypt.
-	MinVersion    uint32 `protobuf:"varint,13,opt,name=min_version,json=minVersion,proto3" json:"min_version,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	MinVersion uint32 `protobuf:"varint,13,opt,name=min_version,json=minVersion,proto3" json:"min_version,omitempty"`
+	// The versions that a restore has kept from a later backup. An intruder may have made them, so they only decrypt. Do not trust them.
+	UnconfirmedVersions []*KeyVersion `protobuf:"bytes,20,rep,name=unconfirmed_versions,json=unconfirmedVersions,proto3" json:"unconfirmed_versions,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *Key) Reset() {
@@ -546,6 +548,13 @@ func (x *Key) GetMinVersion() uint32 {
 		return x.MinVersion
 	}
 	return 0
+}
+
+func (x *Key) GetUnconfirmedVersions() []*KeyVersion {
+	if x != nil {
+		return x.UnconfirmedVersions
+	}
+	return nil
 }
 
 type CreateKeyRequest struct {
@@ -1350,6 +1359,111 @@ func (x *DestroyKeyVersionResponse) GetKey() *Key {
 	return nil
 }
 
+type ConfirmKeyRequest struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	Name      string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// 0 means all unconfirmed versions.
+	Version       uint32 `protobuf:"varint,3,opt,name=version,proto3" json:"version,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ConfirmKeyRequest) Reset() {
+	*x = ConfirmKeyRequest{}
+	mi := &file_warder_v1_key_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ConfirmKeyRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ConfirmKeyRequest) ProtoMessage() {}
+
+func (x *ConfirmKeyRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_key_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ConfirmKeyRequest.ProtoReflect.Descriptor instead.
+func (*ConfirmKeyRequest) Descriptor() ([]byte, []int) {
+	return file_warder_v1_key_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *ConfirmKeyRequest) GetNamespace() string {
+	if x != nil {
+		return x.Namespace
+	}
+	return ""
+}
+
+func (x *ConfirmKeyRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ConfirmKeyRequest) GetVersion() uint32 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
+type ConfirmKeyResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Key           *Key                   `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ConfirmKeyResponse) Reset() {
+	*x = ConfirmKeyResponse{}
+	mi := &file_warder_v1_key_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ConfirmKeyResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ConfirmKeyResponse) ProtoMessage() {}
+
+func (x *ConfirmKeyResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_key_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ConfirmKeyResponse.ProtoReflect.Descriptor instead.
+func (*ConfirmKeyResponse) Descriptor() ([]byte, []int) {
+	return file_warder_v1_key_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *ConfirmKeyResponse) GetKey() *Key {
+	if x != nil {
+		return x.Key
+	}
+	return nil
+}
+
 var File_warder_v1_key_proto protoreflect.FileDescriptor
 
 const file_warder_v1_key_proto_rawDesc = "" +
@@ -1374,7 +1488,7 @@ const file_warder_v1_key_proto_rawDesc = "" +
 	"\x10unrecorded_until\x18\v \x01(\v2\x1a.google.protobuf.TimestampR\x0funrecordedUntil\"j\n" +
 	"\x06KeyUse\x120\n" +
 	"\bidentity\x18\x01 \x01(\v2\x14.warder.v1.PrincipalR\bidentity\x12.\n" +
-	"\x04time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\"\x93\x04\n" +
+	"\x04time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\"\xdd\x04\n" +
 	"\x03Key\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x125\n" +
@@ -1391,7 +1505,8 @@ const file_warder_v1_key_proto_rawDesc = "" +
 	"\x0eowner_enforced\x18\v \x01(\bR\rownerEnforced\x12\x1c\n" +
 	"\tpublished\x18\f \x01(\bR\tpublished\x12\x1f\n" +
 	"\vmin_version\x18\r \x01(\rR\n" +
-	"minVersion\"\xc1\x03\n" +
+	"minVersion\x12H\n" +
+	"\x14unconfirmed_versions\x18\x14 \x03(\v2\x15.warder.v1.KeyVersionR\x13unconfirmedVersions\"\xc1\x03\n" +
 	"\x10CreateKeyRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12A\n" +
@@ -1451,6 +1566,12 @@ const file_warder_v1_key_proto_rawDesc = "" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12!\n" +
 	"\aversion\x18\x03 \x01(\rB\a\xbaH\x04*\x02(\x01R\aversion\"=\n" +
 	"\x19DestroyKeyVersionResponse\x12 \n" +
+	"\x03key\x18\x01 \x01(\v2\x0e.warder.v1.KeyR\x03key\"\xa5\x01\n" +
+	"\x11ConfirmKeyRequest\x12?\n" +
+	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
+	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12\x18\n" +
+	"\aversion\x18\x03 \x01(\rR\aversion\"6\n" +
+	"\x12ConfirmKeyResponse\x12 \n" +
 	"\x03key\x18\x01 \x01(\v2\x0e.warder.v1.KeyR\x03key*\xf8\x03\n" +
 	"\fKeyAlgorithm\x12\x1d\n" +
 	"\x19KEY_ALGORITHM_UNSPECIFIED\x10\x00\x12#\n" +
@@ -1479,7 +1600,7 @@ const file_warder_v1_key_proto_rawDesc = "" +
 	"\x15KEY_PURPOSE_TELEMETRY\x10\x01\x12\x18\n" +
 	"\x14KEY_PURPOSE_FIRMWARE\x10\x02\x12\x15\n" +
 	"\x11KEY_PURPOSE_ORDER\x10\x03\x12\x1a\n" +
-	"\x16KEY_PURPOSE_ENCRYPTION\x10\x042\xdd\x03\n" +
+	"\x16KEY_PURPOSE_ENCRYPTION\x10\x042\xa8\x04\n" +
 	"\n" +
 	"KeyService\x12F\n" +
 	"\tCreateKey\x12\x1b.warder.v1.CreateKeyRequest\x1a\x1c.warder.v1.CreateKeyResponse\x12H\n" +
@@ -1487,7 +1608,9 @@ const file_warder_v1_key_proto_rawDesc = "" +
 	"\x06GetKey\x12\x18.warder.v1.GetKeyRequest\x1a\x19.warder.v1.GetKeyResponse\"\x03\x90\x02\x02\x12F\n" +
 	"\tRotateKey\x12\x1b.warder.v1.RotateKeyRequest\x1a\x1c.warder.v1.RotateKeyResponse\x12Q\n" +
 	"\vSignWithKey\x12\x1d.warder.v1.SignWithKeyRequest\x1a\x1e.warder.v1.SignWithKeyResponse\"\x03\x90\x02\x02\x12^\n" +
-	"\x11DestroyKeyVersion\x12#.warder.v1.DestroyKeyVersionRequest\x1a$.warder.v1.DestroyKeyVersionResponseB\x1fZ\x1dwarder/api/warder/v1;warderv1b\x06proto3"
+	"\x11DestroyKeyVersion\x12#.warder.v1.DestroyKeyVersionRequest\x1a$.warder.v1.DestroyKeyVersionResponse\x12I\n" +
+	"\n" +
+	"ConfirmKey\x12\x1c.warder.v1.ConfirmKeyRequest\x1a\x1d.warder.v1.ConfirmKeyResponseB\x1fZ\x1dwarder/api/warder/v1;warderv1b\x06proto3"
 
 var (
 	file_warder_v1_key_proto_rawDescOnce sync.Once
@@ -1502,7 +1625,7 @@ func file_warder_v1_key_proto_rawDescGZIP() []byte {
 }
 
 var file_warder_v1_key_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_warder_v1_key_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
+var file_warder_v1_key_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
 var file_warder_v1_key_proto_goTypes = []any{
 	(KeyAlgorithm)(0),                 // 0: warder.v1.KeyAlgorithm
 	(KeyCustody)(0),                   // 1: warder.v1.KeyCustody
@@ -1522,54 +1645,60 @@ var file_warder_v1_key_proto_goTypes = []any{
 	(*SignWithKeyResponse)(nil),       // 15: warder.v1.SignWithKeyResponse
 	(*DestroyKeyVersionRequest)(nil),  // 16: warder.v1.DestroyKeyVersionRequest
 	(*DestroyKeyVersionResponse)(nil), // 17: warder.v1.DestroyKeyVersionResponse
-	(VersionState)(0),                 // 18: warder.v1.VersionState
-	(*timestamppb.Timestamp)(nil),     // 19: google.protobuf.Timestamp
-	(*Principal)(nil),                 // 20: warder.v1.Principal
+	(*ConfirmKeyRequest)(nil),         // 18: warder.v1.ConfirmKeyRequest
+	(*ConfirmKeyResponse)(nil),        // 19: warder.v1.ConfirmKeyResponse
+	(VersionState)(0),                 // 20: warder.v1.VersionState
+	(*timestamppb.Timestamp)(nil),     // 21: google.protobuf.Timestamp
+	(*Principal)(nil),                 // 22: warder.v1.Principal
 }
 var file_warder_v1_key_proto_depIdxs = []int32{
-	18, // 0: warder.v1.KeyVersion.state:type_name -> warder.v1.VersionState
-	19, // 1: warder.v1.KeyVersion.created_at:type_name -> google.protobuf.Timestamp
-	19, // 2: warder.v1.KeyVersion.retired_at:type_name -> google.protobuf.Timestamp
+	20, // 0: warder.v1.KeyVersion.state:type_name -> warder.v1.VersionState
+	21, // 1: warder.v1.KeyVersion.created_at:type_name -> google.protobuf.Timestamp
+	21, // 2: warder.v1.KeyVersion.retired_at:type_name -> google.protobuf.Timestamp
 	4,  // 3: warder.v1.KeyVersion.last_use:type_name -> warder.v1.KeyUse
 	4,  // 4: warder.v1.KeyVersion.last_decryption:type_name -> warder.v1.KeyUse
-	19, // 5: warder.v1.KeyVersion.unrecorded_until:type_name -> google.protobuf.Timestamp
-	20, // 6: warder.v1.KeyUse.identity:type_name -> warder.v1.Principal
-	19, // 7: warder.v1.KeyUse.time:type_name -> google.protobuf.Timestamp
+	21, // 5: warder.v1.KeyVersion.unrecorded_until:type_name -> google.protobuf.Timestamp
+	22, // 6: warder.v1.KeyUse.identity:type_name -> warder.v1.Principal
+	21, // 7: warder.v1.KeyUse.time:type_name -> google.protobuf.Timestamp
 	0,  // 8: warder.v1.Key.algorithm:type_name -> warder.v1.KeyAlgorithm
 	1,  // 9: warder.v1.Key.custody:type_name -> warder.v1.KeyCustody
 	2,  // 10: warder.v1.Key.purpose:type_name -> warder.v1.KeyPurpose
-	20, // 11: warder.v1.Key.owner:type_name -> warder.v1.Principal
+	22, // 11: warder.v1.Key.owner:type_name -> warder.v1.Principal
 	3,  // 12: warder.v1.Key.versions:type_name -> warder.v1.KeyVersion
-	19, // 13: warder.v1.Key.created_at:type_name -> google.protobuf.Timestamp
-	0,  // 14: warder.v1.CreateKeyRequest.algorithm:type_name -> warder.v1.KeyAlgorithm
-	1,  // 15: warder.v1.CreateKeyRequest.custody:type_name -> warder.v1.KeyCustody
-	2,  // 16: warder.v1.CreateKeyRequest.purpose:type_name -> warder.v1.KeyPurpose
-	20, // 17: warder.v1.CreateKeyRequest.owner:type_name -> warder.v1.Principal
-	5,  // 18: warder.v1.CreateKeyResponse.key:type_name -> warder.v1.Key
-	5,  // 19: warder.v1.ListKeysResponse.keys:type_name -> warder.v1.Key
-	5,  // 20: warder.v1.GetKeyResponse.key:type_name -> warder.v1.Key
-	5,  // 21: warder.v1.RotateKeyResponse.key:type_name -> warder.v1.Key
-	0,  // 22: warder.v1.SignWithKeyRequest.algorithm:type_name -> warder.v1.KeyAlgorithm
-	0,  // 23: warder.v1.SignWithKeyResponse.algorithm:type_name -> warder.v1.KeyAlgorithm
-	1,  // 24: warder.v1.SignWithKeyResponse.custody:type_name -> warder.v1.KeyCustody
-	5,  // 25: warder.v1.DestroyKeyVersionResponse.key:type_name -> warder.v1.Key
-	6,  // 26: warder.v1.KeyService.CreateKey:input_type -> warder.v1.CreateKeyRequest
-	8,  // 27: warder.v1.KeyService.ListKeys:input_type -> warder.v1.ListKeysRequest
-	10, // 28: warder.v1.KeyService.GetKey:input_type -> warder.v1.GetKeyRequest
-	12, // 29: warder.v1.KeyService.RotateKey:input_type -> warder.v1.RotateKeyRequest
-	14, // 30: warder.v1.KeyService.SignWithKey:input_type -> warder.v1.SignWithKeyRequest
-	16, // 31: warder.v1.KeyService.DestroyKeyVersion:input_type -> warder.v1.DestroyKeyVersionRequest
-	7,  // 32: warder.v1.KeyService.CreateKey:output_type -> warder.v1.CreateKeyResponse
-	9,  // 33: warder.v1.KeyService.ListKeys:output_type -> warder.v1.ListKeysResponse
-	11, // 34: warder.v1.KeyService.GetKey:output_type -> warder.v1.GetKeyResponse
-	13, // 35: warder.v1.KeyService.RotateKey:output_type -> warder.v1.RotateKeyResponse
-	15, // 36: warder.v1.KeyService.SignWithKey:output_type -> warder.v1.SignWithKeyResponse
-	17, // 37: warder.v1.KeyService.DestroyKeyVersion:output_type -> warder.v1.DestroyKeyVersionResponse
-	32, // [32:38] is the sub-list for method output_type
-	26, // [26:32] is the sub-list for method input_type
-	26, // [26:26] is the sub-list for extension type_name
-	26, // [26:26] is the sub-list for extension extendee
-	0,  // [0:26] is the sub-list for field type_name
+	21, // 13: warder.v1.Key.created_at:type_name -> google.protobuf.Timestamp
+	3,  // 14: warder.v1.Key.unconfirmed_versions:type_name -> warder.v1.KeyVersion
+	0,  // 15: warder.v1.CreateKeyRequest.algorithm:type_name -> warder.v1.KeyAlgorithm
+	1,  // 16: warder.v1.CreateKeyRequest.custody:type_name -> warder.v1.KeyCustody
+	2,  // 17: warder.v1.CreateKeyRequest.purpose:type_name -> warder.v1.KeyPurpose
+	22, // 18: warder.v1.CreateKeyRequest.owner:type_name -> warder.v1.Principal
+	5,  // 19: warder.v1.CreateKeyResponse.key:type_name -> warder.v1.Key
+	5,  // 20: warder.v1.ListKeysResponse.keys:type_name -> warder.v1.Key
+	5,  // 21: warder.v1.GetKeyResponse.key:type_name -> warder.v1.Key
+	5,  // 22: warder.v1.RotateKeyResponse.key:type_name -> warder.v1.Key
+	0,  // 23: warder.v1.SignWithKeyRequest.algorithm:type_name -> warder.v1.KeyAlgorithm
+	0,  // 24: warder.v1.SignWithKeyResponse.algorithm:type_name -> warder.v1.KeyAlgorithm
+	1,  // 25: warder.v1.SignWithKeyResponse.custody:type_name -> warder.v1.KeyCustody
+	5,  // 26: warder.v1.DestroyKeyVersionResponse.key:type_name -> warder.v1.Key
+	5,  // 27: warder.v1.ConfirmKeyResponse.key:type_name -> warder.v1.Key
+	6,  // 28: warder.v1.KeyService.CreateKey:input_type -> warder.v1.CreateKeyRequest
+	8,  // 29: warder.v1.KeyService.ListKeys:input_type -> warder.v1.ListKeysRequest
+	10, // 30: warder.v1.KeyService.GetKey:input_type -> warder.v1.GetKeyRequest
+	12, // 31: warder.v1.KeyService.RotateKey:input_type -> warder.v1.RotateKeyRequest
+	14, // 32: warder.v1.KeyService.SignWithKey:input_type -> warder.v1.SignWithKeyRequest
+	16, // 33: warder.v1.KeyService.DestroyKeyVersion:input_type -> warder.v1.DestroyKeyVersionRequest
+	18, // 34: warder.v1.KeyService.ConfirmKey:input_type -> warder.v1.ConfirmKeyRequest
+	7,  // 35: warder.v1.KeyService.CreateKey:output_type -> warder.v1.CreateKeyResponse
+	9,  // 36: warder.v1.KeyService.ListKeys:output_type -> warder.v1.ListKeysResponse
+	11, // 37: warder.v1.KeyService.GetKey:output_type -> warder.v1.GetKeyResponse
+	13, // 38: warder.v1.KeyService.RotateKey:output_type -> warder.v1.RotateKeyResponse
+	15, // 39: warder.v1.KeyService.SignWithKey:output_type -> warder.v1.SignWithKeyResponse
+	17, // 40: warder.v1.KeyService.DestroyKeyVersion:output_type -> warder.v1.DestroyKeyVersionResponse
+	19, // 41: warder.v1.KeyService.ConfirmKey:output_type -> warder.v1.ConfirmKeyResponse
+	35, // [35:42] is the sub-list for method output_type
+	28, // [28:35] is the sub-list for method input_type
+	28, // [28:28] is the sub-list for extension type_name
+	28, // [28:28] is the sub-list for extension extendee
+	0,  // [0:28] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_key_proto_init() }
@@ -1589,7 +1718,7 @@ func file_warder_v1_key_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_key_proto_rawDesc), len(file_warder_v1_key_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   15,
+			NumMessages:   17,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -738,8 +738,10 @@ type GetStatusResponse struct {
 	ProductsOff []string `protobuf:"bytes,45,rep,name=products_off,json=productsOff,proto3" json:"products_off,omitempty"`
 	// Those of the warnings that a list of their own shows too: open alerts, and secrets that expire.
 	ListedWarnings []string `protobuf:"bytes,46,rep,name=listed_warnings,json=listedWarnings,proto3" json:"listed_warnings,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The cluster is a copy that was restored as a rehearsal. It connects only to its peers and its seal, and stores no backups.
+	Rehearsal     bool `protobuf:"varint,50,opt,name=rehearsal,proto3" json:"rehearsal,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetStatusResponse) Reset() {
@@ -1015,6 +1017,13 @@ func (x *GetStatusResponse) GetListedWarnings() []string {
 		return x.ListedWarnings
 	}
 	return nil
+}
+
+func (x *GetStatusResponse) GetRehearsal() bool {
+	if x != nil {
+		return x.Rehearsal
+	}
+	return false
 }
 
 // LocalStatus is what a program needs to set the node up.
@@ -1566,7 +1575,7 @@ const file_warder_v1_system_proto_rawDesc = "" +
 	"\bidentity\x18\x01 \x01(\v2\x13.warder.v1.IdentityR\bidentity\x128\n" +
 	"\vcertificate\x18\x02 \x01(\v2\x16.warder.v1.CertificateR\vcertificate\x12\x1c\n" +
 	"\tendpoints\x18\x03 \x03(\tR\tendpoints\"\x12\n" +
-	"\x10GetStatusRequest\"\x9b\v\n" +
+	"\x10GetStatusRequest\"\xb9\v\n" +
 	"\x11GetStatusResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x1d\n" +
 	"\n" +
@@ -1610,7 +1619,8 @@ const file_warder_v1_system_proto_rawDesc = "" +
 	"\x05local\x18# \x01(\v2\x16.warder.v1.LocalStatusR\x05local\x12%\n" +
 	"\x0etrading_unused\x18( \x01(\bR\rtradingUnused\x12!\n" +
 	"\fproducts_off\x18- \x03(\tR\vproductsOff\x12'\n" +
-	"\x0flisted_warnings\x18. \x03(\tR\x0elistedWarnings\"\xa1\x01\n" +
+	"\x0flisted_warnings\x18. \x03(\tR\x0elistedWarnings\x12\x1c\n" +
+	"\trehearsal\x182 \x01(\bR\trehearsal\"\xa1\x01\n" +
 	"\vLocalStatus\x12\x1d\n" +
 	"\n" +
 	"api_listen\x18\x01 \x01(\tR\tapiListen\x12\x1d\n" +

@@ -263,7 +263,7 @@ func TestAStoredSecretIDNeedsAnEndAndIsNamedBeforeIt(t *testing.T) {
 		f.Warder("issuer secret-id revoke shop/web " + generated.accessor + " --yes")
 		f.BackUp("", "")
 		f.LoseDisk()
-		f.Says("backup restore "+before+" --socket $SOCKET --from $DIR/backups --yes --undo-revocations",
+		f.Says("backup restore --original-is-gone "+before+" --socket $SOCKET --from $DIR/backups --yes --undo-revocations",
 			"secret ID "+generated.accessor+".*was revoked")
 		f.Await("issuer secret-id list shop/web", kept.accessor)
 		f.Warder("issuer secret-id list shop/web", "!"+generated.accessor)

@@ -229,7 +229,7 @@ function effectsOfRotation({ purpose }) {
   if (purpose === "KEY_PURPOSE_ENCRYPTION") {
     return [
       h("p", {}, "A new version encrypts from now on. Data that is already encrypted stays as it is, and the old versions still decrypt it."),
-      note("Earlier backups lack the new version, so a restore from one loses the data that it encrypts. ",
+      note("Until a backup has the new version, a restore loses the data that it encrypts. ",
         "With a schedule, a backup follows within about a minute. Without one, run ", code("warder backup create"), "."),
     ];
   }

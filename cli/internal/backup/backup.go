@@ -32,6 +32,7 @@ func newBackupCmd(sess *session.Session) *cobra.Command {
 		withSocket(newBackupVerifyCmd(sess)),
 		withSocket(newBackupScheduleCmd(sess)),
 		newBackupAuditCmd(sess),
+		withSocket(newBackupAcknowledgeCmd(sess)),
 		command.Uses(session.LocalFlags, newBackupRestoreCmd(sess)),
 	)
 }
@@ -77,7 +78,7 @@ func newBackupCreateCmd(sess *session.Session) *cobra.Command {
 		Long: `Back up the cluster while it runs. The backup is encrypted to the recovery key, so run "warder recovery setup" first. It contains
 only the changes since the previous backup, where possible. If the command is interrupted, run it again: it continues.
 
-Without --to, a node writes the backup to the destination in its configuration, and verifies it by restoring it into a sandbox.
+Without --to, a node writes the backup to the destination in its configuration, and reads it back.
 With --to, this command stores the backup itself.
 
 ` + locationHelp,
@@ -118,9 +119,10 @@ func showBackup(sess *session.Session, result *warderv1.VerifiedBackup, err erro
 		if result.GetRecords() > 0 {
 			t.Row("verified", "restored into a sandbox, "+humanize.Comma(int64(result.GetRecords()))+" records decrypted")
 		} else {
-			t.Row("verified", "all files are complete and undamaged; to test a restore, run warder backup verify with --from and --share")
+			t.Row("verified", "all files are complete and undamaged; "+
+				"to test a restore, run warder backup verify, and with --from also give --share")
 		}
-		t.Rows("warning", backup.GetProblems())
+		t.Rows("incomplete", backup.GetProblems())
 	})
 }
 
@@ -179,7 +181,8 @@ func newBackupScheduleCmd(sess *session.Session) *cobra.Command {
 		Use:   "schedule",
 		Short: "Let the cluster make and verify backups regularly, or show the schedule",
 		Long: `Let the cluster's leader make backups regularly. It writes them to backup.destination in its configuration, so set that on every
-node. It restores each backup into a sandbox. "warder status" warns if a backup fails or is late.
+node. It reads each backup back, and restores each full one into a sandbox.
+"warder status" warns if a backup fails or is late.
 
 The cluster deletes backups that are older than --keep, but never the last two full backups, and never audit records.
 Without flags, the command shows the schedule and the last verified backup.`,
@@ -217,6 +220,10 @@ Without flags, the command shows the schedule and the last verified backup.`,
 }
 
 func addScheduleRows(t *output.Table, status *warderv1.GetBackupStatusResponse) {
+	if status.GetRehearsal() {
+		t.Row("schedule", "off, because this cluster is a rehearsal")
+		return
+	}
 	if schedule := status.GetSchedule(); schedule != nil {
 		t.Row("schedule", "every "+durationtext.Format(schedule.GetEvery().AsDuration())+", kept for "+
 			durationtext.Format(schedule.GetKeep().AsDuration()))

@@ -83,12 +83,22 @@ func exportToStdout(ctx context.Context, c *session.Client) error {
 		return withBackupHint(err)
 	}
 	c.Logf("backup %s is written", m.ID)
-	c.LogWarnings(m.Warnings)
+	for _, gap := range m.Warnings {
+		c.Logf("incomplete: %s", output.Safe(gap))
+	}
 	return nil
 }
 
 // exportToStore writes a backup to a folder or a bucket, and reads back everything that a restore needs.
 func exportToStore(ctx context.Context, c *session.Client, to string, full bool) error {
+	status, err := c.System.GetStatus(ctx, &warderv1.GetStatusRequest{})
+	if err != nil {
+		return err
+	}
+	if status.GetRehearsal() { // a later restore from that location would take this backup for the original's newest one
+		return failure.Refusal("to keep its data, run warder backup create --to - >FILE, and restore that file with --original-is-gone",
+			"this cluster is a rehearsal, which writes no backup to a folder or a bucket")
+	}
 	store, err := storage.Open(storage.Config{Location: to})
 	if err != nil {
 		return err

@@ -23,16 +23,18 @@ import (
 	"warder/internal/slicesx"
 )
 
-const restoreHelp = `Run the command as root on a running node with an empty data directory. Stop all nodes of the old cluster first. The node becomes the
-only member; add any number of others with "warder operator join". Callers keep their certificates, unless the plan warns of an
-expired authority.
+const restoreHelp = `Run the command as root on a running node with an empty data directory. The node becomes the only member; add others with
+"warder operator join". Callers keep their certificates, unless the plan says otherwise.
+
+The command asks whether the original cluster is gone. If it still runs, or will run again, choose a rehearsal: that copy
+connects to no database, exchange, issuer or receiver, and stores no backups. It stays a rehearsal for good.
 
 The command restores the newest backup, or BACKUP, or the state at the time --at. It first shows a plan. If the command is interrupted,
 run it again.
 
 People, workloads, devices and single tokens stay revoked or disabled if any backup in the location knows that. Only the flags that begin
-with --readmit let them in again. The plan lists them, and each later change that the restore undoes, such as a deleted secret or a changed
-policy. It also names the later CAs and keys that are lost, and the operators and workloads that need a new certificate.
+with --readmit let them in again. Keys and CAs from later backups stay too, but only decrypt until you confirm them. The plan lists all
+these, and each later change that the restore undoes, such as a deleted secret or a changed policy.
 
 ` + locationHelp
 
@@ -44,8 +46,8 @@ func newBackupRestoreCmd(sess *session.Session) *cobra.Command {
 that it had when the backup was made. Without such an HSM, use "warder recovery run".
 
 ` + restoreHelp,
-		Example: "  sudo warder backup restore --from s3://backups/prod --at 2026-01-31T09:30:00Z\n" +
-			"  sudo warder backup restore --from /mnt/backups --at 2h --readmit-revoked-by operator:system/eve",
+		Example: "  sudo warder backup restore --from s3://backups/prod --at 2026-01-31T09:30:00Z --rehearsal\n" +
+			"  sudo warder backup restore --from /mnt/backups --at 2h --original-is-gone \\\n      --readmit-revoked-by operator:system/eve",
 	})
 }
 
@@ -55,7 +57,7 @@ func newRecoveryRunCmd(sess *session.Session) *cobra.Command {
 		Short: "Bring a cluster back from a backup onto a new HSM, with the recovery shares",
 		Long:  "Bring a cluster back from a backup when all of its HSMs are lost.\n\n" + restoreHelp + "\n\n" + sharesHelp,
 		Example: `  sudo warder recovery run --from s3://backups/prod --share alice.age --identity alice-key.txt \
-      --share safe.txt`,
+      --share safe.txt --original-is-gone`,
 	})
 }
 
@@ -65,11 +67,11 @@ type restore struct {
 	shares                       *shareFlags // nil if the node's HSM opens the backup
 	at                           string
 	dryRun, yes, undoRevocations bool
+	isOriginalGone               bool
 
 	store     storage.Store
 	request   warderv1.PlanRestoreRequest
-	warnings  []string
-	laterTime time.Time // of the later backup in the request; zero if there is none
+	unchecked []string // why some backups were not given to the node
 }
 
 func newRestoreCmd(sess *session.Session, shares *shareFlags, cmd *cobra.Command) *cobra.Command {
@@ -84,9 +86,12 @@ func newRestoreCmd(sess *session.Session, shares *shareFlags, cmd *cobra.Command
 	command.AddYesFlag(cmd, &r.yes)
 	addFromFlag(cmd, &from)
 	cmd.Flags().StringVar(&r.at, "at", "", "restore the state at this `time`, such as 2026-01-31T09:30:00Z, or at an age such as 2h")
+	cmd.Flags().BoolVar(&r.isOriginalGone, "original-is-gone", false, "the original cluster will never run again, and this one replaces it")
+	cmd.Flags().BoolVar(&r.request.Rehearsal, "rehearsal", false, "make a copy that reaches nothing outside, and stores no backups")
+	cmd.MarkFlagsMutuallyExclusive("original-is-gone", "rehearsal")
 	cmd.Flags().BoolVar(&r.dryRun, "dry-run", false, "only show the plan")
 	cmd.Flags().BoolVar(&r.undoRevocations, "undo-revocations", false,
-		"with --yes: accept the changes that the plan undoes; this readmits nobody")
+		"with --yes: accept what the plan undoes, loses or could not check; this readmits nobody")
 	cmd.Flags().StringArrayVar(&r.request.Readmit, "readmit", nil,
 		"undo the later revocations of this `identity`, such as operator:system/alice; may be repeated")
 	cmd.Flags().StringVar(&r.request.ReadmitRevokedBy, "readmit-revoked-by", "",
@@ -101,6 +106,9 @@ func newRestoreCmd(sess *session.Session, shares *shareFlags, cmd *cobra.Command
 }
 
 func (r *restore) run(ctx context.Context, id string) error {
+	if err := r.askAboutOriginal(); err != nil {
+		return err
+	}
 	m, err := r.chooseBackup(ctx, id)
 	if err != nil {
 		return err
@@ -126,6 +134,27 @@ func (r *restore) run(ctx context.Context, id string) error {
 		return err
 	}
 	return r.apply(ctx, plan)
+}
+
+// askAboutOriginal decides whether the restore is a rehearsal. Neither answer is a safe default: a real restore beside its original
+// would drop that cluster's database users, and a rehearsal after a disaster would rotate and back up nothing.
+func (r *restore) askAboutOriginal() error {
+	if r.isOriginalGone || r.request.GetRehearsal() || r.dryRun {
+		return nil
+	}
+	if !input.IsTerminal(r.Stdin) {
+		return failure.New("if it will never run again, add --original-is-gone; otherwise add --rehearsal",
+			"not done: the restore must know whether the original cluster is gone")
+	}
+	r.Logf("Is the original cluster gone for good? Type gone, or type rehearsal if it may run again:")
+	switch strings.ToLower(r.ReadAnswer()) {
+	case "gone":
+		return nil
+	case "rehearsal":
+		r.request.Rehearsal = true
+		return nil
+	}
+	return failure.New("nothing was changed", "not done: you typed neither gone nor rehearsal")
 }
 
 func (r *restore) chooseBackup(ctx context.Context, id string) (m *archive.Manifest, err error) {
@@ -171,7 +200,7 @@ func (r *restore) uploadLater(ctx context.Context, m *archive.Manifest, ids []st
 			break
 		}
 		if archive.IsInFuture(id, time.Now()) {
-			r.warnings = append(r.warnings,
+			r.unchecked = append(r.unchecked,
 				fmt.Sprintf("backup %s is searched only for revocations that stay, because its time is in the future", id))
 			continue
 		}
@@ -183,12 +212,12 @@ func (r *restore) uploadLater(ctx context.Context, m *archive.Manifest, ids []st
 			err = r.uploadChain(ctx, later, time.Time{}, report)
 		}
 		if err == nil {
-			r.request.LaterBackupId, r.laterTime = id, later.Time
+			r.request.LaterBackupId = id
 		}
 		if !archive.IsUnusable(err) {
 			return err
 		}
-		r.warnings = append(r.warnings, fmt.Sprintf("cannot search the later backup %s for revocations: %v", id, err))
+		r.unchecked = append(r.unchecked, fmt.Sprintf("cannot search the later backup %s for revocations: %v", id, err))
 	}
 	return nil
 }
@@ -212,7 +241,7 @@ func (r *restore) uploadOtherHistories(ctx context.Context, m *archive.Manifest,
 		isLast := len(other.AuditLogs) > 0 && !slices.ContainsFunc(other.AuditLogs, func(log archive.AuditLog) bool { return seenLogs[log.Origin] })
 		if isLast && id != newest && id != m.ID {
 			if err := r.uploadChain(ctx, other, time.Time{}, report); archive.IsUnusable(err) {
-				r.Noticef("cannot search the backup %s for revocations: %v", id, err)
+				r.unchecked = append(r.unchecked, fmt.Sprintf("cannot search the backup %s for revocations: %v", id, err))
 				continue
 			} else if err != nil {
 				return err
@@ -249,10 +278,10 @@ func (r *restore) uploadChain(ctx context.Context, last *archive.Manifest, until
 	return nil
 }
 
-// plan returns the node's plan, with all revocations and warnings.
+// plan returns the node's plan, with all its lists.
 func (r *restore) plan(ctx context.Context) (*warderv1.RestorePlan, error) {
 	var undone, kept []*warderv1.UndoneRevocation
-	var lost []*warderv1.LostKey
+	var lost, unconfirmed []*warderv1.LostKey
 	var keyless []*warderv1.KeylessIdentity
 	last, err := receiveWithProgress(ctx, r.Client, r.Restore.PlanRestore, &r.request, func(message *warderv1.PlanRestoreResponse) {
 		if message.GetUndone() != nil {
@@ -267,6 +296,9 @@ func (r *restore) plan(ctx context.Context) (*warderv1.RestorePlan, error) {
 		if message.GetLost() != nil {
 			lost = addLostKey(lost, message.GetLost())
 		}
+		if message.GetUnconfirmed() != nil {
+			unconfirmed = addLostKey(unconfirmed, message.GetUnconfirmed())
+		}
 	})
 	if err != nil {
 		return nil, err
@@ -275,9 +307,9 @@ func (r *restore) plan(ctx context.Context) (*warderv1.RestorePlan, error) {
 	for _, list := range [][]*warderv1.UndoneRevocation{undone, kept} {
 		slices.SortStableFunc(list, func(a, b *warderv1.UndoneRevocation) int { return strings.Compare(a.GetObject(), b.GetObject()) })
 	}
-	plan.Undone, plan.Kept, plan.Warnings = undone, kept, append(plan.Warnings, r.warnings...)
+	plan.Undone, plan.Kept, plan.Unchecked = undone, kept, append(plan.Unchecked, r.unchecked...)
 	slices.SortFunc(keyless, func(a, b *warderv1.KeylessIdentity) int { return strings.Compare(a.GetIdentity(), b.GetIdentity()) })
-	plan.Lost, plan.Keyless = lost, keyless
+	plan.Lost, plan.Unconfirmed, plan.Keyless = lost, unconfirmed, keyless
 	return plan, nil
 }
 
@@ -309,31 +341,40 @@ func (r *restore) showPlan(plan *warderv1.RestorePlan) error {
 			}
 			t.Row("undoes", object+" "+undone.GetChange())
 		}
-		for _, lost := range plan.GetLost() {
-			t.Row("loses", lost.GetObject()+": "+lost.GetEffect())
-			t.RowIfSet("  affected", slicesx.JoinFirst(lost.GetAffected(), 20, "--format json has all"))
-			t.Row("  next", lost.GetNext())
-		}
+		addKeyRows(t, "unconfirmed", plan.GetUnconfirmed())
+		addKeyRows(t, "loses", plan.GetLost())
 		for _, keyless := range plan.GetKeyless() {
 			t.Row("no key", keyless.GetIdentity()+": afterwards, run "+keyless.GetNext())
 		}
 		t.Row("versions", fmt.Sprintf("new versions of keys and secrets begin at %d", plan.GetNextVersion()))
 		t.Row("keys", "the backup's CA and recovery key return, also if you have replaced them since; all access tokens expire")
+		t.Rows("not checked", plan.GetUnchecked())
 		t.Row("not checked", "revocations after "+output.Time(plan.GetComparedUntil())+": if there were any, repeat them after the restore")
 		t.Row("also lost", "any CA or key from after that time, with its certificates and tokens")
-		t.Rows("warning", plan.GetWarnings())
+		t.Rows("afterwards", plan.GetWarnings())
 	})
 }
 
-// confirmPlan asks the user. A script's --yes is not enough to bring back revoked rights.
+func addKeyRows(t *output.Table, label string, keys []*warderv1.LostKey) {
+	for _, key := range keys {
+		t.Row(label, key.GetObject()+": "+key.GetEffect())
+		t.RowIfSet("  affected", slicesx.JoinFirst(key.GetAffected(), 20, "--format json has all"))
+		t.Row("  next", key.GetNext())
+	}
+}
+
+// confirmPlan asks the user. A script's --yes is not enough to bring back revoked rights, or to lose a key.
 func (r *restore) confirmPlan(plan *warderv1.RestorePlan) error {
 	effect := "create a cluster with this state on node " + output.Safe(plan.GetNodeId())
-	searchedAll := len(r.warnings) == 0 && !plan.GetComparedUntil().AsTime().Before(r.laterTime)
-	if len(plan.GetUndone()) == 0 && searchedAll {
+	if plan.GetRehearsal() {
+		effect = "create a rehearsal with this state on node " + output.Safe(plan.GetNodeId())
+	}
+	if len(plan.GetUndone())+len(plan.GetLost())+len(plan.GetUnchecked()) == 0 {
 		return r.Confirm(r.yes, "%s", effect)
 	}
 	if r.yes && !r.undoRevocations {
-		return failure.New("read the plan, and add --undo-revocations to accept it", "not done: the restore may bring back revoked rights or destroyed keys")
+		return failure.New("read the plan, and add --undo-revocations to accept it",
+			"not done: the restore may bring back revoked rights or destroyed keys, or lose keys")
 	}
 	return r.Confirm(r.yes, "%s, and undo the later changes that the plan lists", effect)
 }
@@ -342,6 +383,10 @@ func (r *restore) apply(ctx context.Context, plan *warderv1.RestorePlan) error {
 	last, err := receiveWithProgress(ctx, r.Client, r.Restore.ApplyRestore, &warderv1.ApplyRestoreRequest{PlanId: plan.GetId(), RecoveryKey: r.request.GetRecoveryKey()}, nil)
 	if err != nil {
 		return err
+	}
+	if plan.GetRehearsal() {
+		r.PrintText("the rehearsal runs at %s; call it with a certificate, because it reaches no issuer", output.Safe(last.GetEndpoint()))
+		return nil
 	}
 	r.PrintText("the cluster is restored at %s; if it had other nodes, add them with warder operator join", output.Safe(last.GetEndpoint()))
 	return nil

@@ -138,7 +138,7 @@ func takeStep(c *session.Client, k *warderv1.ExposedKey) (err error) {
 	case warderv1.AutomaticStep_AUTOMATIC_STEP_DROP_TOKEN_KEYS:
 		_, err = inventoryService(c).RotateTokenKeys(ctx, &warderv1.RotateTokenKeysRequest{DropOld: true})
 	case warderv1.AutomaticStep_AUTOMATIC_STEP_ROTATE_AUTHORITY:
-		_, err = startAuthorityRotation(ctx, c, true)
+		_, err = startAuthorityRotation(ctx, c, true, false)
 		if err == nil {
 			renewOwnCertificate(ctx, c)
 		}

@@ -53,7 +53,7 @@ func listLeftKeys(c *session.Client, node string, token session.HSMToken, isOrig
 			"the cluster knows no keys of a removed node %s", node)
 	}
 	if cluster.GetRemovedMembers()[at].GetDroppedByRestore() && !isOriginalGone {
-		return failure.Refusal("in a trial, leave the keys; if the original cluster will never run again, add --original-is-gone",
+		return failure.Refusal("in a rehearsal, leave the keys; if the original cluster will never run again, add --original-is-gone",
 			"a restore has dropped node %s, so the original cluster may still need its keys", node)
 	}
 	stored, err := c.Env.HSM.ListKeys(c.Context(), token)

@@ -18,7 +18,7 @@ import (
 )
 
 func newOperatorRotateAuthorityCmd(sess *session.Session) *cobra.Command {
-	var yes, noWait, dropOld bool
+	var yes, noWait, dropOld, confirmKept bool
 	cmd := &cobra.Command{
 		Use:   "authority",
 		Short: "Replace the certificate authority, which issues the certificates of nodes and callers",
@@ -35,11 +35,14 @@ certificates at once. Callers that have not renewed theirs need a new one from a
   warder operator rotate authority --drop-old`,
 		RunE: sess.Call(func(c *session.Client) error {
 			// The renewal below may reach another node, which must already know of the change.
-			ctx, change := client.Linearizable(c.Context()), startAuthorityRotation
+			ctx := client.Linearizable(c.Context())
+			var rotation *warderv1.RotationStatus
+			var err error
 			if dropOld {
-				change = dropOldAuthority
+				rotation, err = dropOldAuthority(ctx, c, yes)
+			} else {
+				rotation, err = startAuthorityRotation(ctx, c, yes, confirmKept)
 			}
-			rotation, err := change(ctx, c, yes)
 			if err != nil {
 				return err
 			}
@@ -48,6 +51,8 @@ certificates at once. Callers that have not renewed theirs need a new one from a
 		}),
 	}
 	cmd.Flags().BoolVar(&dropOld, "drop-old", false, "end the running rotation now: refuse all certificates of the old authority")
+	cmd.Flags().BoolVar(&confirmKept, "confirm-kept", false, "rotate to the authority that a restore has kept from a later backup")
+	cmd.MarkFlagsMutuallyExclusive("drop-old", "confirm-kept")
 	cmd.Flags().BoolVar(&noWait, "no-wait", false, "do not wait for the nodes")
 	command.AddYesFlag(cmd, &yes)
 	return cmd
@@ -59,14 +64,14 @@ func renewOwnCertificate(ctx context.Context, c *session.Client) {
 	}
 }
 
-func startAuthorityRotation(ctx context.Context, c *session.Client, yes bool) (*warderv1.RotationStatus, error) {
+func startAuthorityRotation(ctx context.Context, c *session.Client, yes, confirmKept bool) (*warderv1.RotationStatus, error) {
 	if count := c.CountDevices("").GetEnrolled(); count > 0 {
 		c.Noticef("this authority verifies the nodes for %s; each gets the new one when it renews, but only if it has missed at most eight rotations, or three if its CA file is from before release 0.4.0", session.Devices(count))
 	}
 	if err := c.Confirm(yes, "replace the cluster's certificate authority"); err != nil {
 		return nil, err
 	}
-	reply, err := c.Cluster.RotateAuthority(ctx, &warderv1.RotateAuthorityRequest{})
+	reply, err := c.Cluster.RotateAuthority(ctx, &warderv1.RotateAuthorityRequest{ConfirmKept: confirmKept})
 	return reply.GetRotation(), err
 }
 

@@ -345,6 +345,9 @@ func addCalmRows(t *output.Table, s *warderv1.GetStatusResponse) {
 // addNoticeRows lists the bots that need attention, halts of trading, identities whose certificate expires soon or has expired, and
 // operators that got a certificate over a node's local socket.
 func addNoticeRows(t *output.Table, s *warderv1.GetStatusResponse) {
+	if s.GetRehearsal() {
+		t.Row("rehearsal", "this cluster is only a copy: it reaches no database, exchange, issuer or receiver, and stores no backups")
+	}
 	addBotRows(t, s, true)
 	for _, one := range s.GetHalts() {
 		t.Row("trading halted", halts.Text(one))

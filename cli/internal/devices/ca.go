@@ -28,7 +28,8 @@ func listCAs(c *session.Client, namespace string) (*warderv1.ListDeviceCAsRespon
 
 func newCACmd(sess *session.Session) *cobra.Command {
 	return command.Parent("ca", "Manage the certificate authorities of a namespace's devices",
-		newCACreateCmd(sess), newCAInstallCmd(sess), newCAListCmd(sess), newCAShowCmd(sess), newCARotateCmd(sess), newCADeleteCmd(sess))
+		newCACreateCmd(sess), newCAInstallCmd(sess), newCAListCmd(sess), newCAShowCmd(sess), newCARotateCmd(sess), newCADeleteCmd(sess),
+		newCAConfirmCmd(sess))
 }
 
 func newCACreateCmd(sess *session.Session) *cobra.Command {
@@ -115,6 +116,9 @@ func newCAListCmd(sess *session.Session) *cobra.Command {
 				t.Row("CA", "SUBJECT", "CUSTODY", "VALID UNTIL")
 				for _, ca := range reply.GetCas() {
 					t.Row(output.FullName(ca.GetNamespace(), ca.GetName()), ca.GetSubject(), output.Enum(ca.GetCustody()), validity(ca))
+				}
+				for _, ca := range reply.GetUnconfirmedCas() {
+					t.Row(output.FullName(ca.GetNamespace(), ca.GetName()), ca.GetSubject(), output.Enum(ca.GetCustody()), "unconfirmed")
 				}
 			})
 		}),

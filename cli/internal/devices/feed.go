@@ -32,6 +32,7 @@ func newFeedCmd(sess *session.Session) *cobra.Command {
 		command.Uses(session.AnonymousFlags+" namespace", newFeedTrustCmd(sess)),
 		command.Uses("format", newFeedVerifyCmd(sess)),
 		command.Uses(session.ClusterFlags, newFeedRotateKeyCmd(sess)),
+		command.Uses(session.ClusterFlags, newFeedConfirmKeyCmd(sess)),
 	)
 }
 

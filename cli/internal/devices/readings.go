@@ -75,8 +75,8 @@ func checkNoCertificateMissed(results []result) error {
 	if at < 0 {
 		return nil
 	}
-	err := failure.New("if it has never enrolled, nothing is left to do; otherwise bar its name at your brokers, or replace its CA",
-		"Warder refuses %s, but brokers may admit it until %s: if it enrolled after the restored backup, no CRL has its certificate",
+	err := failure.New("bar its name at your brokers, or replace its CA; to accept this risk for all devices, run warder backup acknowledge",
+		"Warder refuses %s, but brokers may admit it until %s: no CRL has a certificate that a restore or quorum recovery has forgotten",
 		results[at].Device, output.Time(results[at].missedCertificateExpires))
 	return failure.WithExitCode(err, exitUnfinished)
 }

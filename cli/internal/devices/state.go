@@ -128,9 +128,9 @@ func newDeviceDeleteCmd(sess *session.Session) *cobra.Command {
 The name and the ID become free. If the device was revoked or suspended, a manufacturer's certificate with its ID stays refused.`,
 		Example: "  warder device delete --namespace plant --label batch=7",
 	}, deviceChange{applies: neverEnrolled, effect: "delete", do: func(c *session.Client, d *warderv1.Device, r *result) error {
-		_, err := fleetService(c).DeleteDevice(c.Context(), &warderv1.DeleteDeviceRequest{Namespace: d.GetNamespace(), Name: d.GetName()})
+		reply, err := fleetService(c).DeleteDevice(c.Context(), &warderv1.DeleteDeviceRequest{Namespace: d.GetNamespace(), Name: d.GetName()})
 		if err == nil {
-			r.State = "deleted"
+			r.State, r.missedCertificateExpires = "deleted", reply.GetMissedCertificateExpiresAt()
 		}
 		return err
 	}})

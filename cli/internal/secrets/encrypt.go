@@ -23,7 +23,7 @@ const (
 
 	stillDecryptsHint = "rewrap the data, and wait until 30 days have passed since then; if no program needs the version, add --stop-programs"
 
-	backUpNow = "a restore of an earlier backup cannot decrypt what the new version encrypts; to make a backup now, run: warder backup create"
+	backUpNow = "until a backup has the new version, a restore loses what it encrypts; to make a backup now, run: warder backup create"
 )
 
 func encrypts(key *warderv1.Key) bool {

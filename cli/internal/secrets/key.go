@@ -32,6 +32,7 @@ func newKeyCmd(sess *session.Session) *cobra.Command {
 		sess.CompleteArg(newKeyRewrapCmd(sess), "key.read", keyNames),
 		sess.CompleteArg(newDataKeyCmd(sess), "key.read", keyNames),
 		sess.CompleteArg(newKeyMinVersionCmd(sess), "key.read", keyNames),
+		sess.CompleteArg(newKeyConfirmCmd(sess), "key.read", keyNames),
 		sess.CompleteArg(newKeyDestroyCmd(sess), "key.read", keyNames),
 	)
 }
@@ -43,6 +44,7 @@ func addKeyRows(t *output.Table, k *warderv1.Key) {
 	t.Row("purpose", output.Enum(k.GetPurpose()))
 	if encrypts(k) {
 		addEncryptionRows(t, k)
+		addUnconfirmedRows(t, k)
 		return
 	}
 	t.Row("owner", output.Principal(k.GetOwner()))
@@ -57,6 +59,7 @@ func addKeyRows(t *output.Table, k *warderv1.Key) {
 			describeKeyVersion(v), sha256.Sum256(v.GetPublicKey())))
 		addUseRow(t, "last signed", v.GetLastUse())
 	}
+	addUnconfirmedRows(t, k)
 }
 
 func describeKeyVersion(v *warderv1.KeyVersion) string {

@@ -106,7 +106,7 @@ func describeSignatures(version *warderv1.KeyVersion, history *warderv1.ListSign
 
 // UsableVersions returns the numbers of a key's versions that are not destroyed.
 func UsableVersions(key *warderv1.Key) (numbers []uint32) {
-	for _, version := range key.GetVersions() {
+	for _, version := range slices.Concat(key.GetVersions(), key.GetUnconfirmedVersions()) {
 		if version.GetState() != warderv1.VersionState_VERSION_STATE_DESTROYED {
 			numbers = append(numbers, version.GetNumber())
 		}

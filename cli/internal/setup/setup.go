@@ -152,7 +152,7 @@ func (in *installer) describe(t *output.Table, r result, node string) {
 			"Copy it and your ca.pem to this machine, and run here:\n" +
 			"  sudo warder operator join --join-token @join-token --ca ca.pem --endpoint https://ADDRESS:8443\n\n" +
 			"To restore a backup instead, " + prepare + "run:\n" +
-			"  sudo warder recovery run --from " + from + " --share FILE --share FILE\n" +
+			"  sudo warder recovery run --from " + from + " --share FILE --share FILE --original-is-gone\n" +
 			"If your operator's key was lost too, continue with docs/operate/install.md#restore-on-a-new-machine.\n")
 		return
 	}

@@ -63,16 +63,20 @@ func BackupParts(n *feature.Node, keeper *seal.Keeper, backups *backup.Service) 
 			return value(status)
 		})
 	}
+	services := []*rpc.Service{NewBackupService(backups)}
+	if backups.IsRehearsal() { // it has no schedule to run or to watch
+		return feature.Parts{Name: "backups", Services: services}
+	}
 	return feature.Parts{
 		Name:     "backups",
-		Services: []*rpc.Service{NewBackupService(backups)},
+		Services: services,
 		Loops:    []func(context.Context) error{backups.Run},
 		Attention: attention.Sources{attention.From(attention.Status, warnings), {For: attention.Messages, Find: func(ctx context.Context) ([]attention.Condition, error) {
 			status, err := backups.Status(ctx)
 			return backupTroubles(status, n.Clock()), err
 		}}},
 		Metrics: []prometheus.Collector{
-			gauge("warder_backup_verified_age_seconds", "Age of the newest backup that was restored into a sandbox; +Inf if there is none.", func(s backup.Status) float64 {
+			gauge("warder_backup_verified_age_seconds", "Age of the newest verified backup; +Inf if there is none.", func(s backup.Status) float64 {
 				if s.Verified.ID == "" {
 					return math.Inf(1)
 				}

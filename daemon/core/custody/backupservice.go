@@ -48,6 +48,10 @@ func NewBackupService(backups *backup.Service) *rpc.Service {
 			Action: policy.BackupSchedule, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget,
 			Judge: judgeBackupSchedule, JudgedFields: 3,
 		},
+		"AcknowledgeRestore": {
+			Action: policy.BackupSchedule, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget,
+			Judge: access.Loosens("lets revocations succeed although they may miss a forgotten certificate"),
+		},
 		"SearchBackupAudit": {
 			Action: policy.AuditRead, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: requests.AuditLogTarget,
 		},
@@ -136,6 +140,7 @@ func (s backupService) GetBackupStatus(ctx context.Context, _ *warderv1.GetBacku
 		return nil, err
 	}
 	answer := &warderv1.GetBackupStatusResponse{VerifiedId: status.Verified.ID, VerifiedTime: rpc.Timestamp(status.Verified.Time), Warnings: rpc.ConvertAll(s.backups.Warnings(ctx), attention.Condition.Warning)}
+	answer.Rehearsal = s.backups.IsRehearsal()
 	if schedule := status.Schedule; schedule.Every != 0 {
 		answer.Schedule = &warderv1.BackupSchedule{Every: durationpb.New(schedule.Every), Keep: durationpb.New(schedule.Keep)}
 	}
@@ -143,6 +148,13 @@ func (s backupService) GetBackupStatus(ctx context.Context, _ *warderv1.GetBacku
 		answer.Destination = destination.String()
 	}
 	return answer, nil
+}
+
+func (s backupService) AcknowledgeRestore(
+	ctx context.Context, _ *warderv1.AcknowledgeRestoreRequest,
+) (*warderv1.AcknowledgeRestoreResponse, error) {
+	period, err := s.backups.AcknowledgeLostPeriod(ctx)
+	return &warderv1.AcknowledgeRestoreResponse{LostUntil: rpc.Timestamp(period.Until)}, err
 }
 
 func judgeBackupSchedule(_ context.Context, tx *kv.Tx, change *access.Change) error {

@@ -8,12 +8,27 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/authorization"
 	"warder/daemon/core/custody/pki"
+	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/effect"
 	"warder/daemon/core/requests/rpc"
 	"warder/keystore/kv"
 )
 
-func (s clusterService) RotateAuthority(ctx context.Context, _ *warderv1.RotateAuthorityRequest) (*warderv1.RotateAuthorityResponse, error) {
-	if err := s.authority.StartRotation(ctx, s.identities); err != nil {
+func judgeRotateAuthority(_ context.Context, _ *kv.Tx, change *access.Change) error {
+	if change.Message.(*warderv1.RotateAuthorityRequest).GetConfirmKept() {
+		change.AddQuoting("", effect.Loosens("trusts an authority that an intruder may have made").AsTyped())
+	}
+	return nil
+}
+
+func (s clusterService) RotateAuthority(
+	ctx context.Context, request *warderv1.RotateAuthorityRequest,
+) (*warderv1.RotateAuthorityResponse, error) {
+	start := s.authority.StartRotation
+	if request.GetConfirmKept() {
+		start = s.authority.ConfirmKept
+	}
+	if err := start(ctx, s.identities); err != nil {
 		return nil, err
 	}
 	status, err := s.authorityRotationStatus(ctx)

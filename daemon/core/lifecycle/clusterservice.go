@@ -97,7 +97,7 @@ func NewClusterService(
 		},
 		"RotateAuthority": {
 			Action: policy.ClusterRotateAuthority, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget,
-			Judge: access.Neutral, Asks: namesIdentities,
+			Judge: judgeRotateAuthority, JudgedFields: 1, Asks: namesIdentities,
 		},
 		"DropOldAuthority": {
 			Action: policy.ClusterRotateAuthority, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget,
@@ -209,7 +209,7 @@ func (s clusterService) JoinCluster(ctx context.Context, request *warderv1.JoinC
 	return &warderv1.JoinClusterResponse{
 		ClusterId: s.self.ClusterID, ClusterName: s.self.ClusterName, TrustDomain: s.self.TrustDomain,
 		CaCertificatePem: string(roots), NodeCertificatePem: string(certificate.PEM), Members: members,
-		Commitment: s.self.Commitment, ProofsRequired: true,
+		Commitment: s.self.Commitment, ProofsRequired: true, Rehearsal: s.self.IsRehearsal,
 	}, nil
 }
 

@@ -134,29 +134,35 @@ func (s *Store) Create(ctx context.Context, ca CA, lifetime time.Duration) (CA, 
 		ca.Chain = [][]byte{der}
 	}
 	return ca, s.db.Update(ctx, func(tx *kv.Tx) error {
-		others, err := List(tx, ca.Namespace)
-		for _, other := range others {
-			if other.Name == ca.Name {
-				return fmt.Errorf("%w: %s/%s", ErrExists, ca.Namespace, ca.Name)
-			}
-		}
-		if err := product.Require(tx, product.Devices); err != nil {
+		if err := add(tx, ca); err != nil {
 			return err
 		}
-		if len(others) >= maxCAs {
-			return ErrTooMany
-		}
-		if err == nil {
-			err = forgetName(tx, ca.Namespace, ca.Name)
-		}
-		if err == nil {
-			_, err = pair.Store(tx, ca.Namespace, ca.Name)
-		}
-		if err != nil {
-			return err
-		}
-		return kvjson.Put(tx, caKey(ca.Namespace, ca.Name), ca)
+		_, err := pair.Store(tx, ca.Namespace, ca.Name)
+		return err
 	})
+}
+
+// add stores the record of a new CA. The caller stores its key.
+func add(tx *kv.Tx, ca CA) error {
+	others, err := List(tx, ca.Namespace)
+	if err != nil {
+		return err
+	}
+	for _, other := range others {
+		if other.Name == ca.Name {
+			return fmt.Errorf("%w: %s/%s", ErrExists, ca.Namespace, ca.Name)
+		}
+	}
+	if err := product.Require(tx, product.Devices); err != nil {
+		return err
+	}
+	if len(others) >= maxCAs {
+		return ErrTooMany
+	}
+	if err := forgetName(tx, ca.Namespace, ca.Name); err != nil {
+		return err
+	}
+	return kvjson.Put(tx, caKey(ca.Namespace, ca.Name), ca)
 }
 
 // Install stores the certificate that another CA has issued for a CA's key. text has it and its issuers in PEM.
@@ -205,10 +211,12 @@ func (s *Store) checkChain(ca CA, chain []*x509.Certificate) string {
 	return ""
 }
 
-// Delete destroys a CA that no profile names. checkUnused runs in the same transaction.
+// Delete destroys a CA that no profile names, or else an unconfirmed one. checkUnused runs in the same transaction.
 func (s *Store) Delete(ctx context.Context, namespace, name identity.Name, checkUnused func(*kv.Tx) error) error {
 	return s.db.Update(ctx, func(tx *kv.Tx) error {
-		if _, err := Get(tx, namespace, name); err != nil {
+		if _, err := Get(tx, namespace, name); errors.Is(err, ErrNoCA) {
+			return deleteKept(tx, namespace, name)
+		} else if err != nil {
 			return err
 		}
 		profiles, err := ListProfiles(tx, namespace)

@@ -17,8 +17,10 @@ import (
 // KeepRevocations adds to the lists of a restored state the entries that another state has. It leaves out holds, which can end,
 // and the spared serial numbers.
 func KeepRevocations(ctx context.Context, m backup.Merge, spared map[string]bool) error {
-	all, err := List(m.Other, identity.Name{})
-	for _, ca := range all {
+	confirmed, err := List(m.Other, identity.Name{})
+	kept, keptErr := ListKept(m.Other, identity.Name{})
+	err = errors.Join(err, keptErr)
+	for _, ca := range slices.Concat(confirmed, kept) {
 		entries, readErr := kvjson.List[revocation](m.Other, kv.K(revokedPrefix, ca.Namespace.String(), ca.Name.String()))
 		entries = slices.DeleteFunc(entries, func(one revocation) bool {
 			return one.Reason == OnHold || m.Now.Sub(one.NotAfter) > keepExpired || spared[one.Serial]
@@ -46,15 +48,19 @@ func RaiseListNumbers(tx *kv.Tx, now time.Time) error {
 		return err
 	}
 	for _, ca := range all {
-		changes := changesKey(ca.Namespace, ca.Name)
-		count, err := tx.Counter(changes)
-		if err != nil {
-			return err
-		}
-		tx.Add(changes, max(1, now.UnixMilli()-count), kv.NoUpperLimit)
-		if err := kvjson.Put(tx, changes, now.UTC()); err != nil {
+		if err := raiseListNumber(tx, ca, now); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func raiseListNumber(tx *kv.Tx, ca CA, now time.Time) error {
+	changes := changesKey(ca.Namespace, ca.Name)
+	count, err := tx.Counter(changes)
+	if err != nil {
+		return err
+	}
+	tx.Add(changes, max(1, now.UnixMilli()-count), kv.NoUpperLimit)
+	return kvjson.Put(tx, changes, now.UTC())
 }

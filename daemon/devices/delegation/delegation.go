@@ -81,7 +81,7 @@ func (s *Service) key(ctx context.Context) (signingkey.Key, error) {
 	if errors.Is(err, keystore.ErrExists) { // another request was faster
 		return s.keys.Get(ctx, keyNamespace, keyName)
 	}
-	if _, isUsable := key.Active(); err == nil && !isUsable { // a restore has kept all its versions dropped
+	if _, isUsable := key.Active(); err == nil && !isUsable { // after a restore, all its versions are dropped or unconfirmed
 		return s.keys.Rotate(ctx, keyNamespace, keyName)
 	}
 	return key, err
@@ -175,7 +175,7 @@ func (s *Service) Trust(ctx context.Context, namespace identity.Name) (feed.Trus
 		return trust, err
 	}
 	for _, version := range key.Versions {
-		if public, err := x509.ParsePKIXPublicKey(version.Public); err == nil && version.State != keystore.Destroyed {
+		if public, err := x509.ParsePKIXPublicKey(version.Public); err == nil && version.IsPublished() {
 			trust.Keys = append(trust.Keys, jose.JSONWebKey{Key: public, KeyID: keyID(version), Algorithm: string(jose.ES256), Use: "sig"})
 		}
 	}
@@ -222,6 +222,13 @@ func (s *Service) Rotate(ctx context.Context, dropOld bool) (uint32, error) {
 			_, err = s.keys.Destroy(ctx, keyNamespace, keyName, version.Number)
 		}
 	}
+	active, _ := key.Active()
+	return active.Number, err
+}
+
+// Confirm publishes a version that a restore has kept, or all if number is 0. It returns the version that signs.
+func (s *Service) Confirm(ctx context.Context, number uint32) (uint32, error) {
+	key, err := s.keys.Confirm(ctx, keyNamespace, keyName, number)
 	active, _ := key.Active()
 	return active.Number, err
 }

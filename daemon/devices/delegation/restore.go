@@ -1,7 +1,6 @@
 package delegation
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -93,24 +92,43 @@ func UnlistableUntil(tx *kv.Tx, now time.Time) (time.Time, error) {
 	return lost.Add(maxTTL), nil
 }
 
+// KeepKeys adds to a restored state the versions of the key that a later state has.
+func KeepKeys(ctx context.Context, m backup.Merge) error {
+	return signingkey.KeepVersions(ctx, m, signingkey.KindDelegation, func(_ *kv.Tx, _ signingkey.Key, version signingkey.KeyVersion) error {
+		kept, err := describeVersion(m.Other, version)
+		kept.Next = fmt.Sprintf("if you made this key, run warder feed confirm-key %d; otherwise run warder feed token on each signer",
+			version.Number)
+		m.ReportUnconfirmed(kept)
+		return err
+	})
+}
+
+// describeVersion says what stops working while verifiers do not get a version that a later state has.
+func describeVersion(later *kv.Tx, version signingkey.KeyVersion) (*warderv1.LostKey, error) {
+	holders, err := Delegators(later) // no token is stored, so any of them may have one from the version
+	return &warderv1.LostKey{
+		Object: fmt.Sprintf("delegation key version %d (kid %s)", version.Number, keyID(version)),
+		Effect: fmt.Sprintf("with a new trust file, verifiers refuse its tokens, issued from %s on, and all their readings",
+			version.Created.UTC().Format(time.RFC3339)),
+		Next:     "run warder feed token on each signer",
+		Affected: slicesx.Map(holders, identity.Principal.String),
+	}, err
+}
+
 // FindLostKeys returns the versions of the key that a later state has, and a restored one lacks.
 func FindLostKeys(restored, later *kv.Tx) (lost []*warderv1.LostKey, _ error) {
 	keys, err := signingkey.FindMissing(signingkey.KindDelegation, restored, later)
 	if err != nil || len(keys) == 0 {
 		return nil, err
 	}
-	holders, err := Delegators(later) // no token is stored, so any of them may have one from such a version
 	for _, version := range keys[0].Versions {
-		lost = append(lost, &warderv1.LostKey{
-			Object: fmt.Sprintf("delegation key version %d (kid %s)", version.Number, keyID(version)),
-			Effect: fmt.Sprintf("with a new trust file, verifiers refuse its tokens, issued from %s on, and all their readings",
-				version.Created.UTC().Format(time.RFC3339)),
-			Next: "run warder feed token on each signer; if you made this key, first copy a verifier's trust file, " +
-				"which verifies those readings with --max-trust-age 0",
-			Affected: slicesx.Map(holders, identity.Principal.String),
-		})
+		key, err := describeVersion(later, version)
+		if err != nil {
+			return nil, err
+		}
+		lost = append(lost, key)
 	}
-	return lost, err
+	return lost, nil
 }
 
 // FindRevocations reports the identities whose delegated tokens were revoked between two states.
@@ -188,7 +206,7 @@ func keepDroppedKeys(tx *kv.Tx, m backup.Merge) error {
 	}
 	for _, one := range own {
 		isDropped := func(other keystore.Version) bool {
-			return other.State == keystore.Destroyed && bytes.Equal(other.Info, one.Info)
+			return other.State == keystore.Destroyed && other.Number == one.Number && other.Created.Equal(one.Created)
 		}
 		if one.State == keystore.Destroyed || !slices.ContainsFunc(others, isDropped) {
 			continue

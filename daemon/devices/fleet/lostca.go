@@ -2,18 +2,21 @@ package fleet
 
 import (
 	"bytes"
+	"context"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"slices"
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/custody/backup"
 	"warder/daemon/devices/acme"
 	"warder/daemon/devices/ca"
 	"warder/keystore/kv"
 )
 
-// A restore loses the CAs that were made after its backup, and the later moves of profiles to other CAs. It keeps the devices'
+// A restore leaves the CAs from after its backup unconfirmed, and loses the later moves of profiles to other CAs. It keeps the devices'
 // certificates from the later backups, so that these devices can renew at their profiles' CAs. Until then, servers refuse them.
 
 // issuerSet says which CAs of a namespace its servers trust.
@@ -69,25 +72,48 @@ func (issuers issuerSet) findLostCA(e Entry) identity.Name {
 	return e.latestCA()
 }
 
+const refusedByServers = "each server that updates its CAs, such as an MQTT broker, refuses its certificates"
+
+// KeepCAs adds to a restored state the device CAs that a later state has.
+func KeepCAs(ctx context.Context, m backup.Merge) error {
+	added, err := ca.Keep(ctx, m)
+	for _, one := range added {
+		holders, holdersErr := findHolders(m.Other, one.Namespace, one.Name, func(Entry) bool { return true })
+		err = errors.Join(err, holdersErr)
+		name := fmt.Sprintf("%s/%s", one.Namespace, one.Name)
+		m.ReportUnconfirmed(&warderv1.LostKey{
+			Object: "device CA " + name, Effect: refusedByServers, Affected: holders,
+			Next: "if you made this CA, run warder device ca confirm " + name + ", and move its profiles to it again; " +
+				"otherwise revoke the holders that you do not know, and run warder identity renew on the others",
+		})
+	}
+	return err
+}
+
 // FindLostCAs returns the device CAs and their chains that a later state has, and a restored one lacks.
 func FindLostCAs(restored, later *kv.Tx) (all []*warderv1.LostKey, _ error) {
 	before, err := ca.List(restored, identity.Name{})
 	if err != nil {
 		return nil, err
 	}
+	kept, err := ca.ListKept(restored, identity.Name{})
+	if err != nil {
+		return nil, err
+	}
+	before = append(before, kept...)
 	after, err := ca.List(later, identity.Name{})
 	if err != nil {
 		return nil, err
 	}
 	for _, one := range after {
-		at := slices.IndexFunc(before, func(old ca.CA) bool { return bytes.Equal(old.Request, one.Request) })
+		at := slices.IndexFunc(before, one.HasKeyOf)
 		name := fmt.Sprintf("%s/%s", one.Namespace, one.Name)
 		var lost *warderv1.LostKey
 		switch {
 		case at < 0:
 			lost = &warderv1.LostKey{
 				Object: "device CA " + name,
-				Effect: "each server that updates its CAs, such as an MQTT broker, refuses its certificates",
+				Effect: refusedByServers,
 				Next: "revoke those that you do not know; run warder identity renew on the others, and renew those of ACME; " +
 					"a device that cannot renew needs warder device token NAME --re-enrol --keep-readings",
 			}

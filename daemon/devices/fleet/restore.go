@@ -282,18 +282,25 @@ func (m merge) followIdentity(tx *kv.Tx, r *record, o record, hasEnded, hasRenew
 // knows its certificates, so that a revocation can list them.
 func (e *Entry) awaitsImport() bool { return e.Profile.IsZero() && len(e.Certificates) > 0 }
 
-// ForgottenCertificateEnd returns until when a device can have a certificate from an enrolment that a restore has forgotten. It returns
-// zero if the cluster knows an enrolment, or if such a certificate has expired.
+// ForgottenCertificateEnd returns until when a device can have a certificate from an enrolment or a renewal that the cluster has forgotten.
+// A later renewal does not rule that out, because it shows only one certificate. The result is zero if such a certificate has expired,
+// or if an operator has acknowledged the lost period.
 func ForgottenCertificateEnd(tx *kv.Tx, device Status, now time.Time) (time.Time, error) {
-	if device.HasEnrolled || device.Profile.IsZero() {
-		return time.Time{}, nil
+	period, err := backup.ReadLostPeriod(tx)
+	if err != nil || period.IsAcknowledged || device.Profile.IsZero() {
+		return time.Time{}, err
 	}
-	restored, err := signingkey.LastRestore(tx)
-	if err != nil || restored.IsZero() {
+	if period.Until.IsZero() {
+		period.Until, err = signingkey.LastRestore(tx) // by a release that notes no period
+	}
+	if err != nil || period.Until.IsZero() {
 		return time.Time{}, err
 	}
 	profile, err := ca.GetProfile(tx, device.Principal.Namespace, device.Profile)
-	if end := restored.Add(profile.Lifetime); err == nil && end.After(now) {
+	if errors.Is(err, ca.ErrNoProfile) { // only a revoked device outlasts its profile
+		return time.Time{}, nil
+	}
+	if end := period.Until.Add(profile.Lifetime); err == nil && end.After(now) {
 		return end, nil
 	}
 	return time.Time{}, err

@@ -74,6 +74,8 @@ type loadedVersion struct {
 	aead      cipher.AEAD
 	reported  int64
 	dbVersion uint64
+
+	mustNotEncrypt error // set if the version may only decrypt
 }
 
 // New returns a service.
@@ -101,10 +103,13 @@ func (s *Service) ClearCache() {
 // Encrypt encrypts plaintext with a random nonce, and binds it to associatedData.
 func (s *Service) Encrypt(ctx context.Context, ref VersionRef, plaintext, associatedData []byte) (Ciphertext, error) {
 	version, err := s.find(ctx, ref)
-	if err == nil {
-		err = s.count(version)
-	}
 	if err != nil {
+		return Ciphertext{}, err
+	}
+	if version.mustNotEncrypt != nil {
+		return Ciphertext{}, version.mustNotEncrypt
+	}
+	if err := s.count(version); err != nil {
 		return Ciphertext{}, err
 	}
 	return Ciphertext{version.ref.Number, version.aead.Seal(nil, nil, plaintext, associatedData)}, nil
@@ -181,6 +186,10 @@ func (s *Service) load(tx *kv.Tx, ref VersionRef) (version loadedVersion, err er
 	}
 	if err := key.CheckEncrypts(); err != nil {
 		return version, err
+	}
+	version.mustNotEncrypt = key.CheckConfirmed(ref.Number)
+	if ref.Number == 0 && version.mustNotEncrypt != nil {
+		return version, version.mustNotEncrypt
 	}
 	active, _ := key.Active()
 	ref.Number = cmp.Or(ref.Number, active.Number)

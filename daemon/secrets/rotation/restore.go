@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"time"
 
 	"warder/daemon/core/storage/kvread"
@@ -33,6 +34,16 @@ func NoteRestore(ctx context.Context, db *kv.DB, now time.Time) error {
 		}
 		return r.storeUnconfirmed(tx, now, unknown...)
 	}))
+}
+
+// ServeUntested replaces [NoteRestore] in a rehearsal, which can reach no source to test a value.
+func ServeUntested(ctx context.Context, db *kv.DB) error {
+	all, err := kvread.List[Record](ctx, db, kv.K(prefix))
+	if err != nil {
+		return err
+	}
+	all = slices.DeleteFunc(all, func(r Record) bool { return !r.IsUnconfirmed }) // an earlier restore has marked the others
+	return kvwrite.Each(ctx, db, all, 1, func(tx *kv.Tx, r Record) error { return credential.SetUnconfirmed(tx, r.Secret, false) })
 }
 
 func (r *Record) storeUnconfirmed(tx *kv.Tx, now time.Time, unknown ...machine.Value) error {

@@ -101,6 +101,55 @@ func FindRevocations(earlier, later *kv.Tx, report func(object, change string)) 
 	})
 }
 
+// KeepKeys adds to a restored state the signers and keys that a later state has. Like all keys, they are unconfirmed after the restore.
+func KeepKeys(ctx context.Context, m backup.Merge) error {
+	all, err := list(m.Other, identity.Name{})
+	if err != nil {
+		return err
+	}
+	return kvwrite.Each(ctx, m.Restored, all, 16, func(tx *kv.Tx, later *Signer) error {
+		s, exists, err := find(tx, later.ID)
+		if err != nil {
+			return err
+		}
+		if !exists {
+			s.Settings = later.Settings
+		}
+		if s.IsSSH != later.IsSSH { // the name means another signer here
+			return nil
+		}
+		for _, k := range later.Keys {
+			wasDropped, err := kvjson.Find(tx, droppedKey(k), new(bool))
+			if err != nil {
+				return err
+			}
+			if !wasDropped && s.adopt(k) {
+				m.ReportUnconfirmed(&warderv1.LostKey{
+					Object: "key " + k.ID + " of signer " + s.String(), Effect: "it signs nothing, and is not exported",
+					Next: fmt.Sprintf("unless you made this key, run warder signer drop %s %s before you confirm the signer", s.ID, k.ID),
+				})
+			}
+		}
+		if !exists && len(s.Keys) == 0 {
+			return nil
+		}
+		return kvjson.Put(tx, s.key(), s)
+	})
+}
+
+// adopt adds a key of a later state, and reports whether the signer lacked it and had room. The restored active key stays active.
+func (s *Signer) adopt(k Key) bool {
+	if s.hasKey(k) || len(s.Keys) >= maxKeys {
+		return false
+	}
+	if k.State == active && s.Active().ID != "" {
+		k.State = next
+	}
+	k.Restores = s.restores // see [NoteRestore]
+	s.Keys = append(s.Keys, k)
+	return true
+}
+
 // FindLostKeys returns the keys of signers that a later state has, and a restored one lacks.
 func FindLostKeys(restored, later *kv.Tx) (lost []*warderv1.LostKey, _ error) {
 	err := later.EachChanged(kv.K(signerPrefix), restored, func(item kv.Item, restoredValue []byte) error {

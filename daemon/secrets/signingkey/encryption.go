@@ -106,6 +106,9 @@ func (k *Keys) newVersions(tx *kv.Tx, entry keystore.Entry, versions []ImportedV
 		return nil, fmt.Errorf("%w: %s/%s is a signing key", ErrOtherKey, key.Namespace, key.Name)
 	}
 	newest := key.Newest().Number
+	if err := key.CheckConfirmed(newest); err != nil {
+		return nil, err
+	}
 	for i, one := range versions {
 		stored, err := k.EncryptionMaterial(tx, key, one.Number)
 		isSame := subtle.ConstantTimeCompare(stored.Reveal(), one.Material.Reveal()) == 1
@@ -140,6 +143,9 @@ func (k *Keys) SetMinVersion(ctx context.Context, namespace, name identity.Name,
 		if newest := key.Newest().Number; number > newest {
 			return entry, fmt.Errorf("%w: the lowest version cannot be above the newest one, %d", ErrInput, newest)
 		}
+		if active, ok := key.Active(); ok && number > active.Number { // a restore has kept newer versions
+			return entry, fmt.Errorf("%w: the lowest version cannot be above the active one, %d", ErrInput, active.Number)
+		}
 		key.Spec.MinVersion = number
 		info, err := json.Marshal(key.Spec)
 		if err != nil {
@@ -149,29 +155,18 @@ func (k *Keys) SetMinVersion(ctx context.Context, namespace, name identity.Name,
 	})
 }
 
-// FindLostVersions reports the versions of keys that encrypt which a restore would lose, and the lowest versions that it would lower.
-func FindLostVersions(earlier, later *kv.Tx, report func(object, change string)) error {
+// FindRaisedMinimums reports the lowest versions that a restore would lower.
+func FindRaisedMinimums(earlier, later *kv.Tx, report func(object, change string)) error {
 	return later.EachChanged(keystore.Prefix(keyKind), earlier, func(item kv.Item, earlierValue []byte) error {
 		after, err := fromItem(item)
-		if err != nil || after.Spec.Purpose != PurposeEncryption {
+		if err != nil || earlierValue == nil {
 			return err
 		}
-		var before Key
-		if earlierValue != nil {
-			if before, err = fromItem(kv.Item{Key: item.Key, Value: earlierValue}); err != nil {
-				return err
-			}
+		before, err := fromItem(kv.Item{Key: item.Key, Value: earlierValue})
+		if err == nil && after.Spec.MinVersion > before.Spec.MinVersion {
+			report(fmt.Sprintf("key %s/%s", after.Namespace, after.Name), fmt.Sprintf("got the lowest version %d", after.Spec.MinVersion))
 		}
-		object := fmt.Sprintf("key %s/%s", after.Namespace, after.Name)
-		if earlierValue != nil && after.Spec.MinVersion > before.Spec.MinVersion {
-			report(object, fmt.Sprintf("got the lowest version %d", after.Spec.MinVersion))
-		}
-		for _, one := range after.Versions {
-			if one.State != keystore.Destroyed && (earlierValue == nil || one.Number > before.Newest().Number) {
-				report(fmt.Sprintf("%s version %d", object, one.Number), "was created: after this restore, nothing can decrypt its data")
-			}
-		}
-		return nil
+		return err
 	})
 }
 

@@ -19,6 +19,7 @@ import (
 const (
 	keyKind        = "device-key"
 	KindCA         = "device-ca-key"
+	KindKeptCA     = "kept-device-ca-key" // of a CA that a restore has kept, until it is confirmed
 	KindDelegation = "delegation-key"
 )
 
@@ -107,7 +108,12 @@ type KeyVersion struct {
 	Created  time.Time
 	Retired  time.Time
 	Imported bool
+	// IsUnconfirmed means that a restore has kept the version from a later backup. It is retired, and may only decrypt.
+	IsUnconfirmed bool
 }
+
+// IsPublished reports whether verifiers may trust the version's public key.
+func (v KeyVersion) IsPublished() bool { return v.State != keystore.Destroyed && !v.IsUnconfirmed }
 
 // Active returns the key version that is used for new signatures. ok is false if there is none.
 func (k Key) Active() (version KeyVersion, ok bool) {
@@ -127,6 +133,9 @@ func (k Key) Signing() (KeyVersion, error) {
 	if k.MustChoose && k.isVersionAGuess() {
 		return KeyVersion{}, fmt.Errorf("%w: %s/%s", errChooseVersion, k.Namespace, k.Name)
 	}
+	if err := k.CheckConfirmed(k.Chosen); err != nil {
+		return KeyVersion{}, err
+	}
 	if active, ok := k.Active(); ok && (k.Chosen == 0 || k.Chosen == active.Number) {
 		return active, nil
 	} else if k.Chosen == 0 {
@@ -144,7 +153,7 @@ func (k Key) Signing() (KeyVersion, error) {
 	}
 }
 
-// isVersionAGuess reports whether the signer has chosen no version, although devices may trust an earlier one.
+// isVersionAGuess reports whether the signer has chosen no version, although devices may trust another one.
 func (k Key) isVersionAGuess() bool {
 	isRetired := func(v KeyVersion) bool { return v.State == keystore.Retired }
 	return k.Spec.Purpose == PurposeFirmware && k.Chosen == 0 && slices.ContainsFunc(k.Versions, isRetired)
@@ -164,6 +173,8 @@ func (k Key) Warnings() []string {
 type versionInfo struct {
 	Public   []byte `json:"public,omitempty"`
 	Imported bool   `json:"imported,omitempty"`
+
+	IsUnconfirmed bool `json:"unconfirmed,omitempty"`
 }
 
 // Digest returns what records say about an input to sign, in hexadecimal: the digest or μ itself, or the SHA-256 of any other input.
@@ -196,6 +207,7 @@ func fromEntry(entry keystore.Entry) (Key, error) {
 		}
 		key.Versions = append(key.Versions, KeyVersion{
 			Number: stored.Number, State: stored.State, Public: info.Public, Created: stored.Created, Retired: stored.Retired, Imported: info.Imported,
+			IsUnconfirmed: info.IsUnconfirmed && stored.State != keystore.Destroyed,
 		})
 	}
 	return key, nil

@@ -63,7 +63,7 @@ func (s scene) rotateRotatedKey() {
 	s.run("key create trading/cards --purpose encryption")
 	s.browser("see", "keys", "cards")
 	s.browser("pressHere", "Rotate cards")
-	s.browser("seeInDialog", "old versions still decrypt", "Earlier backups lack the new version")
+	s.browser("seeInDialog", "old versions still decrypt", "Until a backup has the new version")
 	s.browser("miss", "signatures")
 	s.run("key rotate trading/cards")
 	s.browser("press", "Rotate key")

@@ -223,15 +223,15 @@ func TestMixedSeals(t *testing.T) {
 	soft.Kill()
 	tpm.Kill()
 	loseDisk()
-	f.run("backup restore --yes" + f.backups + local(cloud))
+	f.run("backup restore --original-is-gone --yes" + f.backups + local(cloud))
 	f.serve(cloud)
 
 	t.Log("all keys are lost too; the shares bring three nodes onto new keys")
 	f.next = atKMS(localkms.Start(t))
 	f.Reconfigure(t, cloud)
 	loseDisk()
-	f.fails("backup restore --yes"+f.backups+local(cloud), "recovery run")
-	f.run("recovery run --yes" + f.backups + f.shares + local(cloud))
+	f.fails("backup restore --original-is-gone --yes"+f.backups+local(cloud), "recovery run")
+	f.run("recovery run --original-is-gone --yes" + f.backups + f.shares + local(cloud))
 	for range 2 {
 		n := f.Add(t)
 		f.run("operator join" + local(n) + at(cloud))
@@ -263,7 +263,7 @@ func TestWeakerKeyByRotationOrRecovery(t *testing.T) {
 	n.Kill()
 
 	tpm := f.add(atTPM(softtpm.StartOrdinary(t)))
-	recovery := "recovery run --yes" + f.backups + f.shares + local(tpm)
+	recovery := "recovery run --original-is-gone --yes" + f.backups + f.shares + local(tpm)
 	f.fails(recovery, "node n2 would have 2048 bits", "--accept-weaker-key")
 	f.run(recovery+" --accept-weaker-key", "only 2048 bits")
 	f.serve(tpm)

@@ -179,7 +179,7 @@ func TestNodesShareAToken(t *testing.T) {
 				n.Stop()
 			}
 			f.empty(first)
-			f.run("backup restore --yes" + f.backups + local(first))
+			f.run("backup restore --original-is-gone --yes" + f.backups + local(first))
 			f.empty(f.Nodes[1])
 			f.Join(t, f.Nodes[1])
 			f.serve(f.Nodes...)

@@ -53,7 +53,7 @@ func TestBackup(t *testing.T) {
 
 	node.node.Kill()
 	empty, start := cluster.Add(t), time.Now()
-	cluster.Run(t, "recovery", "run", "--socket", empty.Socket(), "--from", dir+"/backups", "--yes",
+	cluster.Run(t, "recovery", "run", "--original-is-gone", "--socket", empty.Socket(), "--from", dir+"/backups", "--yes",
 		"--share", filepath.Join(dir, "shares", "a.txt"), "--share", filepath.Join(dir, "shares", "b.txt"))
 	r = &table{title: "Recovery onto a new HSM", columns: []string{"`recovery run` with the rotation of the data keys, s"}}
 	r.add(formatNumber(time.Since(start).Seconds()))

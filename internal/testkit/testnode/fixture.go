@@ -229,7 +229,7 @@ func (f *Fixture) Await(command, pattern string) {
 func (f *Fixture) Restore(id string) {
 	f.T.Helper()
 	f.LoseDisk()
-	f.Warder("backup restore " + id + " --socket $SOCKET --from $DIR/backups --yes")
+	f.Warder("backup restore --original-is-gone " + id + " --socket $SOCKET --from $DIR/backups --yes")
 }
 
 func (f *Fixture) WantExit(code int, command string, patterns ...string) {

@@ -78,6 +78,7 @@ func SampleRequests(t testing.TB, namespace string) map[string]string {
 		"KeyService/ListKeys":  fmt.Sprintf(`{"namespace":%q}`, namespace), "KeyService/GetKey": fmt.Sprintf(`{%s}`, object),
 		"KeyService/RotateKey":         fmt.Sprintf(`{%s}`, object),
 		"KeyService/SignWithKey":       fmt.Sprintf(`{%s,"algorithm":"KEY_ALGORITHM_ED25519","message":%q}`, object, secret),
+		"KeyService/ConfirmKey":        fmt.Sprintf(`{%s,"version":1}`, object),
 		"KeyService/DestroyKeyVersion": fmt.Sprintf(`{%s,"version":1}`, object),
 
 		"QuorumService/PlanQuorumRecovery": `{}`, "QuorumService/RecoverQuorum": `{}`,
@@ -130,7 +131,8 @@ func SampleRequests(t testing.TB, namespace string) map[string]string {
 		"BackupService/CreateBackup": `{}`, "BackupService/ExportBackup": `{}`, "BackupService/VerifyBackup": `{}`, "BackupService/ListBackups": `{"limit":1}`,
 		"BackupService/SearchBackupAudit": `{"origin":"warder/audit/one/0123456789abcdef","entries":1}`,
 		"BackupService/ReadBackupAudit":   `{"nodeId":"one"}`, "BackupService/SetBackupSchedule": `{}`, "BackupService/GetBackupStatus": `{}`,
-		"RestoreService/UploadManifest": `{}`, "RestoreService/UploadFile": `{}`, "RestoreService/ApplyRestore": `{}`,
+		"BackupService/AcknowledgeRestore": `{}`,
+		"RestoreService/UploadManifest":    `{}`, "RestoreService/UploadFile": `{}`, "RestoreService/ApplyRestore": `{}`,
 		"RestoreService/PlanRestore": fmt.Sprintf(`{"backupId":"x","recoveryKey":%q}`, secret),
 
 		// Sealing must come last, because the node then refuses all other requests.

@@ -48,6 +48,9 @@ const (
 	// BackupServiceGetBackupStatusProcedure is the procedure name of the BackupService's
 	// GetBackupStatus RPC.
 	BackupServiceGetBackupStatusProcedure = "/warder.v1.BackupService/GetBackupStatus"
+	// BackupServiceAcknowledgeRestoreProcedure is the procedure name of the BackupService's
+	// AcknowledgeRestore RPC.
+	BackupServiceAcknowledgeRestoreProcedure = "/warder.v1.BackupService/AcknowledgeRestore"
 	// RestoreServiceUploadManifestProcedure is the procedure name of the RestoreService's
 	// UploadManifest RPC.
 	RestoreServiceUploadManifestProcedure = "/warder.v1.RestoreService/UploadManifest"
@@ -120,11 +123,19 @@ var (
 			IdempotencyLevel: connect.IdempotencyIdempotent,
 		}
 	})
+	backupServiceAcknowledgeRestoreSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_backup_proto.Services().ByName("BackupService").Methods().ByName("AcknowledgeRestore"),
+			Procedure:        BackupServiceAcknowledgeRestoreProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
 )
 
 // BackupServiceClient is a client for the warder.v1.BackupService service.
 type BackupServiceClient interface {
-	// CreateBackup writes a backup to the destination, and verifies it by restoring it into a sandbox.
+	// CreateBackup writes a backup to the destination, and reads it back. It restores a full or small backup into a sandbox.
 	CreateBackup(context.Context, *v1.CreateBackupRequest) (BackupServiceCreateBackupClientStream, error)
 	// ExportBackup sends a backup to the caller: first its manifest, then its files. The caller cannot decrypt them.
 	ExportBackup(context.Context, *v1.ExportBackupRequest) (BackupServiceExportBackupClientStream, error)
@@ -140,6 +151,8 @@ type BackupServiceClient interface {
 	SetBackupSchedule(context.Context, *v1.SetBackupScheduleRequest) (*v1.SetBackupScheduleResponse, error)
 	// GetBackupStatus returns the schedule and the result of the last backup.
 	GetBackupStatus(context.Context, *v1.GetBackupStatusRequest) (*v1.GetBackupStatusResponse, error)
+	// AcknowledgeRestore accepts that no revocation can list the certificates which the last restore or quorum recovery has forgotten.
+	AcknowledgeRestore(context.Context, *v1.AcknowledgeRestoreRequest) (*v1.AcknowledgeRestoreResponse, error)
 }
 
 // NewBackupServiceClient constructs a client for the warder.v1.BackupService service. Multiple
@@ -255,7 +268,7 @@ func (s BackupServiceSearchBackupAuditClientStream) Close() error {
 
 // BackupServiceHandler is an implementation of the warder.v1.BackupService service.
 type BackupServiceHandler interface {
-	// CreateBackup writes a backup to the destination, and verifies it by restoring it into a sandbox.
+	// CreateBackup writes a backup to the destination, and reads it back. It restores a full or small backup into a sandbox.
 	CreateBackup(context.Context, *v1.CreateBackupRequest, BackupServiceCreateBackupServerStream) error
 	// ExportBackup sends a backup to the caller: first its manifest, then its files. The caller cannot decrypt them.
 	ExportBackup(context.Context, *v1.ExportBackupRequest, BackupServiceExportBackupServerStream) error
@@ -271,6 +284,8 @@ type BackupServiceHandler interface {
 	SetBackupSchedule(context.Context, *v1.SetBackupScheduleRequest) (*v1.SetBackupScheduleResponse, error)
 	// GetBackupStatus returns the schedule and the result of the last backup.
 	GetBackupStatus(context.Context, *v1.GetBackupStatusRequest) (*v1.GetBackupStatusResponse, error)
+	// AcknowledgeRestore accepts that no revocation can list the certificates which the last restore or quorum recovery has forgotten.
+	AcknowledgeRestore(context.Context, *v1.AcknowledgeRestoreRequest) (*v1.AcknowledgeRestoreResponse, error)
 }
 
 // RegisterBackupServiceHandler registers svc as the warder.v1.BackupService implementation on
@@ -286,6 +301,7 @@ func RegisterBackupServiceHandler(server *connect.Server, svc BackupServiceHandl
 		connect.Method{Spec: backupServiceSearchBackupAuditSpec(), Handler: adapter.searchBackupAudit},
 		connect.Method{Spec: backupServiceSetBackupScheduleSpec(), Handler: adapter.setBackupSchedule},
 		connect.Method{Spec: backupServiceGetBackupStatusSpec(), Handler: adapter.getBackupStatus},
+		connect.Method{Spec: backupServiceAcknowledgeRestoreSpec(), Handler: adapter.acknowledgeRestore},
 	)
 }
 
@@ -404,6 +420,10 @@ func (UnimplementedBackupServiceHandler) GetBackupStatus(context.Context, *v1.Ge
 	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.BackupService.GetBackupStatus is not implemented")
 }
 
+func (UnimplementedBackupServiceHandler) AcknowledgeRestore(context.Context, *v1.AcknowledgeRestoreRequest) (*v1.AcknowledgeRestoreResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.BackupService.AcknowledgeRestore is not implemented")
+}
+
 type backupServiceClient struct {
 	client *connect.Client
 }
@@ -467,6 +487,14 @@ func (c *backupServiceClient) SetBackupSchedule(ctx context.Context, req *v1.Set
 func (c *backupServiceClient) GetBackupStatus(ctx context.Context, req *v1.GetBackupStatusRequest) (*v1.GetBackupStatusResponse, error) {
 	var res v1.GetBackupStatusResponse
 	if err := c.client.CallUnary(ctx, backupServiceGetBackupStatusSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *backupServiceClient) AcknowledgeRestore(ctx context.Context, req *v1.AcknowledgeRestoreRequest) (*v1.AcknowledgeRestoreResponse, error) {
+	var res v1.AcknowledgeRestoreResponse
+	if err := c.client.CallUnary(ctx, backupServiceAcknowledgeRestoreSpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -544,6 +572,18 @@ func (h backupServiceHandler) getBackupStatus(ctx context.Context, _ connect.Spe
 		return err
 	}
 	res, err := h.svc.GetBackupStatus(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h backupServiceHandler) acknowledgeRestore(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.AcknowledgeRestoreRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.AcknowledgeRestore(ctx, &req)
 	if err != nil {
 		return err
 	}

@@ -32,6 +32,9 @@ const (
 	// DelegationServiceRotateDelegationKeyProcedure is the procedure name of the DelegationService's
 	// RotateDelegationKey RPC.
 	DelegationServiceRotateDelegationKeyProcedure = "/warder.v1.DelegationService/RotateDelegationKey"
+	// DelegationServiceConfirmDelegationKeyProcedure is the procedure name of the DelegationService's
+	// ConfirmDelegationKey RPC.
+	DelegationServiceConfirmDelegationKeyProcedure = "/warder.v1.DelegationService/ConfirmDelegationKey"
 )
 
 var (
@@ -50,6 +53,13 @@ var (
 			Procedure:  DelegationServiceRotateDelegationKeyProcedure,
 		}
 	})
+	delegationServiceConfirmDelegationKeySpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_delegation_proto.Services().ByName("DelegationService").Methods().ByName("ConfirmDelegationKey"),
+			Procedure:  DelegationServiceConfirmDelegationKeyProcedure,
+		}
+	})
 )
 
 // DelegationServiceClient is a client for the warder.v1.DelegationService service.
@@ -58,6 +68,8 @@ type DelegationServiceClient interface {
 	IssueDelegatedToken(context.Context, *v1.IssueDelegatedTokenRequest) (*v1.IssueDelegatedTokenResponse, error)
 	// RotateDelegationKey replaces the key that signs delegated tokens.
 	RotateDelegationKey(context.Context, *v1.RotateDelegationKeyRequest) (*v1.RotateDelegationKeyResponse, error)
+	// ConfirmDelegationKey publishes the keys that a restore has kept from a later backup, so that their tokens verify again.
+	ConfirmDelegationKey(context.Context, *v1.ConfirmDelegationKeyRequest) (*v1.ConfirmDelegationKeyResponse, error)
 }
 
 // NewDelegationServiceClient constructs a client for the warder.v1.DelegationService service.
@@ -72,6 +84,8 @@ type DelegationServiceHandler interface {
 	IssueDelegatedToken(context.Context, *v1.IssueDelegatedTokenRequest) (*v1.IssueDelegatedTokenResponse, error)
 	// RotateDelegationKey replaces the key that signs delegated tokens.
 	RotateDelegationKey(context.Context, *v1.RotateDelegationKeyRequest) (*v1.RotateDelegationKeyResponse, error)
+	// ConfirmDelegationKey publishes the keys that a restore has kept from a later backup, so that their tokens verify again.
+	ConfirmDelegationKey(context.Context, *v1.ConfirmDelegationKeyRequest) (*v1.ConfirmDelegationKeyResponse, error)
 }
 
 // RegisterDelegationServiceHandler registers svc as the warder.v1.DelegationService implementation
@@ -81,6 +95,7 @@ func RegisterDelegationServiceHandler(server *connect.Server, svc DelegationServ
 	server.Register(
 		connect.Method{Spec: delegationServiceIssueDelegatedTokenSpec(), Handler: adapter.issueDelegatedToken},
 		connect.Method{Spec: delegationServiceRotateDelegationKeySpec(), Handler: adapter.rotateDelegationKey},
+		connect.Method{Spec: delegationServiceConfirmDelegationKeySpec(), Handler: adapter.confirmDelegationKey},
 	)
 }
 
@@ -93,6 +108,10 @@ func (UnimplementedDelegationServiceHandler) IssueDelegatedToken(context.Context
 
 func (UnimplementedDelegationServiceHandler) RotateDelegationKey(context.Context, *v1.RotateDelegationKeyRequest) (*v1.RotateDelegationKeyResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.DelegationService.RotateDelegationKey is not implemented")
+}
+
+func (UnimplementedDelegationServiceHandler) ConfirmDelegationKey(context.Context, *v1.ConfirmDelegationKeyRequest) (*v1.ConfirmDelegationKeyResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.DelegationService.ConfirmDelegationKey is not implemented")
 }
 
 type delegationServiceClient struct {
@@ -110,6 +129,14 @@ func (c *delegationServiceClient) IssueDelegatedToken(ctx context.Context, req *
 func (c *delegationServiceClient) RotateDelegationKey(ctx context.Context, req *v1.RotateDelegationKeyRequest) (*v1.RotateDelegationKeyResponse, error) {
 	var res v1.RotateDelegationKeyResponse
 	if err := c.client.CallUnary(ctx, delegationServiceRotateDelegationKeySpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *delegationServiceClient) ConfirmDelegationKey(ctx context.Context, req *v1.ConfirmDelegationKeyRequest) (*v1.ConfirmDelegationKeyResponse, error) {
+	var res v1.ConfirmDelegationKeyResponse
+	if err := c.client.CallUnary(ctx, delegationServiceConfirmDelegationKeySpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -135,6 +162,18 @@ func (h delegationServiceHandler) rotateDelegationKey(ctx context.Context, _ con
 		return err
 	}
 	res, err := h.svc.RotateDelegationKey(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h delegationServiceHandler) confirmDelegationKey(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ConfirmDelegationKeyRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ConfirmDelegationKey(ctx, &req)
 	if err != nil {
 		return err
 	}

@@ -38,6 +38,9 @@ const (
 	// DeviceCAServiceDeleteDeviceCAProcedure is the procedure name of the DeviceCAService's
 	// DeleteDeviceCA RPC.
 	DeviceCAServiceDeleteDeviceCAProcedure = "/warder.v1.DeviceCAService/DeleteDeviceCA"
+	// DeviceCAServiceConfirmDeviceCAProcedure is the procedure name of the DeviceCAService's
+	// ConfirmDeviceCA RPC.
+	DeviceCAServiceConfirmDeviceCAProcedure = "/warder.v1.DeviceCAService/ConfirmDeviceCA"
 	// DeviceCAServicePutDeviceProfileProcedure is the procedure name of the DeviceCAService's
 	// PutDeviceProfile RPC.
 	DeviceCAServicePutDeviceProfileProcedure = "/warder.v1.DeviceCAService/PutDeviceProfile"
@@ -80,6 +83,13 @@ var (
 			Procedure:  DeviceCAServiceDeleteDeviceCAProcedure,
 		}
 	})
+	deviceCAServiceConfirmDeviceCASpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_deviceca_proto.Services().ByName("DeviceCAService").Methods().ByName("ConfirmDeviceCA"),
+			Procedure:  DeviceCAServiceConfirmDeviceCAProcedure,
+		}
+	})
 	deviceCAServicePutDeviceProfileSpec = sync.OnceValue(func() connect.Spec {
 		return connect.Spec{
 			StreamType:       connect.StreamTypeUnary,
@@ -116,6 +126,8 @@ type DeviceCAServiceClient interface {
 	// DeleteDeviceCA destroys a CA that has no profile and no unexpired certificate.
 	// After a restore, it also refuses while a device may need the CA for a certificate that the restore has lost.
 	DeleteDeviceCA(context.Context, *v1.DeleteDeviceCARequest) (*v1.DeleteDeviceCAResponse, error)
+	// ConfirmDeviceCA brings back a CA that a restore has kept from a later backup.
+	ConfirmDeviceCA(context.Context, *v1.ConfirmDeviceCARequest) (*v1.ConfirmDeviceCAResponse, error)
 	// PutDeviceProfile creates or replaces a profile. Devices get the change when they renew.
 	PutDeviceProfile(context.Context, *v1.PutDeviceProfileRequest) (*v1.PutDeviceProfileResponse, error)
 	// DeleteDeviceProfile deletes a profile that only revoked devices have.
@@ -141,6 +153,8 @@ type DeviceCAServiceHandler interface {
 	// DeleteDeviceCA destroys a CA that has no profile and no unexpired certificate.
 	// After a restore, it also refuses while a device may need the CA for a certificate that the restore has lost.
 	DeleteDeviceCA(context.Context, *v1.DeleteDeviceCARequest) (*v1.DeleteDeviceCAResponse, error)
+	// ConfirmDeviceCA brings back a CA that a restore has kept from a later backup.
+	ConfirmDeviceCA(context.Context, *v1.ConfirmDeviceCARequest) (*v1.ConfirmDeviceCAResponse, error)
 	// PutDeviceProfile creates or replaces a profile. Devices get the change when they renew.
 	PutDeviceProfile(context.Context, *v1.PutDeviceProfileRequest) (*v1.PutDeviceProfileResponse, error)
 	// DeleteDeviceProfile deletes a profile that only revoked devices have.
@@ -158,6 +172,7 @@ func RegisterDeviceCAServiceHandler(server *connect.Server, svc DeviceCAServiceH
 		connect.Method{Spec: deviceCAServiceInstallDeviceCASpec(), Handler: adapter.installDeviceCA},
 		connect.Method{Spec: deviceCAServiceListDeviceCAsSpec(), Handler: adapter.listDeviceCAs},
 		connect.Method{Spec: deviceCAServiceDeleteDeviceCASpec(), Handler: adapter.deleteDeviceCA},
+		connect.Method{Spec: deviceCAServiceConfirmDeviceCASpec(), Handler: adapter.confirmDeviceCA},
 		connect.Method{Spec: deviceCAServicePutDeviceProfileSpec(), Handler: adapter.putDeviceProfile},
 		connect.Method{Spec: deviceCAServiceDeleteDeviceProfileSpec(), Handler: adapter.deleteDeviceProfile},
 		connect.Method{Spec: deviceCAServiceCountDependentDevicesSpec(), Handler: adapter.countDependentDevices},
@@ -181,6 +196,10 @@ func (UnimplementedDeviceCAServiceHandler) ListDeviceCAs(context.Context, *v1.Li
 
 func (UnimplementedDeviceCAServiceHandler) DeleteDeviceCA(context.Context, *v1.DeleteDeviceCARequest) (*v1.DeleteDeviceCAResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.DeviceCAService.DeleteDeviceCA is not implemented")
+}
+
+func (UnimplementedDeviceCAServiceHandler) ConfirmDeviceCA(context.Context, *v1.ConfirmDeviceCARequest) (*v1.ConfirmDeviceCAResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.DeviceCAService.ConfirmDeviceCA is not implemented")
 }
 
 func (UnimplementedDeviceCAServiceHandler) PutDeviceProfile(context.Context, *v1.PutDeviceProfileRequest) (*v1.PutDeviceProfileResponse, error) {
@@ -226,6 +245,14 @@ func (c *deviceCAServiceClient) ListDeviceCAs(ctx context.Context, req *v1.ListD
 func (c *deviceCAServiceClient) DeleteDeviceCA(ctx context.Context, req *v1.DeleteDeviceCARequest) (*v1.DeleteDeviceCAResponse, error) {
 	var res v1.DeleteDeviceCAResponse
 	if err := c.client.CallUnary(ctx, deviceCAServiceDeleteDeviceCASpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *deviceCAServiceClient) ConfirmDeviceCA(ctx context.Context, req *v1.ConfirmDeviceCARequest) (*v1.ConfirmDeviceCAResponse, error) {
+	var res v1.ConfirmDeviceCAResponse
+	if err := c.client.CallUnary(ctx, deviceCAServiceConfirmDeviceCASpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -299,6 +326,18 @@ func (h deviceCAServiceHandler) deleteDeviceCA(ctx context.Context, _ connect.Sp
 		return err
 	}
 	res, err := h.svc.DeleteDeviceCA(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h deviceCAServiceHandler) confirmDeviceCA(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ConfirmDeviceCARequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ConfirmDeviceCA(ctx, &req)
 	if err != nil {
 		return err
 	}

@@ -39,6 +39,8 @@ const (
 	// KeyServiceDestroyKeyVersionProcedure is the procedure name of the KeyService's DestroyKeyVersion
 	// RPC.
 	KeyServiceDestroyKeyVersionProcedure = "/warder.v1.KeyService/DestroyKeyVersion"
+	// KeyServiceConfirmKeyProcedure is the procedure name of the KeyService's ConfirmKey RPC.
+	KeyServiceConfirmKeyProcedure = "/warder.v1.KeyService/ConfirmKey"
 )
 
 var (
@@ -87,6 +89,13 @@ var (
 			Procedure:  KeyServiceDestroyKeyVersionProcedure,
 		}
 	})
+	keyServiceConfirmKeySpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_key_proto.Services().ByName("KeyService").Methods().ByName("ConfirmKey"),
+			Procedure:  KeyServiceConfirmKeyProcedure,
+		}
+	})
 )
 
 // KeyServiceClient is a client for the warder.v1.KeyService service.
@@ -105,6 +114,8 @@ type KeyServiceClient interface {
 	SignWithKey(context.Context, *v1.SignWithKeyRequest) (*v1.SignWithKeyResponse, error)
 	// DestroyKeyVersion permanently destroys the private key of one version. If the key encrypts, the version must be below its minimum.
 	DestroyKeyVersion(context.Context, *v1.DestroyKeyVersionRequest) (*v1.DestroyKeyVersionResponse, error)
+	// ConfirmKey trusts versions that a restore has kept from a later backup. The newest one becomes active, unless the active one is newer.
+	ConfirmKey(context.Context, *v1.ConfirmKeyRequest) (*v1.ConfirmKeyResponse, error)
 }
 
 // NewKeyServiceClient constructs a client for the warder.v1.KeyService service. Multiple service
@@ -129,6 +140,8 @@ type KeyServiceHandler interface {
 	SignWithKey(context.Context, *v1.SignWithKeyRequest) (*v1.SignWithKeyResponse, error)
 	// DestroyKeyVersion permanently destroys the private key of one version. If the key encrypts, the version must be below its minimum.
 	DestroyKeyVersion(context.Context, *v1.DestroyKeyVersionRequest) (*v1.DestroyKeyVersionResponse, error)
+	// ConfirmKey trusts versions that a restore has kept from a later backup. The newest one becomes active, unless the active one is newer.
+	ConfirmKey(context.Context, *v1.ConfirmKeyRequest) (*v1.ConfirmKeyResponse, error)
 }
 
 // RegisterKeyServiceHandler registers svc as the warder.v1.KeyService implementation on server.
@@ -141,6 +154,7 @@ func RegisterKeyServiceHandler(server *connect.Server, svc KeyServiceHandler) {
 		connect.Method{Spec: keyServiceRotateKeySpec(), Handler: adapter.rotateKey},
 		connect.Method{Spec: keyServiceSignWithKeySpec(), Handler: adapter.signWithKey},
 		connect.Method{Spec: keyServiceDestroyKeyVersionSpec(), Handler: adapter.destroyKeyVersion},
+		connect.Method{Spec: keyServiceConfirmKeySpec(), Handler: adapter.confirmKey},
 	)
 }
 
@@ -169,6 +183,10 @@ func (UnimplementedKeyServiceHandler) SignWithKey(context.Context, *v1.SignWithK
 
 func (UnimplementedKeyServiceHandler) DestroyKeyVersion(context.Context, *v1.DestroyKeyVersionRequest) (*v1.DestroyKeyVersionResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.KeyService.DestroyKeyVersion is not implemented")
+}
+
+func (UnimplementedKeyServiceHandler) ConfirmKey(context.Context, *v1.ConfirmKeyRequest) (*v1.ConfirmKeyResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.KeyService.ConfirmKey is not implemented")
 }
 
 type keyServiceClient struct {
@@ -218,6 +236,14 @@ func (c *keyServiceClient) SignWithKey(ctx context.Context, req *v1.SignWithKeyR
 func (c *keyServiceClient) DestroyKeyVersion(ctx context.Context, req *v1.DestroyKeyVersionRequest) (*v1.DestroyKeyVersionResponse, error) {
 	var res v1.DestroyKeyVersionResponse
 	if err := c.client.CallUnary(ctx, keyServiceDestroyKeyVersionSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *keyServiceClient) ConfirmKey(ctx context.Context, req *v1.ConfirmKeyRequest) (*v1.ConfirmKeyResponse, error) {
+	var res v1.ConfirmKeyResponse
+	if err := c.client.CallUnary(ctx, keyServiceConfirmKeySpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -291,6 +317,18 @@ func (h keyServiceHandler) destroyKeyVersion(ctx context.Context, _ connect.Spec
 		return err
 	}
 	res, err := h.svc.DestroyKeyVersion(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h keyServiceHandler) confirmKey(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ConfirmKeyRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ConfirmKey(ctx, &req)
 	if err != nil {
 		return err
 	}

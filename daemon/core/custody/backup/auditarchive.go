@@ -23,11 +23,11 @@ func (s *Service) ReadAuditLogs(ctx context.Context, node string, visit func(ver
 // without backups has only such a gap.
 func (s *Service) SearchAuditRange(ctx context.Context, r archive.AuditRange, known uint64, visit func(verify.Entry) error, gap func(from, to uint64) error) error {
 	next := r.From
-	destination, key, err := s.destinationAndKey(ctx)
-	if err == nil {
-		next, err = archive.ReadAuditRange(ctx, destination, key, r, visit, gap)
+	key, err := s.currentKey(ctx)
+	if err == nil && s.cfg.Destination != nil {
+		next, err = archive.ReadAuditRange(ctx, s.cfg.Destination, key, r, visit, gap)
 	}
-	if err != nil && !errors.Is(err, ErrNoDestination) && !errors.Is(err, seal.ErrNoRecovery) {
+	if err != nil && !errors.Is(err, seal.ErrNoRecovery) {
 		return err
 	}
 	if next < known {

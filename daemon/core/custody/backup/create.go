@@ -16,8 +16,16 @@ import (
 	"warder/keystore/kv"
 )
 
-// maxChainLength is the largest number of backups that one restore reads. With hourly backups, one each day is full.
-const maxChainLength = 24
+// minChainLength is the least number of backups from one full backup to the next.
+const minChainLength = 24
+
+// isFullDue reports whether the backup after previous must be full. That happens at most once a day, because each revocation
+// causes a backup, and a busy cluster would otherwise fill its destination with copies of its state.
+func isFullDue(previous *archive.Manifest, now time.Time) bool {
+	const day = 24 * time.Hour
+	isNewDay := !previous.Time.Truncate(day).Equal(now.Truncate(day))
+	return isNewDay && previous.Depth+1 >= minChainLength
+}
 
 // draft is a backup that the node is writing to a spool.
 type draft struct {
@@ -46,7 +54,7 @@ func (s *Service) writeToSpool(ctx context.Context, j *job, to *spool, previous 
 	if err := s.writeChanges(ctx, d, previous); err != nil {
 		return nil, err
 	}
-	if full || d.Parent == "" || previous.Depth+1 >= maxChainLength {
+	if full || d.Parent == "" || isFullDue(previous, d.Time) {
 		j.begin("saving the state", 0, bytesUnit)
 		d.State, err = d.writePart(ctx, archive.StatePart(d.ID), func(w io.Writer) error {
 			_, err := snapshot.WriteTo(w)

@@ -131,7 +131,7 @@ func (s *Service) uploadAndVerify(ctx context.Context, j *job, m *archive.Manife
 	if err := s.upload(ctx, j, m); err != nil {
 		return nil, err
 	}
-	result, unverified := verifyBackup(ctx, j, s.sandboxDir(), s.cfg.Destination, m, keys)
+	result, unverified := s.verifyNew(ctx, j, m, keys)
 	if archive.IsUnusable(unverified) {
 		return nil, errors.Join(unverified, s.uploads.clear())
 	}

@@ -26,10 +26,14 @@ type RevocationFinder func(earlier, later *kv.Tx, report func(object, change str
 // because an intruder may have added it.
 type RevocationKeeper func(context.Context, Merge) error
 
+// KeyKeeper adds to a restored state the keys that a later state has. An intruder may have made them, so it stores them unconfirmed:
+// they may decrypt, but they sign nothing, and nothing trusts them.
+type KeyKeeper func(context.Context, Merge) error
+
 // LossFinder returns the keys that a later state has, and a restored one lacks.
 type LossFinder func(restored, later *kv.Tx) ([]*warderv1.LostKey, error)
 
-// Merge is the input of a [RevocationKeeper].
+// Merge is the input of a [RevocationKeeper] or a [KeyKeeper].
 type Merge struct {
 	Restored *kv.DB
 	// Other is the state of another backup. If the cluster was restored before, it can be from another history.
@@ -43,6 +47,8 @@ type Merge struct {
 	Now        time.Time
 	// Report tells the operator about a kept revocation, as for a [RevocationFinder].
 	Report func(object, change string)
+	// ReportUnconfirmed tells the operator about a kept key.
+	ReportUnconfirmed func(*warderv1.LostKey)
 	// ReportKeyless names an identity whose certificate will not work, with the command that issues another.
 	ReportKeyless func(who identity.Principal, next string)
 }
@@ -69,7 +75,7 @@ func (c *comparison) run(ctx context.Context, opening keys) (err error) {
 	}
 	countVersions := func(tx *kv.Tx) error { return c.versions.add(tx, c.plan.GetTime().AsTime(), c.cfg.Clock()) }
 	if err := c.restored.db.View(ctx, countVersions); err != nil {
-		c.warn("cannot read the version numbers of all keys and secrets: %v", err)
+		c.noteUnchecked("cannot read the version numbers of all keys and secrets: %v", err)
 	}
 	c.plan.ComparedUntil = c.plan.GetTime()
 	c.fork = fork{Plan: c.plan.GetId(), From: c.plan.GetTime().AsTime(), ReadmitsDevices: c.request.GetReadmitDevices()}
@@ -93,11 +99,11 @@ func (c *comparison) run(ctx context.Context, opening keys) (err error) {
 	})
 }
 
-func (c *comparison) warn(format string, args ...any) {
-	c.plan.Warnings = append(c.plan.Warnings, fmt.Sprintf(format, args...))
+func (c *comparison) noteUnchecked(format string, args ...any) {
+	c.plan.Unchecked = append(c.plan.Unchecked, fmt.Sprintf(format, args...))
 }
 
-// compareBackup only warns of a fault in the other state, because that fault may be the reason for the restore.
+// compareBackup only notes a fault in the other state, because that fault may be the reason for the restore.
 func (c *comparison) compareBackup(ctx context.Context, id string, opening keys) error {
 	other, err := archive.Load(ctx, c.files, id)
 	if err != nil {
@@ -105,9 +111,9 @@ func (c *comparison) compareBackup(ctx context.Context, id string, opening keys)
 	}
 	switch err := c.compareState(ctx, source{store: c.files, backup: other, keys: opening}); {
 	case err != nil && id < c.backup.ID:
-		c.warn("cannot search the earlier backup %s for revocations: %v", id, err)
+		c.noteUnchecked("cannot search the earlier backup %s for revocations: %v", id, err)
 	case err != nil:
-		c.warn("cannot search the later backup %s for revocations: %v", id, err)
+		c.noteUnchecked("cannot search the later backup %s for revocations: %v", id, err)
 		c.plan.ComparedUntil = c.plan.GetTime()
 	case id == c.request.GetLaterBackupId():
 		c.plan.ComparedUntil = timestamppb.New(other.Time)
@@ -115,8 +121,8 @@ func (c *comparison) compareBackup(ctx context.Context, id string, opening keys)
 	return nil
 }
 
-// compareState restores another backup into a second sandbox, and keeps its revocations. For the request's later backup, it also reports
-// those that it cannot keep, and the keys that the restore loses.
+// compareState restores another backup into a second sandbox, and keeps its revocations and keys. For the request's later backup, it also
+// reports those that it cannot keep.
 func (c *comparison) compareState(ctx context.Context, from source) (err error) {
 	dir := filepath.Join(c.cfg.Dir, "later")
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
@@ -127,24 +133,39 @@ func (c *comparison) compareState(ctx context.Context, from source) (err error) 
 	defer other.store.Close()
 	c.job.begin("looking for later revocations", 0, recordsUnit)
 	return other.db.View(ctx, func(tx *kv.Tx) error {
-		err := errors.Join(c.versions.add(tx, from.backup.Time, c.cfg.Clock()), c.keepRevocations(ctx, tx, from.backup.ID))
-		if from.backup.ID != c.request.GetLaterBackupId() {
-			return err
+		m := Merge{
+			Restored: c.restored.db, Other: tx, IsLater: from.backup.ID >= c.backup.ID, Now: c.cfg.Clock(),
+			Report: c.reportKept, ReportKeyless: c.reportKeyless, ReportUnconfirmed: c.reportUnconfirmed,
 		}
-		return errors.Join(err, c.restored.db.View(ctx, func(restored *kv.Tx) error { return c.reportUndone(restored, tx) }))
+		err := errors.Join(c.versions.add(tx, from.backup.Time, c.cfg.Clock()), c.keepRevocations(ctx, m, from.backup.ID))
+		if from.backup.ID != c.request.GetLaterBackupId() {
+			return errors.Join(err, c.keepKeys(ctx, m))
+		}
+		compare := func(report func(restored, later *kv.Tx) error) error {
+			return c.restored.db.View(ctx, func(restored *kv.Tx) error { return report(restored, tx) })
+		}
+		// The later state lacks the records of unconfirmed keys, which reportUndone would take for deletions.
+		return errors.Join(err, compare(c.reportUndone), c.keepKeys(ctx, m), compare(c.reportLosses))
 	})
 }
 
-func (c *comparison) keepRevocations(ctx context.Context, other *kv.Tx, otherID string) error {
-	isLater, readmitsDevices := otherID >= c.backup.ID, c.request.GetReadmitDevices()
-	m := Merge{
-		Restored: c.restored.db, Other: other, IsLater: isLater, Now: c.cfg.Clock(), Report: c.reportKept, ReportKeyless: c.reportKeyless,
+func (c *comparison) keepKeys(ctx context.Context, m Merge) (err error) {
+	if !m.IsLater {
+		return nil
 	}
+	for _, keep := range c.cfg.KeepKeys {
+		err = errors.Join(err, keep(ctx, m))
+	}
+	return err
+}
+
+func (c *comparison) keepRevocations(ctx context.Context, m Merge, otherID string) error {
+	readmitsDevices := c.request.GetReadmitDevices()
 	err := m.Restored.View(ctx, func(restored *kv.Tx) (err error) {
-		if m.IsDescendant, err = isDescendant(restored, c.plan.GetTime().AsTime(), other, isLater); err != nil {
+		if m.IsDescendant, err = isDescendant(restored, c.plan.GetTime().AsTime(), m.Other, m.IsLater); err != nil {
 			return err
 		}
-		if m.Readmitted, err = c.readmission.resolve(c.cfg.Identities, restored, other); err != nil {
+		if m.Readmitted, err = c.readmission.resolve(c.cfg.Identities, restored, m.Other); err != nil {
 			return err
 		}
 		c.fork.addComparison(otherID, m.Readmitted)
@@ -188,7 +209,7 @@ func (c *comparison) reportUndone(restored, later *kv.Tx) error {
 			return err
 		}
 	}
-	return c.reportLosses(restored, later)
+	return nil
 }
 
 // maxAffected is how many identities one message of a plan names.
@@ -201,12 +222,29 @@ func (c *comparison) reportLosses(restored, later *kv.Tx) error {
 			return err
 		}
 		for _, key := range keys {
-			affected := slices.Sorted(slices.Values(key.GetAffected()))
-			c.emit(&warderv1.PlanRestoreResponse{Lost: &warderv1.LostKey{Object: key.GetObject(), Effect: key.GetEffect(), Next: key.GetNext()}})
-			for some := range slices.Chunk(affected, maxAffected) {
-				c.emit(&warderv1.PlanRestoreResponse{Lost: &warderv1.LostKey{Object: key.GetObject(), Affected: some}})
-			}
+			c.reportLost(key)
 		}
 	}
 	return nil
+}
+
+func (c *comparison) reportLost(key *warderv1.LostKey) {
+	for _, part := range splitAffected(key) {
+		c.emit(&warderv1.PlanRestoreResponse{Lost: part})
+	}
+}
+
+func (c *comparison) reportUnconfirmed(key *warderv1.LostKey) {
+	for _, part := range splitAffected(key) {
+		c.emit(&warderv1.PlanRestoreResponse{Unconfirmed: part})
+	}
+}
+
+// splitAffected returns the messages about one key.
+func splitAffected(key *warderv1.LostKey) []*warderv1.LostKey {
+	parts := []*warderv1.LostKey{{Object: key.GetObject(), Effect: key.GetEffect(), Next: key.GetNext()}}
+	for some := range slices.Chunk(slices.Sorted(slices.Values(key.GetAffected())), maxAffected) {
+		parts = append(parts, &warderv1.LostKey{Object: key.GetObject(), Affected: some})
+	}
+	return parts
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -34,14 +33,19 @@ type RestorerConfig struct {
 	Keep        []RevocationKeeper
 	// KeepForDevices run after Keep, unless the request readmits devices.
 	KeepForDevices []RevocationKeeper
-	Finders        []RevocationFinder // they see the state after the keepers
+	KeepKeys       []KeyKeeper        // they get only later backups
+	Finders        []RevocationFinder // they see the kept revocations, but not the kept keys
 	Losses         []LossFinder
 	// CheckReadable returns an error if a state needs a newer version of the program.
 	CheckReadable func(*kv.Tx) error
 	// Migrate brings a state to this program's formats, before anything is merged into it.
-	Migrate func(context.Context, *kv.DB) (warnings []string, err error)
-	// Warnings returns what else the operator must know before a state is restored.
-	Warnings func(context.Context, *kv.DB) ([]string, error)
+	Migrate func(context.Context, *kv.DB) (endedHold string, err error)
+	// Warnings returns what the operator must do after a state is restored.
+	Warnings func(ctx context.Context, db *kv.DB, isRehearsal bool) ([]string, error)
+	// FindExpired returns the cluster's CA if it has expired, or nil.
+	FindExpired func(context.Context, *kv.DB) (*warderv1.LostKey, error)
+	// KeysInHSM names the keys that work only with the custody key.
+	KeysInHSM func(*kv.Tx) ([]string, error)
 }
 
 // Restorer receives backups, and prepares a node's state from them. Uploads may run at the same time. Plan and Apply must not.
@@ -130,6 +134,7 @@ func (r *Restorer) makePlan(ctx context.Context, request *warderv1.PlanRestoreRe
 		return nil, err
 	}
 	plan := &warderv1.RestorePlan{Id: rand.Text(), Backup: r.backup.Summary(), Time: timestamppb.New(r.backup.Time), NodeId: r.cfg.Node}
+	plan.Rehearsal = request.GetRehearsal()
 	if until := request.GetUntil(); until != nil {
 		from.until, plan.Time = until.AsTime(), until
 	}
@@ -139,14 +144,15 @@ func (r *Restorer) makePlan(ctx context.Context, request *warderv1.PlanRestoreRe
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, restored.store.Close()) }()
-	if err := r.describe(ctx, j, restored, token, len(request.GetRecoveryKey()) > 0, plan); err != nil {
+	c := &comparison{
+		Restorer: r, request: request, plan: plan, job: j, restored: restored, emit: emit, keyless: map[identity.Principal]bool{},
+	}
+	if err := c.describe(ctx); err != nil {
 		return nil, err
 	}
-	warnings, err := r.cfg.Migrate(ctx, restored.db)
-	if err != nil {
+	if err := c.migrate(ctx); err != nil {
 		return nil, err
 	}
-	plan.Warnings = append(plan.Warnings, warnings...)
 	if bits := token.Info().RootKeyBits(); len(request.GetRecoveryKey()) > 0 && bits < hsm.RSABits { // without shares, the node keeps its key
 		err := restored.db.View(ctx, func(tx *kv.Tx) error { return seal.CheckStrength(tx, r.cfg.Node, bits, request.GetAcceptWeakerKey()) })
 		if errors.Is(err, seal.ErrWeakerKey) {
@@ -155,12 +161,14 @@ func (r *Restorer) makePlan(ctx context.Context, request *warderv1.PlanRestoreRe
 		if err != nil {
 			return nil, err
 		}
-		plan.Warnings = append(plan.Warnings, fmt.Sprintf("this node's root key will have only %d bits", bits))
 	}
-	others := &comparison{
-		Restorer: r, request: request, plan: plan, job: j, restored: restored, emit: emit, keyless: map[identity.Principal]bool{},
+	if err := c.run(ctx, from.keys); err != nil {
+		return nil, err
 	}
-	if err := others.run(ctx, from.keys); err != nil {
+	if plan.Warnings, err = r.cfg.Warnings(ctx, restored.db, plan.GetRehearsal()); err != nil {
+		return nil, err
+	}
+	if err := restored.db.View(ctx, func(tx *kv.Tx) error { return c.reportKeysInHSM(ctx, tx, token) }); err != nil {
 		return nil, err
 	}
 	return plan, ctx.Err()
@@ -178,38 +186,6 @@ func (r *Restorer) keys(ctx context.Context, token hsm.Token, recoveryKey []byte
 	}
 	found, err := keysFromShares(key)
 	return found, &key, err
-}
-
-// describe checks a restored state, and adds its facts to the plan.
-func (r *Restorer) describe(ctx context.Context, j *job, restored *sandbox, token hsm.Token, withShares bool, plan *warderv1.RestorePlan) (err error) {
-	if err := restored.db.View(ctx, r.cfg.CheckReadable); err != nil {
-		return err
-	}
-	if plan.Warnings, err = r.cfg.Warnings(ctx, restored.db); err != nil {
-		return err
-	}
-	index, hash := restored.store.StateHash()
-	plan.StateIndex, plan.StateHash = index, hash[:]
-	if plan.Records, err = restored.decryptAll(ctx, j); errors.Is(err, kv.ErrDamaged) {
-		plan.Warnings = append(plan.Warnings, fmt.Sprintf("the cluster already had an unreadable record when the backup was made (%v)", err))
-	} else if err != nil {
-		return err
-	}
-	return restored.db.View(ctx, func(tx *kv.Tx) error {
-		members, err := seal.Members(tx)
-		if err != nil {
-			return err
-		}
-		for _, member := range members {
-			plan.FormerMembers = append(plan.FormerMembers, member.Node)
-		}
-		slices.Sort(plan.FormerMembers)
-		lost, err := seal.WhyCustodyKeyIsLost(ctx, tx, token, withShares)
-		if lost != "" {
-			plan.Warnings = append(plan.Warnings, "existing device keys of custody hsm will not work, because "+lost)
-		}
-		return err
-	})
 }
 
 // Restored is the state of a plan before it becomes a node's state.

@@ -24,10 +24,12 @@ const DiskReserve = 512 << 20
 var (
 	ErrNoDestination = problem.Public(problem.BackupStorage, noDestination.Warning())
 	noDestination    = attention.New("set backup.destination in the configuration of every node", "this node has no destination for backups")
-	ErrDestination   = problem.Public(problem.BackupStorage, "cannot use the backup destination")
-	ErrNeedsShares   = problem.Public(problem.BackupUnusable, "this node's HSM cannot open the backup")
-	ErrNoPlan        = problem.Public(problem.Conflict, "the node has no such restore plan: run the command again")
-	ErrTrustDomain   = problem.Public(problem.IllegalState, "the backup belongs to another trust domain than this node")
+	errRehearsal     = problem.Public(problem.IllegalState, "this cluster is a rehearsal, which uses no destination for backups",
+		problem.Hint("to keep its data, run warder backup create --to - >FILE, and restore that file with --original-is-gone"))
+	ErrDestination = problem.Public(problem.BackupStorage, "cannot use the backup destination")
+	ErrNeedsShares = problem.Public(problem.BackupUnusable, "this node's HSM cannot open the backup")
+	ErrNoPlan      = problem.Public(problem.Conflict, "the node has no such restore plan: run the command again")
+	ErrTrustDomain = problem.Public(problem.IllegalState, "the backup belongs to another trust domain than this node")
 )
 
 // Cluster is the part of the consensus layer that a Service uses.
@@ -73,11 +75,17 @@ func New(cfg Config) *Service {
 
 // Destination returns the node's storage for backups, or [ErrNoDestination].
 func (s *Service) Destination() (storage.Store, error) {
+	if s.IsRehearsal() {
+		return nil, errRehearsal
+	}
 	if s.cfg.Destination == nil {
 		return nil, ErrNoDestination
 	}
 	return s.cfg.Destination, nil
 }
+
+// IsRehearsal reports whether the cluster is a rehearsal. Its restored schedule and status then describe the original's backups.
+func (s *Service) IsRehearsal() bool { return s.cfg.NodeIdentity.IsRehearsal }
 
 // currentKey returns the key of the cluster's new backups, or [seal.ErrNoRecovery].
 func (s *Service) currentKey(ctx context.Context) (*archive.Key, error) {

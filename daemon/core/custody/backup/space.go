@@ -64,14 +64,23 @@ func checkComplete(ctx context.Context, store storage.Store, key *archive.Key, i
 	if err != nil {
 		return err
 	}
+	missing, err := findMissingFile(ctx, store, chain)
+	if missing != "" {
+		return fmt.Errorf("the file %s is missing", missing)
+	}
+	return err
+}
+
+// findMissingFile returns the name of a file that a restore of the chain needs and the store lacks, or "".
+func findMissingFile(ctx context.Context, store storage.Store, chain archive.Chain) (string, error) {
 	for i, m := range chain {
 		missing, err := m.MissingFiles(ctx, store)
 		if err != nil {
-			return err
+			return "", err
 		}
 		if at := slices.IndexFunc(missing, chain.Part(i).HasFile); at >= 0 {
-			return fmt.Errorf("the file %s is missing", missing[at])
+			return missing[at], nil
 		}
 	}
-	return nil
+	return "", nil
 }

@@ -17,7 +17,7 @@ import (
 // Status is the replicated record of the cluster's backups.
 type Status struct {
 	Schedule Schedule  `json:"schedule,omitzero"`
-	Verified Reference `json:"verified,omitzero"` // the newest backup that was restored into a sandbox
+	Verified Reference `json:"verified,omitzero"` // the newest backup that was read back without an error
 	Gaps     []string  `json:"gaps,omitempty"`    // the warnings in that backup's manifest
 	Failure  *Failure  `json:"failure,omitempty"` // nil if the last backup succeeded
 	// Uploaded and Exported are the latest backups that were made from this state, oldest first. An incremental backup may build only on one
@@ -160,7 +160,7 @@ const maxUnscheduledAge = 48 * time.Hour
 // Warnings returns what is wrong with the cluster's backups, each with its remedy. A sealed node has no warnings.
 func (s *Service) Warnings(ctx context.Context) (warnings []attention.Condition) {
 	status, err := s.Status(ctx)
-	if err != nil {
+	if err != nil || s.IsRehearsal() {
 		return nil
 	}
 	if failure := status.FailureWarning(); failure.Problem != "" {

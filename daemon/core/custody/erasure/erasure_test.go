@@ -142,7 +142,7 @@ func TestRestartErasesEarlierKeyrings(t *testing.T) {
 			t.Errorf("two rotations and four starts have led to %d erasures", len(erasures))
 		}
 		f.LoseDisk()
-		f.Warder("recovery run " + first + " $SHARES --socket $SOCKET --from $DIR/backups --yes --undo-revocations")
+		f.Warder("recovery run --original-is-gone " + first + " $SHARES --socket $SOCKET --from $DIR/backups --yes --undo-revocations")
 		f.Warder("credential show kept --reveal", testnode.CanarySecret)
 		stopAndSearch(f, &p, true) // the restore has rotated the data key
 		start(f)
@@ -198,7 +198,7 @@ func TestErasureWaitsForAScheduledBackup(t *testing.T) {
 		start(f)
 		f.LoseDisk()
 		f.Warder("backup restore --socket $SOCKET --from $DIR/backups --dry-run --at " + beforeErasure)
-		f.Warder("backup restore --socket $SOCKET --from $DIR/backups --yes --at " + beforeRotation)
+		f.Warder("backup restore --original-is-gone --socket $SOCKET --from $DIR/backups --yes --at " + beforeRotation)
 		f.Warder("credential list", "early", "!late")
 	})
 }
@@ -226,8 +226,8 @@ func TestSkipBackupKeepsADestroyedValueOut(t *testing.T) {
 		}
 		f.BackUp("", "incremental")
 		f.LoseDisk()
-		f.Fails("backup restore --socket $SOCKET --from $DIR/backups --yes --undo-revocations --at "+at, "were not saved")
-		f.Warder("backup restore --socket $SOCKET --from $DIR/backups --yes --undo-revocations " + first)
+		f.Fails("backup restore --original-is-gone --socket $SOCKET --from $DIR/backups --yes --undo-revocations --at "+at, "were not saved")
+		f.Warder("backup restore --original-is-gone --socket $SOCKET --from $DIR/backups --yes --undo-revocations " + first)
 		f.Warder("credential list", "kept", "!mistake")
 	})
 }

@@ -81,9 +81,12 @@ func (a *Authority) update(ctx context.Context, change func(*kv.Tx, state) error
 	})
 }
 
-// read returns the stored state. It does not wrap errors of parsers that could repeat parts of the private key.
-func (a *Authority) read(tx *kv.Tx) (state, error) {
-	text, _, err := tx.Get(recordKey())
+// read returns the stored state.
+func (a *Authority) read(tx *kv.Tx) (state, error) { return a.readRecord(tx, recordKey()) }
+
+// readRecord decodes a [caRecord]. It does not wrap errors of parsers that could repeat parts of the private key.
+func (a *Authority) readRecord(tx *kv.Tx, at kv.Key) (state, error) {
+	text, _, err := tx.Get(at)
 	if err != nil {
 		return state{}, fmt.Errorf("read the CA's record: %w", err)
 	}

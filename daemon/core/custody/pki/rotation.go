@@ -81,16 +81,21 @@ func (a *Authority) StartRotation(ctx context.Context, callers Callers) error {
 }
 
 func (s state) startRotation(tx *kv.Tx, callers Callers, now time.Time) error {
+	next, err := s.ca.newSuccessor(now)
+	if err != nil {
+		return err
+	}
+	return s.rotateTo(tx, next, callers, now)
+}
+
+func (s state) rotateTo(tx *kv.Tx, next *CA, callers Callers, now time.Time) error {
 	if s.old != nil {
 		return ErrRotating
 	}
 	if err := callers.Problem(); err != nil {
 		return err
 	}
-	next, err := s.ca.newSuccessor(now)
-	if err != nil {
-		return err
-	}
+	tx.Delete(keptKey())
 	backup.Request(tx)
 	lastExpiry := now
 	for caller := range callers.All() {
@@ -186,7 +191,11 @@ func (s state) duePhase(tx *kv.Tx, callers Callers, now, steady time.Time) (Phas
 	if s.ca.hasExpired(now) { // nobody can get a certificate until the next rotation, so that must not wait for a day
 		steady = now
 	}
-	due, mayDrop := s.ca.certificate.NotAfter.Sub(now) < RotateBefore, s.old != nil && steady.After(s.rotation.DropAfter)
+	due, err := s.isRotationDue(tx, now)
+	if err != nil {
+		return "", err
+	}
+	mayDrop := s.old != nil && steady.After(s.rotation.DropAfter)
 	nodes, _, err := s.waitingNodes(tx)
 	switch {
 	case err != nil:

@@ -30,6 +30,9 @@ const nodeIdentityFile = "node.json"
 // reads node.json first, so it refuses the directory of a later format before it changes any file.
 const dataDirFormat = 1
 
+// rehearsalFormat replaces dataDirFormat in a rehearsal. Release 0.9.0 would ignore [NodeIdentity.IsRehearsal], so it must not start there.
+const rehearsalFormat = 2
+
 // maxNodeIdentity is the largest file that LoadNodeIdentity reads, in bytes.
 const maxNodeIdentity = 1 << 20
 
@@ -70,6 +73,9 @@ type NodeIdentity struct {
 	RecoveringQuorum bool `json:"recovering_quorum,omitempty"`
 	// Migrated means that the node's data was written before release 0.1.0. See package migrate.
 	Migrated bool `json:"migrated,omitempty"`
+	// IsRehearsal means that the cluster is a restored copy whose original may still run. It is never cleared. It is not part of the
+	// replicated state, so that a sealed node knows it, and so that a backup of the copy can be restored for real.
+	IsRehearsal bool `json:"rehearsal,omitempty"`
 	// Certificate and PrivateKey are the node's TLS certificate and key, in PEM.
 	Certificate []byte `json:"certificate_pem"`
 	PrivateKey  []byte `json:"private_key_pem"`
@@ -131,7 +137,7 @@ func decodeNodeIdentity(text []byte) (NodeIdentity, error) {
 	}
 	var identity versionedIdentity
 	err := json.Unmarshal(file.Identity, &identity)
-	if identity.Format > dataDirFormat { // before err, because the fields of another format may have other types
+	if identity.Format > rehearsalFormat { // before err, because the fields of another format may have other types
 		return NodeIdentity{}, format.Unknown("the data directory", identity.Format)
 	}
 	if err != nil {
@@ -142,7 +148,11 @@ func decodeNodeIdentity(text []byte) (NodeIdentity, error) {
 
 // Save replaces node.json in the data directory. After a crash, the file has either the old content or the new one.
 func (i NodeIdentity) Save(dir string) error {
-	encoded, err := json.Marshal(versionedIdentity{dataDirFormat, i})
+	versioned := versionedIdentity{dataDirFormat, i}
+	if i.IsRehearsal {
+		versioned.Format = rehearsalFormat
+	}
+	encoded, err := json.Marshal(versioned)
 	if err != nil {
 		return fmt.Errorf("encode the node's identity: %w", err)
 	}

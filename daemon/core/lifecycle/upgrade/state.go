@@ -83,8 +83,8 @@ func InitCluster(tx *kv.Tx, build version.Build) error {
 }
 
 // MigrateRestored switches on all features of this program in the state of a backup, which will have one node. It ends a hold, and
-// returns a warning about that.
-func MigrateRestored(ctx context.Context, db *kv.DB) (warnings []string, err error) {
+// returns the release of that hold, or "".
+func MigrateRestored(ctx context.Context, db *kv.DB) (endedHold string, err error) {
 	var state State
 	err = db.Update(ctx, func(tx *kv.Tx) (err error) {
 		if state, err = readState(tx); err != nil {
@@ -92,11 +92,7 @@ func MigrateRestored(ctx context.Context, db *kv.DB) (warnings []string, err err
 		}
 		return InitCluster(tx, version.Current())
 	})
-	if err != nil || state.Hold == "" {
-		return nil, err
-	}
-	const warning = "the restore ends the backup's upgrade hold: the cluster will need release %s; to stay at %s, restore with that release"
-	return []string{fmt.Sprintf(warning, version.Release, state.Hold)}, nil
+	return state.Hold, err
 }
 
 // CheckReadable returns nil if this program can read the state that tx shows. Otherwise the error wraps [ErrTooOld] or

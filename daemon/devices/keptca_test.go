@@ -1,0 +1,68 @@
+package devices_test
+
+import (
+	"testing"
+	"time"
+
+	"warder/internal/testkit/testnode"
+)
+
+//suite:slow
+func TestRestoreKeepsALaterDeviceCAUnconfirmed(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := setUpFleet(testnode.NewBackupFixture(t), "")
+		passTime(f.Fixture, 0)
+		device := f.enrolOverEST("meter", "meters")
+		backup := f.BackUp("", "full")
+		f.Warder("device ca create plant/second")
+		f.Warder("device ca create plant/second-2")
+		chain := f.Warder("device ca show plant/second --pem")
+		f.Check(device.signReading()) // its token needs the first key for delegated tokens
+		f.BackUp("", "incremental")
+
+		f.restoreKeeping(backup, "unconfirmed +device CA plant/second:", "unconfirmed +delegation key version 1", "!loses")
+		f.Warder("device ca list -n plant", "plant/second .*unconfirmed")
+		f.Fails("device ca show plant/second --pem")
+		f.Fails("device profile put plant/probes --issuer second", "no such device CA")
+		f.wantReadings(device, 0, "while its key is unconfirmed")
+
+		f.Warder("feed confirm-key 1 --yes")
+		f.wantReadings(device, 1, "after the confirmation of its key")
+		f.Warder("device ca confirm plant/second --yes")
+		f.Warder("device ca list -n plant", "!plant/second .*unconfirmed", "plant/second-2 .*unconfirmed")
+		if got := f.Warder("device ca show plant/second --pem"); got != chain {
+			t.Errorf("the confirmed CA has the chain\n%swant\n%s", got, chain)
+		}
+		f.Warder("device profile put plant/probes --issuer second")
+		f.enrolOverEST("probe", "probes")
+		f.Warder("device ca delete plant/second-2 --yes")
+		f.Fails("device ca confirm plant/second-2 --yes", "no such device CA")
+	})
+}
+
+//suite:slow
+func TestRevocationFailsForARenewalThatARestoreMayHaveForgotten(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := setUpFleet(testnode.NewBackupFixture(t), "--lifetime 10d")
+		passTime(f.Fixture, 0)
+		device := f.enrolOverEST("meter", "meters")
+		known := device.certificate
+		f.Pipe("name\nspare\n", "device import - -n plant --profile meters")
+		backup := f.BackUp("", "full")
+		f.Check(device.renewOverEST(""))
+		f.restoreKeeping(backup)
+
+		const revoke = "device revoke plant/meter --yes"
+		f.WantExit(3, revoke, "brokers may admit it", "warder backup acknowledge")
+		f.wantRevoked(known)
+		f.WantExit(3, "device delete plant/spare --yes", "brokers may admit it")
+		f.Warder("backup acknowledge --yes", "lost until")
+		f.Warder(revoke)
+
+		f.restoreKeeping(f.BackUp("--full", "full"))
+		passTime(f.Fixture, 10*24*time.Hour-time.Hour)
+		f.WantExit(3, revoke)
+		passTime(f.Fixture, 10*24*time.Hour+time.Hour)
+		f.Warder(revoke)
+	})
+}
