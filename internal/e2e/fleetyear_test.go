@@ -94,8 +94,8 @@ func TestAFleetsSecondYear(t *testing.T) {
 	node.Start(t)
 	expect(`warder operator status --socket $SOCKET | grep sha256:`) // the node has opened its HSM
 	do(`warder backup restore --original-is-gone $(cat first-year) --socket $SOCKET --from $BACKUPS --yes --undo-revocations`,
-		`loses +device CA plant/second.*\n +affected +device:plant/steady\n`,
-		`loses +delegation key version 2.*\n +affected .*device:plant/steady`,
+		`unconfirmed +device CA plant/second.*\n +affected +device:plant/steady\n`,
+		`unconfirmed +delegation key version 2.*\n +affected .*device:plant/steady`,
 		"undoes +device profile plant/meters", "undoes +identity device:plant/resold .*group", "keeps +device plant/recalled was revoked")
 	expect(`warder device list -n plant | grep 'plant/steady: .*lost its CA second'
 		rejected 'unable to get local issuer' steady; rejected revoked broken resold recalled forged; admitted swapped bought spare`)
@@ -108,6 +108,7 @@ func TestAFleetsSecondYear(t *testing.T) {
 		warder identity groups device:plant/resold meters
 		renew steady; sign steady steady; counts 2 steady
 		refused grep lost <(warder device list -n plant)
+		warder backup acknowledge --yes
 		warder device revoke plant/broken --yes; void revoked broken`)
 	expect(`admitted steady bought spare; rejected revoked swapped`)
 }

@@ -31,6 +31,7 @@ func (s deviceShell) restoreNewest(t *testing.T) {
 	node.Start(t)
 	s.await(t, `warder operator status --socket $SOCKET | grep sha256:`) // the node has opened its HSM
 	s.run(t, `warder backup restore --original-is-gone --socket $SOCKET --from $BACKUPS --yes`)
+	s.run(t, `warder backup acknowledge --yes`) // no device has renewed since the backup
 }
 
 func TestOtherVerifiersSeeHoldsAndRevocations(t *testing.T) {

@@ -23,8 +23,8 @@ import (
 	"warder/internal/slicesx"
 )
 
-const restoreHelp = `Run the command as root on a running node with an empty data directory. The node becomes the only member; add others with
-"warder operator join". Callers keep their certificates, unless the plan says otherwise.
+const restoreHelp = `Run the command as root on a running node with an empty data directory. The node becomes the only member;
+add others with "warder operator join". Callers keep their certificates, unless the plan says otherwise.
 
 The command asks whether the original cluster is gone. If it still runs, or will run again, choose a rehearsal: that copy
 connects to no database, exchange, issuer or receiver, and stores no backups. It stays a rehearsal for good.

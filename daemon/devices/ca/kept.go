@@ -36,7 +36,7 @@ func ListKept(tx *kv.Tx, namespace identity.Name) ([]CA, error) {
 	return kvjson.List[CA](tx, below(keptPrefix, namespace))
 }
 
-// Keep adds to a restored state the CAs that a later state has, whether they are confirmed there or not. It returns those that it has added.
+// Keep adds to a restored state the CAs that a later state has, confirmed there or not. It returns those that it has added.
 func Keep(ctx context.Context, m backup.Merge) (added []CA, _ error) {
 	for _, source := range []struct{ prefix, kind string }{{caPrefix, signingkey.KindCA}, {keptPrefix, signingkey.KindKeptCA}} {
 		all, err := kvjson.List[CA](m.Other, kv.K(source.prefix))

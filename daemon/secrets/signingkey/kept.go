@@ -97,7 +97,7 @@ func KeepVersions(ctx context.Context, m backup.Merge, kind string, onKept func(
 	})
 }
 
-// adopt stores the version as unconfirmed. It returns [keystore.ErrExists] if the restored state has its number, or another key of its name.
+// adopt stores the version as unconfirmed. It returns [keystore.ErrExists] if its number or name is taken.
 func (l laterVersion) adopt(tx *kv.Tx, m backup.Merge) (keystore.Entry, error) {
 	own, err := keystore.Get(tx, l.entry.Ref)
 	if errors.Is(err, keystore.ErrNotFound) {

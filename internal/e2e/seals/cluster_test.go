@@ -265,6 +265,6 @@ func TestWeakerKeyByRotationOrRecovery(t *testing.T) {
 	tpm := f.add(atTPM(softtpm.StartOrdinary(t)))
 	recovery := "recovery run --original-is-gone --yes" + f.backups + f.shares + local(tpm)
 	f.fails(recovery, "node n2 would have 2048 bits", "--accept-weaker-key")
-	f.run(recovery+" --accept-weaker-key", "only 2048 bits")
+	f.run(recovery + " --accept-weaker-key")
 	f.serve(tpm)
 }

@@ -31,7 +31,8 @@ func TestBackup(t *testing.T) {
 	backups := &table{title: "Backups, including their verification", columns: []string{"backup", "node", "records", "size", "time, s"}}
 	backUp := func(load, flag string) {
 		start := time.Now()
-		result := regexp.MustCompile(`(?s)kind +(\w+)\nsize +(\S+ \S+).* (\S+) records decrypted`).FindStringSubmatch(cluster.Run(t, "backup", "create", flag))
+		shown := regexp.MustCompile(`(?s)kind +(\w+)\nsize +(\S+ \S+)(?:.* (\S+) records decrypted)?`) // only a sandbox counts records
+		result := shown.FindStringSubmatch(cluster.Run(t, "backup", "create", flag))
 		backups.add(result[1], load, result[3], result[2], formatNumber(time.Since(start).Seconds()))
 	}
 	r := &table{title: "500 reads per second, and a full backup", columns: []string{"reads", "p50 ms", "p99 ms", "p99.9 ms"}}

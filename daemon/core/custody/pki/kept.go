@@ -33,7 +33,7 @@ func KeepAuthority(ctx context.Context, m backup.Merge) error {
 		}
 		m.ReportUnconfirmed(&warderv1.LostKey{
 			Object: "the cluster's later certificate authority",
-			Effect: "the nodes refuse its certificates, and a caller that trusts only this authority refuses the nodes",
+			Effect: "it issues nothing, and a caller that trusts only this authority refuses the nodes",
 			Next:   "if you made this authority, run warder operator rotate authority --confirm-kept",
 		})
 		return kvjson.Put(tx, keptKey(), later)
