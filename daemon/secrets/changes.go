@@ -37,7 +37,7 @@ func ofCredential(e effect.Effect) access.Judge {
 }
 
 func credentialSettings(tx *kv.Tx, namespace, name identity.Name) ([]any, error) {
-	c, err := credential.Read(tx, credential.Handle{Namespace: namespace, Name: name})
+	c, err := credential.ReadNewest(tx, credential.Handle{Namespace: namespace, Name: name})
 	return []any{c.Profile, c.ProfileVersion, c.Environment, c.Active().Number, c.Active().Created}, err
 }
 
@@ -51,7 +51,7 @@ func judgeProfile(_ context.Context, _ *kv.Tx, change *access.Change) error {
 func judgeVaultPath(_ context.Context, tx *kv.Tx, change *access.Change) error {
 	h := credential.Handle{Namespace: change.Target.Resource.Namespace, Name: change.Target.Resource.Name}
 	request, _ := change.Message.(*warderv1.RotateCredentialRequest)
-	if _, err := credential.Read(tx, h); request == nil && err == nil {
+	if _, err := credential.ReadNewest(tx, h); request == nil && err == nil {
 		return nil // the name is taken, so there will be nothing to approve
 	}
 	next := credential.Change{Values: credential.Values{}, Remove: request.GetRemoveFields(), From: request.GetKeepFromVersion()}

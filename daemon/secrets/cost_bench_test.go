@@ -120,7 +120,8 @@ func (s programSource) add(from, to int) {
 		name := fmt.Sprint("r-", i)
 		putPassword(s.b, s.node, name)
 		_, err := s.node.Client.Sources.PutSource(s.b.Context(), &warderv1.PutSourceRequest{
-			Namespace: "shop", Name: name, Settings: &warderv1.SourceSettings{Fields: []string{"password"}, Overlap: durationpb.New(time.Second)},
+			Namespace: "shop", Name: name,
+			Settings: &warderv1.SourceSettings{Fields: []string{"password"}, Overlap: durationpb.New(time.Second)},
 		})
 		testnode.FailOn(s.b, err)
 	}

@@ -84,7 +84,7 @@ func NewCredentialService(
 		},
 		"RotateCredential": {
 			Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.conditionalTarget,
-			Judge: access.Both(access.Both(rotatesSecret, judgeKeptExpiry(clock)), withListed(clock, judgeReplacement)), JudgedFields: 23,
+			Judge: access.Both(access.Both(rotatesSecret, judgeKeptExpiry(clock)), withPresent(clock, judgeReplacement)), JudgedFields: 23,
 			HasVaultPath: true, Asks: access.Asks{
 				access.Shows: {policy.CredentialRead}, access.Prepares: {policy.CredentialReveal}, access.MayNeed: {policy.CredentialRotate},
 			},

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"net/http"
 	"slices"
 	"strings"
 	"sync"
@@ -227,6 +228,7 @@ func TestAFloodSparesARunningProgramAndIsAudited(t *testing.T) {
 	})
 }
 
+//suite:slow
 func TestConcurrentDeletionsDoNotConflict(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.Start(t)
@@ -240,7 +242,7 @@ func TestConcurrentDeletionsDoNotConflict(t *testing.T) {
 			clients.Go(func() {
 				for i := range 3 {
 					body := fmt.Sprintf(`{"namespace":"shop","name":"s-%d-%d"}`, client, i)
-					if answer := n.Post(t, n.Operator, "/warder.v1.CredentialService/DeleteCredential", body); answer.Status != 200 {
+					if answer := n.Post(t, n.Operator, "/warder.v1.CredentialService/DeleteCredential", body); answer.Status != http.StatusOK {
 						t.Errorf("%s: status %d", body, answer.Status)
 					}
 				}
@@ -271,7 +273,8 @@ func TestACommandThatEndsAValueNamesItsCopies(t *testing.T) {
 		f.ConnectAsOperator()
 		const forged = `{"namespace":"shop","name":"guess","profile":"static","fields":[{"name":"key","value":"eA=="}],` +
 			`"copiedFrom":{"secret":"shop/db","tag":"AAAAAwAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=="}}`
-		f.Node.CheckReason(t, "a copy without a read", f.Node.Operator, "/warder.v1.CredentialService/PutCredential", forged, "INVALID_ARGUMENT")
+		const put = "/warder.v1.CredentialService/PutCredential"
+		f.Node.CheckReason(t, "a copy without a read", f.Node.Operator, put, forged, "INVALID_ARGUMENT")
 	})
 }
 

@@ -23,7 +23,7 @@ var (
 	delaysReminders = effect.Loosens("delays or ends the reminders that the secret expires")
 )
 
-// historyReader is [credential.ReadHistory] or [credential.ReadListed].
+// historyReader is [credential.ReadHistory] or [credential.ReadPresent].
 type historyReader func(*kv.Tx, credential.Handle, time.Time) (*credential.History, error)
 
 // withHistory returns a judge for a change of one credential. Nothing counts as kept if its records are damaged.
@@ -31,9 +31,9 @@ func withHistory(clock func() time.Time, judge func(*credential.History, *access
 	return judgeBy(credential.ReadHistory, clock, judge)
 }
 
-// withListed is [withHistory] without the kept versions, for a write that must cost the same however many there are.
-func withListed(clock func() time.Time, judge func(*credential.History, *access.Change)) access.Judge {
-	return judgeBy(credential.ReadListed, clock, judge)
+// withPresent is [withHistory] with only the newest version, for a write that must cost the same however many there are.
+func withPresent(clock func() time.Time, judge func(*credential.History, *access.Change)) access.Judge {
+	return judgeBy(credential.ReadPresent, clock, judge)
 }
 
 func judgeBy(read historyReader, clock func() time.Time, judge func(*credential.History, *access.Change)) access.Judge {
@@ -50,7 +50,7 @@ func judgeBy(read historyReader, clock func() time.Time, judge func(*credential.
 }
 
 func judgeDeletion(clock func() time.Time) access.Judge {
-	undoable := withListed(clock, func(history *credential.History, change *access.Change) {
+	undoable := withPresent(clock, func(history *credential.History, change *access.Change) {
 		if history.Keeps() {
 			change.AddQuoting("", effect.Interrupts("deletes a secret, which running programs can no longer read; it can be restored"))
 		} else {

@@ -66,7 +66,7 @@ func secretParts(
 		"ListSecretReaders": {Action: policy.PolicyTest, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
 		"AnnotateSecret": {
 			Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: byName, ForWorkloads: true,
-			Judge: withListed(n.Clock, judgeAnnotation), JudgedFields: 8,
+			Judge: withPresent(n.Clock, judgeAnnotation), JudgedFields: 8,
 		},
 		"RestoreSecret": {
 			Action: credentialRestore, Callers: access.Registered, Limit: ratelimit.Write, Resolve: byName,

@@ -143,7 +143,9 @@ func (e *Ending) findCopies(view *kv.Tx, h Handle, now time.Time) error {
 	delete(shared, h)
 	for other, values := range shared {
 		history, _ := ReadHistory(view, other, now) // nobody can read a damaged one
-		holders := slices.DeleteFunc(history.All(), func(v PastVersion) bool { return !values.isInAny(v.values(view, other), value.equals) })
+		holders := slices.DeleteFunc(history.All(), func(v PastVersion) bool {
+			return !values.isInAny(v.values(view, other), value.equals)
+		})
 		if len(holders) > 0 {
 			e.Copies = append(e.Copies, Copy{other, holders})
 		}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -224,6 +225,7 @@ func fromEntry(h Handle, entry keystore.Entry) (Credential, error) {
 	c := Credential{Handle: h, Profile: stored.Profile, ProfileVersion: stored.ProfileVersion, Environment: stored.Environment,
 		Revision: entry.Revision,
 		Labels:   stored.Labels}
+	c.Versions = slices.Grow(c.Versions, len(entry.Versions))
 	for _, v := range entry.Versions {
 		version, err := fromVersion(v)
 		if err != nil {

@@ -132,7 +132,7 @@ func (s *Store) deleteIn(tx *kv.Tx, h Handle, how Deletion, now time.Time) (unti
 	if how.Source != nil {
 		source = how.Source(tx)
 	}
-	if stored, _ := Read(tx, h); stored.Profile == Static && !how.IsFinal { // a damaged credential can be deleted too
+	if stored, _ := ReadNewest(tx, h); stored.Profile == Static && !how.IsFinal { // a damaged credential can be deleted too
 		if until, isDone, err = keepAll(tx, h, entry, source, now); err != nil || !isDone {
 			return until, false, err
 		}
@@ -176,7 +176,7 @@ var errFinalDeletion = problem.Public(problem.PermissionDenied, "a workload may 
 	problem.Hint("ask an operator"))
 
 func checkUndoable(tx *kv.Tx, h Handle, how Deletion, now time.Time) error {
-	history, err := ReadListed(tx, h, now)
+	history, err := ReadPresent(tx, h, now)
 	switch {
 	case err != nil:
 		return err

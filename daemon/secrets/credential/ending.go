@@ -90,7 +90,8 @@ func (s *Store) endValues(ctx context.Context, tx *kv.Tx, history *History, v Pa
 	// One transaction cannot depend on each version that the search reads. It depends on the entry and on the list of kept versions.
 	err := s.db.View(ctx, func(view *kv.Tx) error {
 		e.ended = slices.DeleteFunc(history.valuesOf(view, v), func(own value) bool {
-			return slices.Contains(settings, own.field) || slices.ContainsFunc(staying, func(other value) bool { return e.isSame(own, other) })
+			stays := slices.ContainsFunc(staying, func(other value) bool { return e.isSame(own, other) })
+			return stays || slices.Contains(settings, own.field)
 		})
 		for _, other := range history.All() {
 			if other.ID == v.ID || other.State == keystore.Active {

@@ -65,7 +65,7 @@ func (s *Store) fieldsToKeep(tx *kv.Tx, h Handle, change Change, now time.Time) 
 	if err != nil || change.From == 0 {
 		return kept, err
 	}
-	history, err := ReadListed(tx, h, now)
+	history, err := readListed(tx, h, now)
 	if err == nil {
 		earlier, _ := history.Find(Selector{Number: change.From}) // its fields were read
 		_, err = s.keepSourceFields(tx, history, earlier, kept)

@@ -69,8 +69,20 @@ func PastValues(tx *kv.Tx, h Handle, number uint32, now time.Time) (Values, erro
 	return decode(material)
 }
 
-// ReadListed is [ReadHistory] without the kept versions, so its cost is bounded.
-func ReadListed(tx *kv.Tx, name Handle, now time.Time) (h *History, err error) {
+// ReadPresent is [ReadHistory] with only the newest version, so its cost does not depend on the history.
+func ReadPresent(tx *kv.Tx, name Handle, now time.Time) (h *History, err error) {
+	h = &History{now: now}
+	h.Credential, err = ReadNewest(tx, name)
+	h.Handle = name
+	if err != nil && !errors.Is(err, ErrNotFound) {
+		return h, err
+	}
+	h.Window, _, err = RecoveryWindow(tx)
+	return h, err
+}
+
+// readListed is [ReadHistory] without the kept versions.
+func readListed(tx *kv.Tx, name Handle, now time.Time) (h *History, err error) {
 	h = &History{Handle: name, now: now}
 	h.entry, err = keystore.Get(tx, name.ref())
 	if err == nil {
@@ -85,7 +97,7 @@ func ReadListed(tx *kv.Tx, name Handle, now time.Time) (h *History, err error) {
 
 // ReadHistory returns the history of a name, which may be empty. It leaves out what is past the recovery window.
 func ReadHistory(tx *kv.Tx, name Handle, now time.Time) (*History, error) {
-	h, err := ReadListed(tx, name, now)
+	h, err := readListed(tx, name, now)
 	if err != nil || h.Window == 0 {
 		return h, err
 	}

@@ -303,6 +303,16 @@ func Read(tx *kv.Tx, h Handle) (Credential, error) {
 	return fromEntry(h, entry)
 }
 
+// ReadNewest is [Read] with only the newest version, which is the active one if there is any. It spares a write the decoding of the others.
+func ReadNewest(tx *kv.Tx, h Handle) (Credential, error) {
+	entry, err := keystore.Get(tx, h.ref())
+	if err != nil {
+		return Credential{}, h.wrapError(err)
+	}
+	entry.Versions = entry.Versions[max(len(entry.Versions)-1, 0):]
+	return fromEntry(h, entry)
+}
+
 // List returns a namespace's credentials without their secret fields, sorted by name.
 func (s *Store) List(ctx context.Context, namespace identity.Name) ([]Credential, error) {
 	return s.list(ctx, func(tx *kv.Tx) iter.Seq2[keystore.Entry, error] { return keystore.List(tx, Kind, namespace.String()) })

@@ -68,7 +68,8 @@ func TestWhatOutlastsAFlood(t *testing.T) {
 	f.flood(2)
 	f.now = f.now.Add(time.Second) // 107 was current at the full hour
 	f.flood(110, 110)
-	for number, want := range map[uint32]error{1: nil, 105: credential.ErrOnlyKept, 107: nil, 110: nil, 116: credential.ErrOnlyKept, 117: nil} {
+	reads := map[uint32]error{1: nil, 105: credential.ErrOnlyKept, 107: nil, 110: nil, 116: credential.ErrOnlyKept, 117: nil}
+	for number, want := range reads {
 		if _, _, err := f.Reveal(t.Context(), f.name, number, f.now.Add(-time.Second)); !errors.Is(err, want) {
 			t.Errorf("reading version %d in its grace period: got %v, want %v", number, err, want)
 		}

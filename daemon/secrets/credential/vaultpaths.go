@@ -124,7 +124,7 @@ func (s *Store) DeletedVaultPaths(ctx context.Context, namespace identity.Name, 
 // rememberVaultPath records the path of a secret that is about to lose this version, if that is 0 or the active one. A later import then leaves
 // the path out, and another path for the name counts as a move.
 func rememberVaultPath(tx *kv.Tx, h Handle, number uint32) error {
-	stored, _ := Read(tx, h) // a damaged credential can be deleted too
+	stored, _ := ReadNewest(tx, h) // a damaged credential can be deleted too
 	if active := stored.Active(); number != 0 && number != active.Number || active.Number == 0 {
 		return nil
 	}

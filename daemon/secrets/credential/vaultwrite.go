@@ -37,7 +37,7 @@ func (c VaultCondition) Check(tx *kv.Tx, h Handle) error {
 	if c.Path == "" {
 		return nil
 	}
-	stored, err := Read(tx, h)
+	stored, err := ReadNewest(tx, h)
 	if err != nil {
 		return err
 	}
