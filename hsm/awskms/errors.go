@@ -20,6 +20,7 @@ const (
 	codeDenied    = "AccessDeniedException"
 	codeExists    = "AlreadyExistsException"
 	codeState     = "KMSInvalidStateException"
+	codeDisabled  = "DisabledException"
 	codeThrottled = "ThrottlingException"
 	codeLimit     = "LimitExceededException"
 )
@@ -67,7 +68,7 @@ func call[In, Out any](
 		advice = "give these credentials the policy that `warder hsm policy` prints"
 	case codeThrottled:
 		advice = "wait, or raise the account's quota of requests"
-	case codeState, codeNotFound, "DisabledException":
+	case codeState, codeNotFound, codeDisabled:
 		advice = "check the key's state with `aws kms describe-key`"
 	case codeLimit:
 		kind, advice = hsm.ErrTokenFull, "delete unused keys, or raise the account's quota"

@@ -51,7 +51,7 @@ func (k rootKey) decrypt(ctx context.Context, ciphertext []byte) ([]byte, error)
 	t := k.token
 	in := &kms.DecryptInput{KeyId: &k.id, CiphertextBlob: ciphertext, EncryptionAlgorithm: types.EncryptionAlgorithmSpecRsaesOaepSha256}
 	out, err := call(ctx, t, t.client.Decrypt, in)
-	if hasCode(err, codeState) { // the code does not say which state
+	if hasCode(err, codeState, codeDisabled) { // KMS answers with either code for a key that awaits deletion
 		if _, why := t.locate(ctx, k.id, rootKind); why != nil {
 			err = why
 		}

@@ -46,6 +46,8 @@ type mock struct {
 	// isStale decides whether a server responds that has not heard of a young key yet. It may be nil.
 	isStale        func(operation string) bool
 	staleResponses int
+	// saysDisabled chooses the other of the two codes that "Key states of AWS KMS keys" gives for a key that awaits deletion.
+	saysDisabled bool
 }
 
 // youth is how long a key can be missing again after it was seen: "AWS KMS eventual consistency" in the developer guide.
@@ -153,6 +155,8 @@ func (m *mock) serve(operation string, in request) (out object, code string) {
 		return object{"KeyMetadata": key}, ""
 	case operation == "ListResourceTags":
 		return object{"Tags": tags}, ""
+	case key.KeyState == "PendingDeletion" && operation == "Decrypt" && m.saysDisabled:
+		return nil, "DisabledException"
 	case key.KeyState == "PendingDeletion":
 		return nil, "KMSInvalidStateException"
 	case operation == "ScheduleKeyDeletion" && in.PendingWindowInDays == 7:

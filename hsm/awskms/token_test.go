@@ -231,6 +231,18 @@ func TestErrorsQuoteNoCredentials(t *testing.T) {
 	check("failed to load credentials")
 }
 
+func TestBothCodesForPendingDeletionMeanTheSame(t *testing.T) {
+	withMock(t, func(t *testing.T, m *mock, c awskms.Config) {
+		token, root := establish(t, c)
+		key, err := token.RootKey(t.Context(), root)
+		must(t, err)
+		m.keys[1].KeyState = "PendingDeletion"
+		for _, m.saysDisabled = range []bool{false, true} {
+			wantNotFound(t, errorOf(key.Decrypt(t.Context(), make([]byte, key.Public().Size()))))
+		}
+	})
+}
+
 func TestPendingDeletion(t *testing.T) {
 	withMock(t, func(t *testing.T, m *mock, c awskms.Config) {
 		token, root := establish(t, c)

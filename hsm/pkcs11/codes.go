@@ -24,7 +24,10 @@ const (
 	classFull                        // the token is full
 )
 
-// classify maps the return codes of PKCS #11 2.40, section 5.1, to classes. All other codes get classUnclear.
+// ckrTokenResourceExceeded is CKR_TOKEN_RESOURCE_EXCEEDED of PKCS #11 3.0. The binding has no constant for it.
+const ckrTokenResourceExceeded = 0x201
+
+// classify maps the return codes of PKCS #11 3.0, section 5.1, to classes. All other codes get classUnclear.
 func classify(err error) errorClass {
 	switch code, _ := errors.AsType[p11.Error](err); code {
 	case p11.CKR_SESSION_HANDLE_INVALID, p11.CKR_SESSION_CLOSED, p11.CKR_USER_NOT_LOGGED_IN, p11.CKR_OBJECT_HANDLE_INVALID,
@@ -49,7 +52,7 @@ func classify(err error) errorClass {
 		p11.CKR_WRAPPING_KEY_TYPE_INCONSISTENT, p11.CKR_UNWRAPPING_KEY_TYPE_INCONSISTENT,
 		p11.CKR_DOMAIN_PARAMS_INVALID, p11.CKR_CURVE_NOT_SUPPORTED, p11.CKR_TOKEN_WRITE_PROTECTED:
 		return classMechanism
-	case p11.CKR_DEVICE_MEMORY:
+	case p11.CKR_DEVICE_MEMORY, ckrTokenResourceExceeded:
 		return classFull
 	}
 	return classUnclear
@@ -63,6 +66,9 @@ func isUnreadable(err error) bool {
 
 // codeName returns the name of the return code for messages, such as "CKR_PIN_INCORRECT".
 func codeName(err error) string {
+	if errors.Is(err, p11.Error(ckrTokenResourceExceeded)) {
+		return "0x201: CKR_TOKEN_RESOURCE_EXCEEDED"
+	}
 	if c, ok := errors.AsType[p11.Error](err); ok {
 		return c.Error()[len("pkcs11: "):]
 	}
@@ -88,6 +94,10 @@ func (e *engine) errorf(kind error, format string, args ...any) error {
 func (e *engine) loginError(err error) error {
 	switch classify(err) {
 	case classPIN:
+		if errors.Is(err, p11.Error(p11.CKR_PIN_EXPIRED)) { // the PIN is right, but the token demands C_SetPIN
+			return e.errorf(hsm.ErrPINRefused, "the PIN has expired (%s): change it with the vendor's tool, put the new one where the node "+
+				"reads it, then run `warder operator unseal` there, or repeat init or join", codeName(err))
+		}
 		return e.errorf(hsm.ErrPINRefused, "the PIN was refused (%s) and will not be tried again: correct the PIN where the node reads it, then run `warder operator unseal` there, or repeat init or join", codeName(err))
 	case classLocked:
 		if e.tpm != nil {

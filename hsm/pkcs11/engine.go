@@ -143,7 +143,7 @@ func trimPadding(s string) string { return strings.Trim(s, " \x00") }
 // with a wrong PIN must not use the last attempt.
 func (e *engine) checkBeforeLogin(token p11.TokenInfo) error {
 	need := uint(e.config.Sessions) + reservedSessions //nolint:gosec // 1 to 64
-	switch flags, most := token.Flags, token.MaxSessionCount; {
+	switch flags, most := token.Flags, min(sessionLimit(token.MaxSessionCount), sessionLimit(token.MaxRwSessionCount)); {
 	case flags&p11.CKF_USER_PIN_LOCKED != 0 && e.tpm != nil:
 		return e.loginError(p11.Error(p11.CKR_PIN_LOCKED))
 	case flags&p11.CKF_USER_PIN_LOCKED != 0:
@@ -151,10 +151,18 @@ func (e *engine) checkBeforeLogin(token p11.TokenInfo) error {
 	case flags&p11.CKF_USER_PIN_FINAL_TRY != 0:
 		return e.errorf(errLastAttempt, "one attempt is left before the PIN is locked, so no login was tried: "+
 			"correct the PIN where the node reads it, then log in once with the vendor's tool")
-	case most != p11.CK_EFFECTIVELY_INFINITE && most != p11.CK_UNAVAILABLE_INFORMATION && most < need:
+	case most < need: // all of Warder's sessions are read/write
 		return e.errorf(hsm.ErrUnavailable, "allows only %d sessions, but Warder needs %d: reduce hsm.sessions (Warder opens two more than configured)", most, need)
 	}
 	return nil
+}
+
+// sessionLimit converts a limit of CK_TOKEN_INFO. An unlimited one becomes CK_UNAVAILABLE_INFORMATION, which is the largest number.
+func sessionLimit(count uint) uint {
+	if count == p11.CK_EFFECTIVELY_INFINITE {
+		return p11.CK_UNAVAILABLE_INFORMATION
+	}
+	return count
 }
 
 func (e *engine) firstLogin() error {

@@ -76,3 +76,12 @@ func TestKMSPassesTheCheck(t *testing.T) {
 		t.Errorf("%v: %+v", err, report.Info)
 	}
 }
+
+func TestKeyWrapWithOnlyThePKCS7Mechanism(t *testing.T) {
+	t.Parallel()
+	config := newProxyFor(t, nssToken(t)).config
+	config.Env = append(config.Env, "PROXY_IMITATE=pkcs7")
+	if info := open(t, config).Info(); !info.CustodyCapable {
+		t.Error(info.Detail)
+	}
+}

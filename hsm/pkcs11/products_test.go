@@ -2,6 +2,7 @@ package pkcs11_test
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -202,5 +203,23 @@ func TestCheckRefusesROCA(t *testing.T) {
 	report, err := pkcs11.Check(t.Context(), config)
 	if err != nil || !errors.Is(report.RootKey, hsm.ErrMechanism) || !strings.Contains(report.RootKey.Error(), "CVE-2017-15361") {
 		t.Errorf("got %v, and for the root key %v", err, report.RootKey)
+	}
+}
+
+func TestAdviceFollowsTheStandard(t *testing.T) {
+	t.Parallel()
+	if _, err := pkcs11.Open(t.Context(), imitation(t, "few-writers")); !strings.Contains(fmt.Sprint(err), "allows only 2 sessions") {
+		t.Errorf("with few read/write sessions: %v", err)
+	}
+	p := newProxy(t)
+	token := open(t, p.config)
+	p.fail(t, "C_GenerateKey rv 0x201")
+	err := token.CreateKEK(t.Context(), hsm.KEKID{1})
+	if !errors.Is(err, hsm.ErrTokenFull) || !strings.Contains(err.Error(), "CKR_TOKEN_RESOURCE_EXCEEDED") {
+		t.Errorf("without resources: %v", err)
+	}
+	p.fail(t, "C_GenerateKey rv 0xa3") // CKR_PIN_EXPIRED, which a token returns after a successful login
+	if err := token.CreateKEK(t.Context(), hsm.KEKID{1}); !strings.Contains(fmt.Sprint(err), "change it with the vendor's tool") {
+		t.Errorf("with an expired PIN: %v", err)
 	}
 }

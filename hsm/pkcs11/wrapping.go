@@ -25,8 +25,8 @@ const (
 	unwrapWithPoint
 )
 
-// ckmKeyWrapKWP is CKM_AES_KEY_WRAP_KWP of PKCS #11 3.0. The binding has no constant for it.
-const ckmKeyWrapKWP = 0x210B
+// The binding has no constants for CKM_AES_KEY_WRAP_KWP of PKCS #11 3.0, and CKM_AES_KEY_WRAP_PKCS7 of 3.1.
+const ckmKeyWrapKWP, ckmKeyWrapPKCS7 = 0x210B, 0x210C
 
 // wrapFormat is the first byte of a wrapped device key. CKM_AES_KEY_WRAP_PAD means RFC 5649 in some modules, and another padding
 // in others (NSS). The byte lets an HSM of another make refuse the key with a clear error.
@@ -136,7 +136,7 @@ func (e *engine) probeWithStoredKey(id []byte, key hsm.WrappedKey, algorithm sig
 // wrapped with the mechanism in e.wrap.
 func (e *engine) findWrapMechanism(s *session, kek p11.ObjectHandle, deviceKey func() (wrappedKey, error)) error {
 	var failed error
-	for _, mechanism := range []uint{ckmKeyWrapKWP, p11.CKM_AES_KEY_WRAP_PAD} {
+	for _, mechanism := range []uint{ckmKeyWrapKWP, p11.CKM_AES_KEY_WRAP_PAD, ckmKeyWrapPKCS7} {
 		err := e.tryWrapping(s, kek, mechanism, deviceKey)
 		if err == nil {
 			return nil

@@ -4,7 +4,8 @@
  * PROXY_MODULE  the other module
  * PROXY_CALLS   a file to which each call appends the name of its function
  * PROXY_IMITATE a product whose documented refusals the module adds: yubihsm, kms, cloudhsm, luna, opensc or nethsm;
- *               opensc-0.23 or tpm; or nolabels, which keeps no key's label
+ *               opensc-0.23 or tpm; or nolabels, which keeps no key's label; or few-writers, which allows two read/write
+ *               sessions; or pkcs7, which has NSS's padded key wrap only under its name of PKCS #11 3.1
  * PROXY_USER    with cloudhsm: the user, who sees only its own private keys, but all public ones
  * PROXY_FAULTS  a file with one fault on each line. It is read at each call, so it may change while the module runs:
  *
@@ -259,7 +260,7 @@ static CK_RV p_Sign(CK_SESSION_HANDLE s, CK_BYTE_PTR d, CK_ULONG n, CK_BYTE_PTR 
 static CK_RV p_GenerateKey(CK_SESSION_HANDLE s, CK_MECHANISM_PTR m, CK_ATTRIBUTE_PTR t, CK_ULONG n, CK_OBJECT_HANDLE_PTR k) MAKE(C_GenerateKey, m->mechanism, t, n, (s, m, t, n, k))
 static CK_RV generate_pair(CK_SESSION_HANDLE s, CK_MECHANISM_PTR m, CK_ATTRIBUTE_PTR a, CK_ULONG n, CK_ATTRIBUTE_PTR b, CK_ULONG o, CK_OBJECT_HANDLE_PTR p, CK_OBJECT_HANDLE_PTR q) MAKE(C_GenerateKeyPair, m->mechanism, b, o, (s, m, a, n, b, o, p, q))
 static CK_RV wrap(CK_SESSION_HANDLE s, CK_MECHANISM_PTR m, CK_OBJECT_HANDLE w, CK_OBJECT_HANDLE k, CK_BYTE_PTR o, CK_ULONG_PTR n) CALL(C_WrapKey, m->mechanism, (s, m, w, k, o, n))
-static CK_RV p_UnwrapKey(CK_SESSION_HANDLE s, CK_MECHANISM_PTR m, CK_OBJECT_HANDLE w, CK_BYTE_PTR b, CK_ULONG n, CK_ATTRIBUTE_PTR t, CK_ULONG c, CK_OBJECT_HANDLE_PTR k) MAKE(C_UnwrapKey, m->mechanism, t, c, (s, m, w, b, n, t, c, k))
+static CK_RV unwrap(CK_SESSION_HANDLE s, CK_MECHANISM_PTR m, CK_OBJECT_HANDLE w, CK_BYTE_PTR b, CK_ULONG n, CK_ATTRIBUTE_PTR t, CK_ULONG c, CK_OBJECT_HANDLE_PTR k) MAKE(C_UnwrapKey, m->mechanism, t, c, (s, m, w, b, n, t, c, k))
 
 /* A YubiHSM's module refuses a password of less than 8 characters, which follows the 4 digits of a key's ID. */
 static CK_RV p_Login(CK_SESSION_HANDLE s, CK_USER_TYPE u, CK_UTF8CHAR_PTR p, CK_ULONG n)
@@ -328,15 +329,31 @@ static CK_RV p_GetInfo(CK_INFO_PTR info)
 	return rv;
 }
 
+/* rename_wrap returns the mechanism that the other module gets. It may be in *own. */
+static CK_MECHANISM_PTR rename_wrap(CK_MECHANISM_PTR m, CK_MECHANISM *own)
+{
+	if (!imitates("pkcs7"))
+		return m;
+	*own = (CK_MECHANISM){m->mechanism == 0x210C ? CKM_AES_KEY_WRAP_PAD : m->mechanism == CKM_RSA_PKCS_OAEP ? m->mechanism : 0x7FFFFFFF, m->pParameter, m->ulParameterLen};
+	return own;
+}
+
+static CK_RV p_UnwrapKey(CK_SESSION_HANDLE s, CK_MECHANISM_PTR m, CK_OBJECT_HANDLE w, CK_BYTE_PTR b, CK_ULONG n, CK_ATTRIBUTE_PTR t, CK_ULONG c, CK_OBJECT_HANDLE_PTR k)
+{
+	CK_MECHANISM own;
+	return unwrap(s, rename_wrap(m, &own), w, b, n, t, c, k);
+}
+
 static CK_RV p_WrapKey(CK_SESSION_HANDLE s, CK_MECHANISM_PTR m, CK_OBJECT_HANDLE w, CK_OBJECT_HANDLE k, CK_BYTE_PTR o, CK_ULONG_PTR n)
 {
 	CK_OBJECT_CLASS class = CKO_SECRET_KEY;
 	CK_ATTRIBUTE t = {CKA_CLASS, &class, sizeof class};
+	CK_MECHANISM own;
 	if (imitates("cloudhsm") && m->mechanism == CKM_AES_KEY_WRAP_PAD)
 		return CKR_MECHANISM_INVALID;
 	if (imitates("luna") && real->C_GetAttributeValue(s, k, &t, 1) == CKR_OK && class == CKO_PRIVATE_KEY)
 		return CKR_KEY_NOT_WRAPPABLE;
-	return wrap(s, m, w, k, o, n);
+	return wrap(s, rename_wrap(m, &own), w, k, o, n);
 }
 
 static CK_RV p_OpenSession(CK_SLOT_ID i, CK_FLAGS f, CK_VOID_PTR a, CK_NOTIFY n, CK_SESSION_HANDLE_PTR s)
@@ -357,6 +374,8 @@ static CK_RV p_GetTokenInfo(CK_SLOT_ID i, CK_TOKEN_INFO_PTR t)
 		return rv;
 	rv = real->C_GetTokenInfo(i, t);
 	t->flags |= lie.flags;
+	if (imitates("few-writers"))
+		t->ulMaxRwSessionCount = 2;
 	if (imitates("kms")) {
 		memcpy(t->manufacturerID, "Google                          ", 32);
 		memcpy(t->model, "Cloud KMS Token ", 16);
