@@ -12,7 +12,9 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 	"testing"
+	"time"
 
 	"warder/cli"
 	"warder/internal/testkit/memnet"
@@ -404,6 +406,34 @@ func TestApplyStopsForAnApproval(t *testing.T) {
 	})
 }
 
+func TestApplyOverwritesNoChangeFromItsWaitForApproval(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewOperatorFixture(t)
+		f.Warder("identity create operator:system/ann --group admins --out $DIR/ann")
+		f.Warder("identity create workload:shop/web")
+		f.Pipe(`@approvals("1") forbid (principal == Operator::"system/admin", action == Action::"policy.write", resource);`,
+			"policy put system/review -")
+		const asAnn = " --context $DIR/ann/context.yaml"
+		editConfig(f, "shop/workloads/web.yaml", "groups: [mine]",
+			"shop/policies/web.cedar", `permit (principal, action == Action::"token.issue", resource);`)
+		applyAround := func(colleague string, code int, pattern string) {
+			hash := testnode.PendingHash(t, expectExit(f, 2, applyConfig))
+			var others sync.WaitGroup
+			others.Go(func() {
+				time.Sleep(3 * time.Second)
+				defer f.Warder("approval approve " + hash + " --yes" + asAnn) // even after a failure, or the run would wait for a day
+				f.Warder(colleague + asAnn)
+			})
+			defer others.Wait()
+			expectExit(f, code, applyConfig+" --wait-for-approval", pattern)
+		}
+		applyAround("identity groups workload:shop/web theirs", 2, "somebody else has changed workload shop/web")
+		f.Warder("identity show workload:shop/web", "groups +theirs")
+		editConfig(f, "shop/workloads/web.yaml", "groups: [ours]")
+		applyAround("identity create workload:shop/other", 0, "done: update workload shop/web")
+	})
+}
+
 // interruptedOutput calls a function when a command first prints.
 type interruptedOutput struct {
 	text      bytes.Buffer
@@ -436,7 +466,7 @@ func TestApplyKeepsAChangeBySomebodyElse(t *testing.T) {
 					return map[string]string{"HOME": f.Dir, "WARDER_ENDPOINT": "https://" + f.Node.Config.API.Advertise}[name]
 				},
 			})
-			if f.Match("apply", output.text.String(), []string{"nothing was changed, because somebody else has changed"}); code != 2 {
+			if f.Match("apply", output.text.String(), []string{"because somebody else has changed"}); code != 2 {
 				t.Errorf("exit code %d", code)
 			}
 			f.Warder("identity show workload:shop/web", "groups +"+run[1])

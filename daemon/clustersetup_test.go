@@ -194,13 +194,16 @@ func TestClusterSetupCreatesNoSecondCluster(t *testing.T) {
 		const other = " --context ~/other/context.yaml --shares ~/other/shares"
 		w.run(false, "INVALID_ARGUMENT", "setup a --operator Bad!"+other)
 		w.run(false, "a has the trust domain "+testnode.TrustDomain, "setup a --trust-domain staging.example.org")
-		if out := w.run(true, "creating the cluster on a", "setup a --trust-domain "+testnode.TrustDomain); strings.Contains(out, "no effect") {
-			t.Errorf("a flag was ignored:\n%s", out)
-		}
-		w.run(true, "--operator has no effect.*--threshold has no effect", "setup a --operator bob --threshold 3")
+		const settings = " --cluster-name first --operator ann --threshold 2 --holder x --holder y"
+		w.run(true, "creating the cluster on a", "setup a --trust-domain "+testnode.TrustDomain+settings)
+		w.run(true, "members +a", "setup a"+settings)
+		w.run(false, "has the name first", "setup a --cluster-name second")
+		w.run(false, "belongs to operator:system/ann", "setup a --operator bob")
+		w.run(false, "another --threshold", "setup a --threshold 1")
+		w.run(false, "another --holder", "setup a --holder x --holder z")
 
 		w.run(false, "belongs to a cluster, but none of these nodes does", "setup b")
-		w.run(false, "a belongs to cluster warder", "setup b a"+other)
+		w.run(false, "a belongs to cluster first", "setup b a"+other)
 		w.run(false, "b finds the backups of another cluster", "setup b"+other)
 		w.backups = ""
 		running := w.start("c")

@@ -47,7 +47,7 @@ func TestAnOlderProtectionStaysUntilItIsUpdated(t *testing.T) {
 		f.Fails("policy protect --update", "without --update")
 		const older = "@approvals(\"1\")\nforbid (principal, action, resource)\nwhen { context.loosens || context.reveals }"
 		f.Pipe(older+";\n", "policy put system/confirm-changes -")
-		f.Warder("policy protect --approvals 1")
+		f.Fails("policy protect --approvals 1", "APPROVAL_REQUIRED") // it would update the policy
 		f.Warder("signer delete shop/a --yes")
 		f.Says("diagnose", "warder policy protect --update")
 

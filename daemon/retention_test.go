@@ -97,9 +97,9 @@ func TestRetentionBySize(t *testing.T) {
 		f.Warder("backup audit one", "credential.write")
 		f.Check(os.RemoveAll(filepath.Join(f.Dir, "backups")))
 		f.Warder("backup create")
-		if stdout, stderr, _ := f.Try("audit search --action credential.write", ""); stdout != "" || !strings.Contains(stderr, "warning: entries 0 to ") {
-			t.Errorf("without the backups: %s%s", stdout, stderr)
-		}
+		f.Says("audit search --action credential.write", "warning: entries 0 to ", "!allow")
+		f.WantExit(2, "audit search --action credential.write --since 2020-01-01", "entries 0 to .* were not searched")
+		f.Warder("audit search --action credential.write --since 1m")
 		f.Warder("audit verify", "one +proved")
 	})
 }

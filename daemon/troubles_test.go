@@ -1,7 +1,6 @@
 package daemon_test
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -53,17 +52,17 @@ func TestAHeartbeatIsPingedAndItsFailureIsTold(t *testing.T) {
 
 func TestAClusterWithBotsWarnsUntilItHasAReceiver(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
-		f := testnode.NotifiedFixture{Fixture: testnode.NewBackupFixture(t), Receivers: stubreceiver.New(t)}
+		f := testnode.NewNotifiedFixture(t)
 		const warning = "no receiver"
 		f.Warder("status", "!"+warning)
 		f.Warder("credential put trading/key --profile binance --field api_key=env:KEY --field secret=env:KEY")
 		f.Warder("limit set trading/key --symbols BTCUSDT")
 		f.Warder("status", warning)
 		f.Warder("diagnose", "warning.*"+warning)
+		f.Pipe("https://10.0.0.1/hook", "secret put system/inside --field url=-")
+		f.Fails("notify add system/inside --type slack", "would get nothing.*notify.private_networks")
+		f.Warder("status", warning)
 		f.AddReceiver("system/all", "slack")
 		f.Warder("status", "!"+warning)
-		if stdout, stderr, code := f.Try("notify add system/all --type slack", ""); code != 0 || !strings.Contains(stderr, "notify.private_networks") {
-			t.Errorf("for a refused address: %d, %s%s", code, stdout, stderr)
-		}
 	})
 }

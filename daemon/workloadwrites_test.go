@@ -12,7 +12,6 @@ import (
 
 	"warder/internal/testkit/seedtest"
 	"warder/internal/testkit/stubissuer"
-	"warder/internal/testkit/stubreceiver"
 	"warder/internal/testkit/testnode"
 )
 
@@ -73,7 +72,7 @@ func TestWorkloadAppliesItsFolderWithOneApproval(t *testing.T) {
 //suite:slow
 func TestWorkloadStoresAndRotatesSecrets(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
-		f := testnode.NotifiedFixture{Fixture: testnode.NewOperatorFixture(t), Receivers: stubreceiver.New(t)}
+		f := testnode.NewNotifiedFixture(t)
 		f.Warder("identity create workload:shop/ci --out $DIR/ci")
 		const asJob, password = " --context $DIR/ci/context.yaml", " --field password=env:KEY"
 		expectExit(f.Fixture, 2, "credential put shop/db --profile static"+password+asJob, "PERMISSION_DENIED")

@@ -3540,6 +3540,10 @@ components:
         allowLogin:
           type: boolean
           title: allow_login
+        noCheck:
+          type: boolean
+          title: no_check
+          description: 'The role has addresses, and has not passed the trial there: it was stored with no_check, or before release 0.10.0.'
       title: DatabaseRole
       additionalProperties: false
       description: DatabaseRole says which rights users get, and for how long.
@@ -4387,6 +4391,12 @@ components:
             type: string
           title: warnings
           description: Names each node that may go on passing the exits of bots, because it lacks this change.
+        samePerson:
+          type: array
+          items:
+            $ref: '#/components/schemas/warder.v1.Principal'
+          title: same_person
+          description: The further identities that have the same account, and are disabled too.
       title: DisableIdentityResponse
       additionalProperties: false
     warder.v1.Drill:
@@ -5219,7 +5229,10 @@ components:
           type: array
           items:
             type: string
+            deprecated: true
           title: warnings
+          description: Always empty.
+          deprecated: true
       title: FederateTokenResponse
       additionalProperties: false
     warder.v1.Finding:
@@ -7169,8 +7182,10 @@ components:
           type: array
           items:
             type: string
+            deprecated: true
           title: warnings
-          description: 'For people: the chain shortens or forbids the certificates of the CA''s profiles.'
+          description: Always empty.
+          deprecated: true
       title: InstallDeviceCAResponse
       additionalProperties: false
     warder.v1.IssueCertificateRequest:
@@ -10671,6 +10686,12 @@ components:
           type: boolean
           title: allow_login
           description: Accept a role in the server that can log in, while programs move away from that login. Each user could set its password.
+        noCheck:
+          type: boolean
+          title: no_check
+          description: |-
+            Store the role although the trial says that programs may fail with it, as when only they can reach its addresses.
+             Rotations then do not wait for an address that the node cannot reach.
       title: PutDatabaseRoleRequest
       additionalProperties: false
     warder.v1.PutDatabaseRoleResponse:
@@ -10683,7 +10704,10 @@ components:
           type: array
           items:
             type: string
+            deprecated: true
           title: warnings
+          description: Always empty.
+          deprecated: true
       title: PutDatabaseRoleResponse
       additionalProperties: false
     warder.v1.PutDeviceProfileRequest:
@@ -10696,6 +10720,10 @@ components:
           type: boolean
           title: move_servers_now
           description: Servers get their next certificates from the new CA, although devices that have not renewed trust only the profile's former CAs.
+        noCheck:
+          type: boolean
+          title: no_check
+          description: Store the profile although the CA's chain forbids or shortens the certificate of an example device.
       title: PutDeviceProfileRequest
       required:
         - profile
@@ -10711,7 +10739,7 @@ components:
           items:
             type: string
           title: warnings
-          description: 'For people: the CA''s chain shortens or forbids the profile''s certificates, or a former CA still issues them.'
+          description: 'For people: a former CA still issues the profile''s certificates, a removed maker''s devices keep renewing, or a name is a node''s.'
       title: PutDeviceProfileResponse
       additionalProperties: false
     warder.v1.PutExchangeProfileRequest:
@@ -12371,6 +12399,12 @@ components:
             type: string
           title: warnings
           description: Names each node that may go on passing the exits of bots, because it lacks this change.
+        samePerson:
+          type: array
+          items:
+            $ref: '#/components/schemas/warder.v1.Principal'
+          title: same_person
+          description: The further identities that have the same account, and are revoked too.
       title: RevokeIdentityResponse
       additionalProperties: false
     warder.v1.RevokeLeaseRequest:
@@ -13565,8 +13599,10 @@ components:
           type: array
           items:
             type: string
+            deprecated: true
           title: warnings
-          description: For people.
+          description: Always empty.
+          deprecated: true
       title: SetKeyScheduleResponse
       additionalProperties: false
     warder.v1.SetLimitRequest:
@@ -13853,6 +13889,12 @@ components:
           type: boolean
           title: refuse_to_guess_version
           description: Refuse a request without key_version if the key has an earlier version that can still sign.
+        signatureTlv:
+          type: integer
+          title: signature_tlv
+          description: |-
+            The type of the TLV with the signature that the file has, such as one by a development key. If it is set, the node refuses a key
+             that needs a boot loader for another algorithm.
       title: SignImageRequest
       additionalProperties: false
     warder.v1.SignImageResponse:
@@ -14407,6 +14449,10 @@ components:
             type: string
           title: warnings
           description: What the last rotation could not test, the silent consumers that it has ignored, and the sessions that former_login had then.
+        late:
+          type: boolean
+          title: late
+          description: The schedule should have started a rotation more than ten minutes ago.
       title: Source
       additionalProperties: false
     warder.v1.SourceSettings:
@@ -14576,7 +14622,10 @@ components:
           type: array
           items:
             type: string
+            deprecated: true
           title: warnings
+          description: Always empty.
+          deprecated: true
       title: StartRotationResponse
       additionalProperties: false
     warder.v1.StepDownRequest:

@@ -45,7 +45,8 @@ func newLeader(t *testing.T) *leader {
 		},
 	})
 	name := identity.MustName("chat")
-	_, err := l.notifier.Put(t.Context(), notify.Receiver{Namespace: identity.MustName("system"), Name: name, Type: "slack", Credential: name})
+	receiver := notify.Receiver{Namespace: identity.MustName("system"), Name: name, Type: "slack", Credential: name}
+	_, err := l.notifier.Put(t.Context(), receiver, func(*channel.Channel) error { return nil })
 	l.check(err)
 	return l
 }

@@ -94,12 +94,9 @@ func fromReceiver(r *notify.Receiver) *warderv1.Receiver {
 }
 
 func (s notificationService) PutReceiver(ctx context.Context, _ *warderv1.PutReceiverRequest) (*warderv1.PutReceiverResponse, error) {
-	r, err := s.notifier.Put(rpc.Rejudging(ctx), rpc.AuthorizedObject[notify.Receiver](ctx))
+	r, err := s.notifier.Put(rpc.Rejudging(ctx), rpc.AuthorizedObject[notify.Receiver](ctx), s.sender.CheckAddress)
 	if err != nil {
 		return nil, err
-	}
-	if problem := s.notifier.CheckChannel(ctx, &r, s.sender.CheckAddress); problem != nil {
-		r.Failure = problem.Error() // only in the response, because the leader may have other settings
 	}
 	return &warderv1.PutReceiverResponse{Receiver: fromReceiver(&r)}, nil
 }

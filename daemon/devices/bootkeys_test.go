@@ -108,15 +108,16 @@ func TestBootKeySignsWithEachVersionUntilItIsDestroyed(t *testing.T) {
 	})
 }
 
-func TestScheduleKeepsTheVersionsOfABootKey(t *testing.T) {
+func TestABootKeyTakesNoScheduleAndKeepsItsVersions(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, _ := testnode.NewRotationFixture(t)
 		f.Warder("key create boot" + bootKeyFlags)
 		f.Warder("firmware sign boot " + olderImage + " --out $DIR/1")
-		f.Warder("rotation schedule boot --every 1d")
+		f.Fails("rotation schedule boot --every 1d", "takes no schedule", "warder key rotate")
 		for version := 2; version <= 3; version++ { // the hourly jobs that delete things run too
+			f.Warder("key rotate boot --yes", fmt.Sprint("active version +", version))
 			f.ClockOffset.Add(int64(25 * time.Hour))
-			f.AwaitOutput("key show boot", fmt.Sprint("active version +", version))
+			time.Sleep(time.Minute)
 		}
 		f.Warder("key show boot", "!destroyed")
 		f.Warder("firmware sign boot " + newerImage + " --key-version 1 --out $DIR/2")
@@ -136,7 +137,7 @@ func TestSignedImagesKeepTheirOptions(t *testing.T) {
 			"sha512.bin": "sha512.bin", "pure-unsigned.bin": "pure-unsigned.bin", "confirmed.hex": "confirmed.hex", "plain.bin": "plain.hex",
 			"plain.hex": "plain.bin --hex-address 0xfff0", "full-key.bin": "plain.bin --public-key-format full",
 		} {
-			f.Warder(sign + input + " --out $DIR/" + out)
+			f.Warder(sign + input + " --new-boot-loader --out $DIR/" + out) // some have an ECDSA signature
 			want, err := os.ReadFile(sampleImages + "signed/" + out)
 			if memory, notHex := ihex.Parse(want); notHex == nil { // imgtool ends its lines elsewhere
 				want = memory.Encode()
@@ -145,7 +146,12 @@ func TestSignedImagesKeepTheirOptions(t *testing.T) {
 				t.Errorf("%s differs from the file of imgtool (%v)", out, err)
 			}
 		}
-		runAtTerminal(f, "", sign+"full-key.bin --out $DIR/other", 0, "warning: the input is signed with ECDSA")
+		signatures := f.Warder("firmware list boot")
+		f.WantExit(2, sign+"full-key.bin --out $DIR/other", "signed with ECDSA.*boot loader for Ed25519", "--new-boot-loader")
+		if f.Warder("firmware list boot") != signatures {
+			t.Error("the key has signed for another boot loader")
+		}
+		f.Warder(sign + "signed/plain.bin --out $DIR/other")
 
 		runAtTerminal(f, "", sign+"plain.bin --out $DIR/at-0.hex", 1, "give the slot's address with --hex-address")
 		f.Warder(sign + "plain.bin --out $DIR/at-0.hex --hex-address 0")

@@ -53,7 +53,7 @@ func newCAService(db *kv.DB, cas *ca.Store, devices *fleet.Store, tokens *delega
 		"ListDeviceCAs":   {Action: deviceRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
 		"PutDeviceProfile": {
 			Action: deviceConfigure, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: profileTarget,
-			Judge: access.Replacing(profileSettings, judgePutProfile), JudgedFields: 17, ControlsIdentity: true,
+			Judge: access.Replacing(profileSettings, judgePutProfile), JudgedFields: 18, ControlsIdentity: true,
 			Asks: access.Asks{access.MayNeedElsewhere: {policy.IdentitySetGroups}, access.Shows: {deviceRead}},
 		},
 		"DeleteDeviceProfile":   configure(rpc.TargetByName(policy.DeviceProfile), deletesProfile, 2),
@@ -80,7 +80,7 @@ func (s caService) InstallDeviceCA(ctx context.Context, request *warderv1.Instal
 	if err != nil {
 		return nil, err
 	}
-	return &warderv1.InstallDeviceCAResponse{Ca: fromCA(installed), Warnings: s.cas.Review(ctx, at.Namespace, at.Name, identity.Name{})}, nil
+	return &warderv1.InstallDeviceCAResponse{Ca: fromCA(installed)}, nil
 }
 
 func (s caService) DeleteDeviceCA(ctx context.Context, request *warderv1.DeleteDeviceCARequest) (*warderv1.DeleteDeviceCAResponse, error) {
@@ -166,10 +166,10 @@ func (s caService) PutDeviceProfile(ctx context.Context, request *warderv1.PutDe
 	if err != nil && !errors.Is(err, ca.ErrNoProfile) {
 		return nil, err
 	}
-	if err := s.cas.PutProfile(rpc.Rejudging(ctx), p, request.GetMoveServersNow()); err != nil {
+	if err := s.cas.PutProfile(rpc.Rejudging(ctx), p, request.GetMoveServersNow(), request.GetNoCheck()); err != nil {
 		return nil, err
 	}
-	warnings := append(s.cas.Review(ctx, p.Namespace, p.CA, p.Name), s.cas.ReviewServers(ctx, p.Namespace, p.Name)...)
+	warnings := s.cas.ReviewServers(ctx, p.Namespace, p.Name)
 	names := append(rpc.ConvertAll(p.IPAddresses, netip.Addr.String), p.DNSNames...)
 	if err := s.db.View(ctx, func(tx *kv.Tx) error { return acme.CheckNoNode(tx, names) }); err != nil && p.Server { // a server may share a node's machine
 		warnings = append(warnings, err.Error())

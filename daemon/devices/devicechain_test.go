@@ -22,12 +22,12 @@ import (
 	"warder/keystore/kvjson"
 )
 
-// installUnder creates the CA plant/NAME for 20 years below a new root, which change adjusts. The warnings must match the patterns.
-func (f fleetFixture) installUnder(name string, change func(root *x509.Certificate), patterns ...string) {
+// installUnder creates the CA plant/NAME for 20 years below a new root, which change adjusts.
+func (f fleetFixture) installUnder(name string, change func(root *x509.Certificate)) {
 	f.T.Helper()
 	f.Warder("device ca create plant/" + name + " --external --subject O=Acme,CN=devices")
 	f.writeChain(name, change)
-	noticesOf(f.Fixture, "device ca install --yes plant/"+name+" $DIR/chain", patterns...)
+	f.Warder("device ca install --yes plant/" + name + " $DIR/chain")
 }
 
 // writeChain writes the file "chain" for the CA plant/NAME.
@@ -73,8 +73,8 @@ func checkRotationChecksTheNewChain(f fleetFixture) {
 	f.Fails(rotate+"dns", "profile plant/servers.*other.example.* not permitted")
 	f.Warder("device profile list -n plant", "meters +devices", "servers +devices")
 	f.installUnder("short", func(root *x509.Certificate) { root.NotAfter = time.Now().AddDate(0, 0, 20) })
-	noticesOf(f.Fixture, rotate+"short", `warning: .*"CN=root" ends on .*shortened`)
-	noticesOf(f.Fixture, "device ca rotate --yes plant/short --to devices", "!warning")
+	f.Warder(rotate + "short")
+	f.Warder("device ca rotate --yes plant/short --to devices")
 }
 
 func TestDeletingACASaysUntilWhenToWait(t *testing.T) {
@@ -98,14 +98,19 @@ func checkNewChainMustAllowTheProfiles(t *testing.T, f fleetFixture) {
 	before := f.Warder(show)
 	f.writeChain("second", permitURI)
 	for _, subject := range []string{"CN={name}", "CN={name}.other.example"} { // with the second, devices can only renew
-		f.Warder("device profile put plant/meters --issuer second --group meters --subject " + subject)
+		f.Warder("device profile put plant/meters --issuer second --group meters --no-check --subject " + subject)
 		f.Fails(install, "profile plant/meters.*spiffe:.* not permitted")
 	}
 	if f.Warder(show) != before {
 		t.Error("the chain has changed")
 	}
 	f.writeChain("second", permitDNS)
-	noticesOf(f.Fixture, install, "warning: .*no certificate.*common name")
+	f.Warder(install) // the profile had that fault already
+
+	f.Warder("device ca create plant/third --external --subject CN=third")
+	f.Warder("device profile put plant/early --issuer third")
+	f.writeChain("third", permitURI)
+	f.Fails("device ca install --yes plant/third $DIR/chain", "profile plant/early.*spiffe:.* not permitted")
 }
 
 func TestCommonNameOutsideTheDNSConstraint(t *testing.T) {
@@ -116,7 +121,10 @@ func TestCommonNameOutsideTheDNSConstraint(t *testing.T) {
 		f.Warder("device profile put plant/meters --issuer devices --group meters --subject CN={name}.other.example")
 		old := f.obtain(nil, enrolPath, f.token("old"), key)
 		f.installUnder("dns", permitDNS)
-		noticesOf(f.Fixture, put, "warning: .*no certificate.*"+reason)
+		f.Fails(put, "nothing was stored.*"+reason, "--no-check")
+		f.Warder("device profile list -n plant", "meters +devices")
+		f.Warder(put + " --no-check")
+		f.Warder(put + " --renew-after-expiry 0") // a stored profile keeps its fault
 		token := f.token("new")
 		f.refuses(nil, enrolPath, token, key.csr, "^409 .*"+reason)
 		f.obtain(f.obtain(old, renewPath, "", key), renewPath, "", newDeviceKey(t))
@@ -128,10 +136,12 @@ func TestCommonNameOutsideTheDNSConstraint(t *testing.T) {
 func TestCertificatesEndWithTheRoot(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, key, end := newFleetFixture(t, ""), newDeviceKey(t), time.Now().AddDate(0, 0, 20).UTC().Truncate(time.Second)
-		warning := `warning: .*"CN=root" ends on ` + end.Format(time.DateOnly) + ".*shortened"
-		f.installUnder("short", func(root *x509.Certificate) { root.NotAfter = end }, warning)
-		noticesOf(f.Fixture, "device profile put plant/meters --issuer short --group meters --renew-after-expiry 1d", warning)
-		noticesOf(f.Fixture, "device profile put plant/brief --issuer short --lifetime 1d", "!warning")
+		f.installUnder("short", func(root *x509.Certificate) { root.NotAfter = end })
+		const put = "device profile put plant/meters --issuer short --group meters --renew-after-expiry 1d"
+		f.Fails(put, `"CN=root" ends on `+end.Format(time.DateOnly))
+		f.Warder(put + " --no-check")
+		f.Warder("device profile put plant/brief --issuer short --lifetime 19d")
+		f.Fails("device profile put plant/brief --issuer short --lifetime 21d", "before the lifetime would")
 		f.Warder("device ca show plant/short --format json", end.Format(time.RFC3339))
 		issued := f.obtain(nil, enrolPath, f.token("a"), key)
 		if !issued.Leaf.NotAfter.Equal(end) {
@@ -179,7 +189,8 @@ func TestCertificatesKeepTheRootsConstraints(t *testing.T) {
 			if !strings.Contains(c.refused, "--dns") {
 				c.refused += " --dns none"
 			}
-			noticesOf(f.Fixture, put+c.refused, "warning: .*no certificate.*"+c.reason)
+			f.Fails(put+c.refused, "nothing was stored.*"+c.reason)
+			f.Warder(put + c.refused + " --no-check")
 			token := f.token(name)
 			f.refuses(nil, enrolPath, token, key.csr, "^409 .*"+c.reason)
 			if c.accepted != "" {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/x509"
 	"fmt"
+	"math"
 	"time"
 
 	"warder/api/verify"
@@ -93,7 +94,9 @@ func (s firmwareService) imageTarget(ctx context.Context, caller access.Caller, 
 		return target, err
 	}
 	request := message.(*warderv1.SignImageRequest)
-	image, invalid := firmware.NewImage(target.Object.(signingkey.Key), request.GetImage(), imageSchemes[request.GetScheme()], request.GetUpdateBootRecord())
+	signatureTLV := uint16(min(request.GetSignatureTlv(), math.MaxUint16)) //nolint:gosec // it is bounded
+	image, invalid := firmware.NewImage(target.Object.(signingkey.Key), request.GetImage(), imageSchemes[request.GetScheme()],
+		request.GetUpdateBootRecord(), signatureTLV)
 	addSigning(&target, signingkey.LevelExact, image.Digest, func() error {
 		if invalid != nil {
 			return invalid

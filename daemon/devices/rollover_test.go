@@ -422,7 +422,7 @@ func TestWarningsAYearBeforeAChainEnds(t *testing.T) {
 			f.Warder("status", map[bool]string{false: "!"}[left < testnode.Year]+"chain of a device CA ends within a year", "!manufacturer")
 		}
 		f.WriteFile("maker", pki.EncodePEM(newMakersRoot(f.Fixture, "Chips", 300*testnode.Day).certificate.Raw))
-		f.Warder("device profile put plant/meters --issuer devices --manufacturer $DIR/maker", "CN=Chips, until")
+		f.Warder("device profile put plant/meters --issuer devices --manufacturer $DIR/maker --lifetime 30d", "CN=Chips, until")
 		f.Warder("status", "manufacturer in a device profile ends within a year")
 		f.Warder("key create releases" + bootKeyFlags)
 		for _, left := range []time.Duration{370 * testnode.Day, 360 * testnode.Day} {

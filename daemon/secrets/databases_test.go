@@ -126,7 +126,7 @@ func TestProgramsGetTheNewAddressOfTheirDatabase(t *testing.T) {
 		f.Warder("audit search --action database.write --format json", "FollowDatabaseFailover")
 		notified.Await("slack", "has failed over")
 
-		f.Warder("database role put shop/app --database main --rights-of app --address 127.0.0.2:6432", "address +127.0.0.2:6432")
+		f.Warder("database role put shop/app --database main --rights-of app --address 127.0.0.2:6432 --no-check", "address +127.0.0.2:6432")
 		p.await(&p.stdout, "127.0.0.2:6432\n$")
 		f.Warder("identity revoke workload:shop/web --yes")
 		p.expectEnd(2, "the program was stopped")

@@ -49,7 +49,7 @@ func TestDatabaseUsersGetTheTLSModeAndCA(t *testing.T) {
 		pooler := serveWithoutTLS(t)
 		_, port, _ := net.SplitHostPort(pooler)
 		f.Fails(putRole+" --address "+pooler, "could not connect to .*:"+port+" with verify-full", "--tls")
-		f.Warder(putRole+" --tls disable --address "+pooler, "tls +disable")
+		f.Warder(putRole+" --tls disable --no-check --address "+pooler, "tls +disable")
 		f.Warder(putRole+" --address "+pooler, "tls +disable")
 		f.Warder(putRole+" --address none --tls unset", "tls +unset")
 		f.expectDiagnosis("role shop/app get no TLS mode(.|\n)*--tls inherit")

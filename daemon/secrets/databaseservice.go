@@ -64,7 +64,7 @@ func newDatabaseService(s databaseService) *rpc.Service {
 		"DeleteDatabase":         change(databaseWrite, rpc.TargetByName(policy.Database), judgeDeleteDatabase, 3),
 		"PutDatabaseRole": {
 			Action: databaseWrite, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: newRoleTarget,
-			Judge: access.Both(setsRole, judgeRoleApprovers), JudgedFields: 11, Asks: access.Asks{access.MayNeedElsewhere: {databaseWrite}},
+			Judge: access.Both(setsRole, judgeRoleApprovers), JudgedFields: 12, Asks: access.Asks{access.MayNeedElsewhere: {databaseWrite}},
 		},
 		"DeleteDatabaseRole":  change(databaseWrite, rpc.TargetByName(policy.DatabaseRole), endsUsers, 2),
 		"CreateDatabaseUser":  row(databaseConnect, ratelimit.Write, s.userTarget),
@@ -156,12 +156,12 @@ func (s databaseService) DeleteDatabase(ctx context.Context, request *warderv1.D
 }
 
 func (s databaseService) PutDatabaseRole(ctx context.Context, request *warderv1.PutDatabaseRoleRequest) (*warderv1.PutDatabaseRoleResponse, error) {
-	role, warnings, err := s.store.PutRole(ctx, database.Role{
+	role, err := s.store.PutRole(ctx, database.Role{
 		ID: beginAtDatabase(ctx), Database: rpc.AuthorizedObject[identity.Name](ctx), MemberOf: request.GetRole(), DBName: request.GetDbname(),
 		TTL: request.GetTtl().AsDuration(), MaxTTL: request.GetMaxTtl().AsDuration(), MaxUsers: request.GetMaxUsers(), Addresses: request.GetAddresses(),
 		TLS: engine.TLS(request.GetTls()), AllowsLogin: request.GetAllowLogin(),
-	}, rpc.CallerOf(ctx).Identity)
-	return &warderv1.PutDatabaseRoleResponse{Role: fromDatabaseRole(role), Warnings: warnings}, err
+	}, rpc.CallerOf(ctx).Identity, request.GetNoCheck())
+	return &warderv1.PutDatabaseRoleResponse{Role: fromDatabaseRole(role)}, err
 }
 
 func (s databaseService) DeleteDatabaseRole(ctx context.Context, _ *warderv1.DeleteDatabaseRoleRequest) (*warderv1.DeleteDatabaseRoleResponse, error) {
@@ -251,6 +251,7 @@ func fromDatabaseRole(r database.Role) *warderv1.DatabaseRole {
 		Namespace: r.Namespace.String(), Name: r.Name.String(), Database: r.Database.String(), Role: r.MemberOf, Dbname: r.DBName,
 		Ttl: durationpb.New(r.TTL), MaxTtl: durationpb.New(r.MaxTTL), MaxUsers: r.MaxUsers, SurvivesOutage: durationpb.New(r.SurvivesOutage()),
 		Addresses: r.Addresses, Tls: string(cmp.Or(r.TLS, database.UnsetTLS)), AllowLogin: r.AllowsLogin,
+		NoCheck: len(r.Addresses) > 0 && !r.IsChecked,
 	}
 }
 

@@ -81,8 +81,11 @@ func TestKeysThatEncrypt(t *testing.T) {
 		f.Fails("key import moved $DIR/hmac --purpose encryption --verify=", "--verify is empty")
 		f.Fails("key import moved $DIR/hmac --owner workload:default/web --verify $DIR/sample", "--verify needs --purpose encryption")
 		f.Fails("key show moved", "NOT_FOUND")
-		f.Says("key import moved $DIR/transit --purpose encryption --verify $DIR/sample", `active version +3`, `version 2 +retired, imported`, "!while Vault still runs")
-		f.Says("key import moved $DIR/transit --purpose encryption", `active version +3`, "while Vault still runs")
+		f.Fails("key import moved $DIR/transit --purpose encryption --verify $DIR/sample", "nothing was stored.*min_decryption_version, 2")
+		f.Fails("key show moved", "NOT_FOUND")
+		f.Says("key import moved $DIR/transit --purpose encryption --accept-losses --verify $DIR/sample", `active version +3`,
+			`version 2 +retired, imported`, "!while Vault still runs")
+		f.Says("key import moved $DIR/transit --purpose encryption --accept-losses", `active version +3`, "while Vault still runs")
 		f.Pipe(transitCiphertext, "key decrypt moved", `^a$`)
 		f.Pipe(transitCiphertext+"\n\n"+transitCiphertext+"\n", "key rewrap moved", `^vault:v3:\S+\n\nvault:v3:\S+\n$`)
 		f.WriteFile("lines", []byte(transitCiphertext+"\n"+testnode.CanarySecret))

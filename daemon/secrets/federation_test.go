@@ -112,13 +112,11 @@ func checkFederatedTokensMeetEachVerifiersDemands(t *testing.T, f programFixture
 	}
 	f.Warder("audit search --action token.federate --format json", google[:128], google[128:])
 	f.Fails(federate+google+"other", "PERMISSION_DENIED") // policies read all of a long audience
-	f.Says("signer put shop/cloud --issuer-url https://id.example.com:8443", "AWS refuses.*port 443", "verifiers that trust "+issuerURL)
-
-	long := strings.Repeat("n", 63)
-	f.Warder("identity create workload:" + long + "/" + long + " --out $DIR/long")
-	f.Says("signer put system/cloud --issuer-url https://id.example.com:8443", "another signer in shop")
-	f.Pipe(`permit (principal, action == Action::"token.federate", resource);`, "policy put system/cloud -")
-	f.Says("token federate system/cloud --context $DIR/long/context.yaml --audience "+google, "more than 127 bytes")
+	const moved = " --issuer-url https://id.example.com:8443"
+	f.Says("signer put shop/cloud"+moved, "verifiers that trust "+issuerURL)
+	f.Says("signer put shop/cloud"+moved, "!warning")
+	f.Fails("signer put system/cloud"+moved, "another signer in shop")
+	f.Warder("signer list -n system", "!cloud")
 }
 
 func TestFederatedTokensNeedAPermitAndOpenNothingInWarder(t *testing.T) {
@@ -178,9 +176,11 @@ func checkShortTokenFilesForAzureHaveAWarning(f programFixture) {
 func TestTokenFilesAreRenewedAndWithdrawn(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFederationFixture(t)
-		p := f.start("exec --env AWS_ACCESS_KEY_ID=shop/app:DB_USER --federate AWS_WEB_IDENTITY_TOKEN_FILE=shop/cloud:minio -- sh -c",
-			`echo "$AWS_WEB_IDENTITY_TOKEN_FILE"; cat "$AWS_WEB_IDENTITY_TOKEN_FILE"`)
-		p.expectEnd(0, "AWS_ACCESS_KEY_ID is set")
+		const withBoth = "exec --env AWS_ACCESS_KEY_ID=shop/app:DB_USER --federate AWS_WEB_IDENTITY_TOKEN_FILE=shop/cloud:minio"
+		f.start(withBoth+" -- true").expectEnd(1, "not started: AWS_.* is set")
+		f.start(withBoth+" --restart -- true").expectEnd(1, "not started: AWS_.* is set")
+		p := f.start(withBoth+" --no-check -- sh -c", `echo "$AWS_WEB_IDENTITY_TOKEN_FILE"; cat "$AWS_WEB_IDENTITY_TOKEN_FILE"`)
+		p.expectEnd(0, "")
 		path, token, _ := strings.Cut(p.stdout.String(), "\n")
 		if _, err := os.Stat(filepath.Dir(path)); err == nil || f.verify(token).Aud != "minio" {
 			t.Errorf("%s outlasts the program, or has the wrong token", path)

@@ -35,7 +35,7 @@ func TestKeysRetireOnEvidence(t *testing.T) {
 
 		f.WriteFile("transit", []byte(transitKey))
 		f.WriteFile("sample", []byte(transitCiphertext))
-		f.Warder("key import moved $DIR/transit --purpose encryption --verify $DIR/sample")
+		f.Warder("key import moved $DIR/transit --purpose encryption --accept-losses --verify $DIR/sample")
 		f.Fails("key min-version moved 3", "version 2, which may be in use")
 
 		f.Warder("key create idle --purpose encryption")

@@ -335,7 +335,7 @@ func TestFailureRevokesNothingAndKeepsTheDeadline(t *testing.T) {
 		f := newSourceFixture(notified.Fixture).serve()
 		servers := f.startServers(1, underExec)
 		servers[0].isPicky.Store(true)
-		f.Fails("rotation start shop/app", "only one replica", "has failed with version 2", "rotation cancel shop/app")
+		f.Fails("rotation start shop/app", "has failed with version 2", "rotation cancel shop/app")
 		f.Warder("rotation status", "failed +source shop/app")
 		notified.Await("slack", "rotation cancel shop/app")
 		f.Warder("rotation cancel shop/app")

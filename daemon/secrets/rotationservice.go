@@ -212,16 +212,7 @@ func (s rotationService) SetKeySchedule(ctx context.Context, request *warderv1.S
 		return &warderv1.SetKeyScheduleResponse{Schedule: s.fromSchedule(schedule)}, err
 	}
 	schedule, err := s.schedules.Set(ctx, key, request.GetEvery().AsDuration())
-	response := &warderv1.SetKeyScheduleResponse{Schedule: s.fromSchedule(schedule)}
-	warnIf := func(condition bool, warning string) {
-		if condition {
-			response.Warnings = append(response.Warnings, warning)
-		}
-	}
-	warnIf(key.Spec.Purpose == signingkey.PurposeFirmware, "devices refuse firmware from a new version until they have its public key, and a new version has no certificate; earlier versions still sign with --key-version")
-	warnIf(schedule.IsDue(s.clock()), "the active version is older than that, so the key rotates within five minutes")
-	warnIf(schedule.Active.Number == 0, "the key has no active version, so the schedule begins after warder key rotate")
-	return response, err
+	return &warderv1.SetKeyScheduleResponse{Schedule: s.fromSchedule(schedule)}, err
 }
 
 func (s rotationService) fromCheck(k keycheck.KeyCheck) *warderv1.ExchangeKey {

@@ -417,3 +417,15 @@ func TestRestoredSecretGetsALoginThatWorks(t *testing.T) {
 		}
 	})
 }
+
+func TestARotationThatAnOutageHasDelayedIsLate(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newSourceFixture(testnode.NewOperatorFixture(t))
+		f.Warder("rotation schedule shop/app --every 1d")
+		f.Warder("rotation status", "ok +source shop/app")
+		f.ClockOffset.Store(int64(24*time.Hour + 9*time.Minute))
+		f.Warder("rotation status", "!late")
+		f.ClockOffset.Store(int64(7 * 24 * time.Hour))
+		f.Warder("rotation status", "late +source shop/app.*late since .*warder rotation start shop/app")
+	})
+}

@@ -186,7 +186,7 @@ func TestProtectionNamesTheProgramsThatItStops(t *testing.T) {
 		f.Warder("secret allow shop/db group:shop/apps")
 		f.Warder("secret allow shop/db workload:shop/job")
 		const protect, undo = "policy protect --approvals 1", "policy delete system/confirm-changes --yes --socket $SOCKET"
-		f.Fails(protect+" --socket $SOCKET", "warning: .*programs of shop/job, shop/web", "--except", "add --yes")
+		f.Fails(protect+" --socket $SOCKET", "not done: .*programs of shop/job, shop/web", "--except", "add --yes")
 		f.Warder("secret get shop/db" + web)
 		f.Warder(protect + " --socket $SOCKET --yes")
 		f.Fails("secret get shop/db" + web)

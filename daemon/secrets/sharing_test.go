@@ -38,7 +38,8 @@ func TestAllowAndDisallow(t *testing.T) {
 		f.Fails("secret get vendor/missing"+api, "NAMESPACE_FOREIGN")
 		f.Fails("secret get vendor/db-2"+api, "NAMESPACE_FOREIGN")
 		const permit = `permit (principal == Workload::"shop/api", action == Action::"credential.reveal", resource == Credential::"vendor/db-2");`
-		f.Pipe(permit, "policy put system/plain -", "has no effect")
+		f.WriteFile("plain.cedar", []byte(permit))
+		f.Fails("policy put system/plain $DIR/plain.cedar", "has no effect")
 		f.WriteFile("share.cedar", []byte(`@share("read") `+permit))
 		f.Says("policy replay system/plain $DIR/share.cedar", "no difference") // it would still lack a token
 		const tokens = `permit (principal == Workload::"shop/api", action == Action::"token.issue", resource);`
@@ -131,6 +132,9 @@ func TestOnlySharingJoinsNamespaces(t *testing.T) {
 				what = pick(what, "")
 			}
 			condition := pick("", `when { principal.namespace != resource.namespace }`, `unless { resource.namespace == "system" }`)
+			if effect == "permit" && strings.Contains(who, "shop") && strings.Contains(which, "vendor") { // a node refuses that scope
+				which, condition = "", condition+" when { resource "+which+" }"
+			}
 			return fmt.Sprintf("%s (principal %s, action %s, resource %s) %s;", effect, who, what, which, condition) // it covers the shared read
 		}
 		web, names := n.Workload(t, "shop", "web"), []string{"vendor/db", "vendor/missing", "shop/db", "system/db"}

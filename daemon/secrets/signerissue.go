@@ -66,7 +66,6 @@ func (s signerService) FederateToken(ctx context.Context, request *warderv1.Fede
 	token, expires, err := i.signer.SignToken(subject, request.GetAudience(), i.lifetime(caller, now))
 	return &warderv1.FederateTokenResponse{
 		Token: token, ExpiresAt: rpc.Timestamp(expires), ExpiresIn: durationpb.New(expires.Sub(now)),
-		Warnings: signer.SubjectWarnings(subject, request.GetAudience()),
 	}, err
 }
 

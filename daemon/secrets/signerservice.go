@@ -2,6 +2,8 @@ package secrets
 
 import (
 	"context"
+	"fmt"
+	"slices"
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
@@ -9,6 +11,7 @@ import (
 	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/effect"
+	"warder/daemon/core/requests/problem"
 	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/secrets/signer"
@@ -77,23 +80,30 @@ func judgeSignerKeys(_ context.Context, tx *kv.Tx, change *access.Change) error 
 	return nil
 }
 
+var errIssuerTaken = problem.Public(problem.InvalidArgument, "the issuer's URL is taken",
+	problem.Hint("give each signer a URL of its own, such as another path"))
+
 func (s signerService) PutSigner(ctx context.Context, request *warderv1.PutSignerRequest) (*warderv1.PutSignerResponse, error) {
 	settings := signer.Settings{IssuerURL: request.GetSettings().GetIssuerUrl(), IsSSH: request.GetSettings().GetSsh()}
 	earlier, err := s.store.List(ctx, identity.Name{})
 	if err != nil {
 		return nil, err
 	}
-	stored, err := s.store.Put(rpc.Rejudging(ctx), signerID(rpc.AuthorizedResource(ctx)), settings)
+	id, caller := signerID(rpc.AuthorizedResource(ctx)), rpc.CallerOf(ctx)
+	var warnings []string
+	isUnchanged := slices.ContainsFunc(earlier, func(e *signer.Signer) bool { return e.ID == id && e.Settings == settings })
+	for _, e := range earlier {
+		switch {
+		case isUnchanged, e.IsSSH:
+		case e.ID == id:
+			warnings = []string{"verifiers that trust " + e.IssuerURL + " refuse the new tokens: update them, or put that URL back"}
+		case e.Settings == settings && caller.Sees(e.Namespace):
+			return nil, fmt.Errorf("%w: each export would replace the keys of another signer in %s", errIssuerTaken, e.Namespace)
+		}
+	}
+	stored, err := s.store.Put(rpc.Rejudging(ctx), id, settings)
 	if err != nil {
 		return nil, err
-	}
-	warnings, caller := settings.Warnings(), rpc.CallerOf(ctx)
-	for _, e := range earlier {
-		if e.ID == stored.ID && e.Settings != settings {
-			warnings = append(warnings, "verifiers that trust "+e.IssuerURL+" refuse the new tokens: update them, or put that URL back")
-		} else if e.ID != stored.ID && e.Settings == settings && !e.IsSSH && caller.Sees(e.Namespace) {
-			warnings = append(warnings, "another signer in "+e.Namespace.String()+" has this URL, and each export replaces the other's keys: change one URL")
-		}
 	}
 	return &warderv1.PutSignerResponse{Signer: fromSigner(stored), Warnings: warnings}, nil
 }

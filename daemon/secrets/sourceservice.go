@@ -3,7 +3,6 @@ package secrets
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -176,14 +175,7 @@ func (s sourceService) scheduleWarnings(ctx context.Context, r *rotation.Record)
 	if r.Settings.Every == 0 {
 		return nil
 	}
-	if now := s.store.Clock(); r.IsDue(now) {
-		when := "now"
-		if r.Next(now).After(now) {
-			when = "when the window opens"
-		}
-		warnings = append(warnings, "the value is older than the schedule allows, so a rotation starts "+when)
-	}
-	warnings = slices.Concat(warnings, s.downtimeWarnings(ctx), s.probeWarnings(ctx, r))
+	warnings = s.probeWarnings(ctx, r)
 	if r.Settings.RevokeAfter > 0 || r.Settings.IgnoreSilentAfter > 0 {
 		return warnings
 	}
@@ -241,7 +233,7 @@ func (s sourceService) StartRotation(ctx context.Context, request *warderv1.Star
 	r, err := s.store.Start(rpc.Rejudging(ctx), AuthorizedCredential(ctx), rotation.Request{
 		ExposedTo: exposedTo, RevokeAfter: request.GetRevokeAfter().AsDuration(), AcceptsLosses: request.GetAcceptLosses(),
 	})
-	return &warderv1.StartRotationResponse{Source: s.fromSource(ctx, r), Warnings: s.downtimeWarnings(ctx)}, err
+	return &warderv1.StartRotationResponse{Source: s.fromSource(ctx, r)}, err
 }
 
 // probeWarnings names no program, because the caller may lack the right to list them.
@@ -251,21 +243,6 @@ func (s sourceService) probeWarnings(ctx context.Context, r *rotation.Record) []
 		return nil
 	}
 	return []string{"a program has no probe, so it loses its login if it ignores a reload and rarely connects; give its agent --ready"}
-}
-
-// downtimeWarnings names no program, because the caller may lack the right to list them.
-func (s sourceService) downtimeWarnings(ctx context.Context) []string {
-	entries, _ := s.store.Consumers.List(ctx, AuthorizedCredential(ctx)) // it is only advice
-	replicas := map[string]int{}
-	for _, e := range entries {
-		if e.IsRunning && len(e.Copies) == 0 {
-			replicas[e.Identity.Namespace.String()+" "+e.Program]++
-		}
-	}
-	if !slices.Contains(slices.Collect(maps.Values(replicas)), 1) {
-		return nil
-	}
-	return []string{"a program has only one replica; under exec --restart it is down while it restarts, unlike with agent secrets --reload"}
 }
 
 func (s sourceService) ChangeRotation(
@@ -309,7 +286,7 @@ func (s sourceService) fromSource(ctx context.Context, r *rotation.Record) *ward
 	message := &warderv1.Source{
 		Namespace: r.Secret.Namespace.String(), Name: r.Secret.Name.String(), Summary: r.Summary(now), Remedy: r.Remedy(now),
 		Step: rotationSteps.Wire(r.Step), Outcome: rotationOutcomes.Wire(r.Outcome), FormerLogin: r.Former,
-		EndedAt: rpc.Timestamp(r.Ended), NextAt: rpc.Timestamp(r.Next(now)),
+		EndedAt: rpc.Timestamp(r.Ended), NextAt: rpc.Timestamp(r.Next(now)), Late: r.IsLate(now),
 		Settings: &warderv1.SourceSettings{
 			DatabaseRole: r.Settings.Role.String(), Fields: r.Settings.Fields, Every: optionalDuration(r.Settings.Every),
 			Overlap: optionalDuration(r.Settings.Overlap), RevokeAfter: optionalDuration(r.Settings.RevokeAfter),

@@ -131,7 +131,7 @@ func TestSignersRotateInTwoStepsAndWaitAfterARestore(t *testing.T) {
 		f.Fails("signer rotate shop/full", "has 8 keys", "list -n")
 		backup := f.BackUp("", "full")
 
-		f.Fails("signer drop shop/servers "+second, "is the active key.*remain: "+first, "--yes")
+		f.Fails("signer drop shop/servers "+second, "the active key.*remain: "+first, "--yes")
 		f.Warder("signer drop shop/servers --yes " + second)
 		f.Fails(certify, "active key was dropped")
 		f.Says("status", "shop/servers signs nothing")
@@ -156,7 +156,8 @@ func TestSignersRotateInTwoStepsAndWaitAfterARestore(t *testing.T) {
 		f.Warder("signer confirm shop/full --yes", "!next")
 		f.Says("status", "!signer")
 		f.Warder("signer drop shop/servers --yes " + third)
-		f.Says("signer export shop/servers --out $DIR", "has no keys")
+		f.Warder("signer export shop/servers --out $DIR") // so that the servers trust no dropped key
+		f.Match("export", f.ReadFile("shop.servers.pub"), []string{`\A\z`})
 	})
 }
 

@@ -31,7 +31,7 @@ func TestAnswersAboutAccessIncludeTheRightToAToken(t *testing.T) {
 		f.Warder("secret readers shop/second", `workload:shop/web +no, lacks token.issue +shop/own`)
 		f.Warder("secret readers shop/first", `workload:shop/web +yes`)
 		f.Warder("policy review credential:shop/second", `workload:shop/web +credential.reveal +no, lacks token.issue`)
-		f.Warder(test, "warning +the request still fails")
+		f.WantExit(2, test, "would fail, because it needs a token")
 		f.Says("diagnose", "policy shop/own, line 1: workload:shop/web cannot use this permit", "!policy shop/allow-")
 
 		permitTokens := func(seconds string) {

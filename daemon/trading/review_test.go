@@ -61,7 +61,7 @@ func statementWith(effect, action, condition string) string {
 	return fmt.Sprintf(`%s (principal, action == Action::%q, resource) when { %s };`, effect, action, condition)
 }
 
-func TestImpossibleValuesAreErrorsInForbidsAndWarningsInPermits(t *testing.T) {
+func TestImpossibleValuesAreErrors(t *testing.T) {
 	s, operator := newReviewServer(t)
 	const use = "credential.use"
 	for _, c := range []struct{ action, condition, want string }{
@@ -83,12 +83,10 @@ func TestImpossibleValuesAreErrorsInForbidsAndWarningsInPermits(t *testing.T) {
 		{"issuer.add", `context has identity && context.identity == "bot"`, "workload:trading/bot"},
 		{"key.sign", `context.custody == "HSM" || context.purpose == "orders" || context.algorithm == "rsa"`, `context.algorithm is never "rsa"`},
 	} {
-		if got := s.putPolicy(t, operator, statementWith("forbid", c.action, c.condition)); !strings.Contains(got.Message, c.want) {
-			t.Errorf("forbid when %s: got %+v, want an error with %q", c.condition, got, c.want)
-		}
-		got := s.putPolicy(t, operator, statementWith("permit", c.action, c.condition))
-		if !strings.Contains(strings.Join(got.Warnings, "\n"), c.want) {
-			t.Errorf("permit when %s: got %+v, want a warning with %q", c.condition, got, c.want)
+		for _, effect := range []string{"forbid", "permit"} {
+			if got := s.putPolicy(t, operator, statementWith(effect, c.action, c.condition)); !strings.Contains(got.Message, c.want) {
+				t.Errorf("%s when %s: got %+v, want an error with %q", effect, c.condition, got, c.want)
+			}
 		}
 	}
 }

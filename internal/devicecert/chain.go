@@ -20,13 +20,6 @@ func (chain Chain) FirstToEnd() *x509.Certificate {
 	return slices.MinFunc(chain, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
 }
 
-// Shortening returns the warning for a chain that ends before its devices' certificates should.
-func (chain Chain) Shortening() string {
-	first := chain.FirstToEnd()
-	return fmt.Sprintf("the certificate of %q ends on %s, and devices' certificates are shortened to that: "+
-		"install a longer chain, or move the profiles to a new CA", first.Subject, first.NotAfter.Format(time.DateOnly))
-}
-
 var nameConstraintsID = asn1.ObjectIdentifier{2, 5, 29, 30}
 
 // Verify validates the path from a new certificate to the root (RFC 5280, section 6), for each of the certificate's purposes.

@@ -104,17 +104,29 @@ func (f *File) readTLVs() error {
 	return nil
 }
 
-// Differences returns how a boot loader for the key differs from the one that the file was made for.
-func (f File) Differences(k Key) (differences []string) {
+// SignatureTLV returns the type of the TLV with the file's signature, or 0 if the file is unsigned.
+func (f File) SignatureTLV() uint16 {
 	for _, entry := range f.tlvs {
-		if name := signatureNames[entry.kind]; name != "" && find(f.tlvs, k.kind) == nil {
-			differences = append(differences, fmt.Sprintf("the input is signed with %s, but this key needs a boot loader for %s", name, signatureNames[k.kind]))
+		if signatureNames[entry.kind] != "" {
+			return entry.kind
 		}
 	}
-	if f.Scheme == Default && k.hash != crypto.SHA256 {
-		differences = append(differences, fmt.Sprintf("the input has a SHA-256 hash, but this key needs a boot loader for %s", k.hash))
+	return 0
+}
+
+// CheckBootLoader returns an error if a boot loader that accepts an image with some [File.SignatureTLV] and scheme cannot use the key.
+// An unsigned image says nothing about its boot loader.
+func (k Key) CheckBootLoader(signatureTLV uint16, scheme Scheme) error {
+	switch {
+	case signatureTLV == 0:
+		return nil
+	case signatureTLV != k.kind:
+		return fmt.Errorf("the input is signed with %s, but this key needs a boot loader for %s",
+			signatureNames[signatureTLV], signatureNames[k.kind])
+	case scheme == Default && k.hash != crypto.SHA256:
+		return fmt.Errorf("the input is signed with a SHA-256 hash, but this key needs a boot loader for %s", k.hash)
 	}
-	return differences
+	return nil
 }
 
 // Check returns the errors of [File.WithSignature] that no key avoids. So no signature and no approval is spent on such a file.

@@ -207,3 +207,22 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+func TestASignedImageNamesItsBootLoader(t *testing.T) {
+	for _, c := range []struct{ image, key, want string }{
+		{"full-key.bin", "ecdsa-p256-sha256", ""},
+		{"full-key.bin", "ed25519", "signed with ECDSA, but this key needs a boot loader for Ed25519"},
+		{"full-key.bin", "ecdsa-p384-sha384", "needs a boot loader for SHA-384"},
+		{"signed/plain.bin", "ecdsa-p256-sha256", "signed with Ed25519"},
+		{"signed/sha512.bin", "ed25519", ""},
+		{"plain.bin", "ecdsa-p384-sha384", ""}, // it is unsigned
+	} {
+		file := must(mcuboot.Load(read(c.image)))
+		key := must(mcuboot.ParseKey(must(x509.MarshalPKIXPublicKey(newKey(c.key).Public())), file.Scheme))
+		if err := key.CheckBootLoader(file.SignatureTLV(), file.Scheme); c.want != "" {
+			wantError(t, c.image, err, c.want)
+		} else if err != nil {
+			t.Errorf("%s with %s: %v", c.image, c.key, err)
+		}
+	}
+}

@@ -354,8 +354,10 @@ type DatabaseRole struct {
 	SurvivesOutage *durationpb.Duration `protobuf:"bytes,9,opt,name=survives_outage,json=survivesOutage,proto3" json:"survives_outage,omitempty"`
 	Addresses      []string             `protobuf:"bytes,10,rep,name=addresses,proto3" json:"addresses,omitempty"`
 	// As in PutDatabaseRoleRequest; never empty.
-	Tls           string `protobuf:"bytes,11,opt,name=tls,proto3" json:"tls,omitempty"`
-	AllowLogin    bool   `protobuf:"varint,12,opt,name=allow_login,json=allowLogin,proto3" json:"allow_login,omitempty"`
+	Tls        string `protobuf:"bytes,11,opt,name=tls,proto3" json:"tls,omitempty"`
+	AllowLogin bool   `protobuf:"varint,12,opt,name=allow_login,json=allowLogin,proto3" json:"allow_login,omitempty"`
+	// The role has addresses, and has not passed the trial there: it was stored with no_check, or before release 0.10.0.
+	NoCheck       bool `protobuf:"varint,13,opt,name=no_check,json=noCheck,proto3" json:"no_check,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -470,6 +472,13 @@ func (x *DatabaseRole) GetTls() string {
 func (x *DatabaseRole) GetAllowLogin() bool {
 	if x != nil {
 		return x.AllowLogin
+	}
+	return false
+}
+
+func (x *DatabaseRole) GetNoCheck() bool {
+	if x != nil {
+		return x.NoCheck
 	}
 	return false
 }
@@ -1161,7 +1170,10 @@ type PutDatabaseRoleRequest struct {
 	// Empty keeps a stored role's, and means "inherit" for a new one.
 	Tls string `protobuf:"bytes,10,opt,name=tls,proto3" json:"tls,omitempty"`
 	// Accept a role in the server that can log in, while programs move away from that login. Each user could set its password.
-	AllowLogin    bool `protobuf:"varint,11,opt,name=allow_login,json=allowLogin,proto3" json:"allow_login,omitempty"`
+	AllowLogin bool `protobuf:"varint,11,opt,name=allow_login,json=allowLogin,proto3" json:"allow_login,omitempty"`
+	// Store the role although the trial says that programs may fail with it, as when only they can reach its addresses.
+	// Rotations then do not wait for an address that the node cannot reach.
+	NoCheck       bool `protobuf:"varint,12,opt,name=no_check,json=noCheck,proto3" json:"no_check,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1273,10 +1285,20 @@ func (x *PutDatabaseRoleRequest) GetAllowLogin() bool {
 	return false
 }
 
+func (x *PutDatabaseRoleRequest) GetNoCheck() bool {
+	if x != nil {
+		return x.NoCheck
+	}
+	return false
+}
+
 type PutDatabaseRoleResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Role          *DatabaseRole          `protobuf:"bytes,1,opt,name=role,proto3" json:"role,omitempty"`
-	Warnings      []string               `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Role  *DatabaseRole          `protobuf:"bytes,1,opt,name=role,proto3" json:"role,omitempty"`
+	// Always empty.
+	//
+	// Deprecated: Marked as deprecated in warder/v1/database.proto.
+	Warnings      []string `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1318,6 +1340,7 @@ func (x *PutDatabaseRoleResponse) GetRole() *DatabaseRole {
 	return nil
 }
 
+// Deprecated: Marked as deprecated in warder/v1/database.proto.
 func (x *PutDatabaseRoleResponse) GetWarnings() []string {
 	if x != nil {
 		return x.Warnings
@@ -2079,7 +2102,7 @@ const file_warder_v1_database_proto_rawDesc = "" +
 	" \x01(\tR\afailure\x12\x1a\n" +
 	"\bwarnings\x18\v \x03(\tR\bwarnings\x12@\n" +
 	"\x0efailed_over_at\x18\f \x01(\v2\x1a.google.protobuf.TimestampR\ffailedOverAt\x121\n" +
-	"\x06engine\x18\r \x01(\x0e2\x19.warder.v1.DatabaseEngineR\x06engine\"\x9b\x03\n" +
+	"\x06engine\x18\r \x01(\x0e2\x19.warder.v1.DatabaseEngineR\x06engine\"\xb6\x03\n" +
 	"\fDatabaseRole\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1a\n" +
@@ -2094,7 +2117,8 @@ const file_warder_v1_database_proto_rawDesc = "" +
 	" \x03(\tR\taddresses\x12\x10\n" +
 	"\x03tls\x18\v \x01(\tR\x03tls\x12\x1f\n" +
 	"\vallow_login\x18\f \x01(\bR\n" +
-	"allowLogin\"\xe2\x02\n" +
+	"allowLogin\x12\x19\n" +
+	"\bno_check\x18\r \x01(\bR\anoCheck\"\xe2\x02\n" +
 	"\fDatabaseUser\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x1c\n" +
 	"\tnamespace\x18\x02 \x01(\tR\tnamespace\x12\x1a\n" +
@@ -2146,7 +2170,7 @@ const file_warder_v1_database_proto_rawDesc = "" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12#\n" +
 	"\rabandon_users\x18\x03 \x01(\bR\fabandonUsers\"A\n" +
 	"\x16DeleteDatabaseResponse\x12'\n" +
-	"\x0fabandoned_users\x18\x01 \x03(\tR\x0eabandonedUsers\"\xfb\x04\n" +
+	"\x0fabandoned_users\x18\x01 \x03(\tR\x0eabandonedUsers\"\x96\x05\n" +
 	"\x16PutDatabaseRoleRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12=\n" +
@@ -2162,10 +2186,11 @@ const file_warder_v1_database_proto_rawDesc = "" +
 	"\x03tls\x18\n" +
 	" \x01(\tBC\xbaH@r>\x18\x10R\x00R\ainheritR\vverify-fullR\tverify-caR\arequireR\adisableR\x05unsetR\x03tls\x12\x1f\n" +
 	"\vallow_login\x18\v \x01(\bR\n" +
-	"allowLogin\"b\n" +
+	"allowLogin\x12\x19\n" +
+	"\bno_check\x18\f \x01(\bR\anoCheck\"f\n" +
 	"\x17PutDatabaseRoleResponse\x12+\n" +
-	"\x04role\x18\x01 \x01(\v2\x17.warder.v1.DatabaseRoleR\x04role\x12\x1a\n" +
-	"\bwarnings\x18\x02 \x03(\tR\bwarnings\"\x93\x01\n" +
+	"\x04role\x18\x01 \x01(\v2\x17.warder.v1.DatabaseRoleR\x04role\x12\x1e\n" +
+	"\bwarnings\x18\x02 \x03(\tB\x02\x18\x01R\bwarnings\"\x93\x01\n" +
 	"\x19DeleteDatabaseRoleRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\"o\n" +

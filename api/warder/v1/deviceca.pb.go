@@ -349,7 +349,9 @@ func (x *InstallDeviceCARequest) GetChainPem() string {
 type InstallDeviceCAResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Ca    *DeviceCA              `protobuf:"bytes,1,opt,name=ca,proto3" json:"ca,omitempty"`
-	// For people: the chain shortens or forbids the certificates of the CA's profiles.
+	// Always empty.
+	//
+	// Deprecated: Marked as deprecated in warder/v1/deviceca.proto.
 	Warnings      []string `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -392,6 +394,7 @@ func (x *InstallDeviceCAResponse) GetCa() *DeviceCA {
 	return nil
 }
 
+// Deprecated: Marked as deprecated in warder/v1/deviceca.proto.
 func (x *InstallDeviceCAResponse) GetWarnings() []string {
 	if x != nil {
 		return x.Warnings
@@ -872,8 +875,10 @@ type PutDeviceProfileRequest struct {
 	Profile *DeviceProfile         `protobuf:"bytes,1,opt,name=profile,proto3" json:"profile,omitempty"`
 	// Servers get their next certificates from the new CA, although devices that have not renewed trust only the profile's former CAs.
 	MoveServersNow bool `protobuf:"varint,2,opt,name=move_servers_now,json=moveServersNow,proto3" json:"move_servers_now,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Store the profile although the CA's chain forbids or shortens the certificate of an example device.
+	NoCheck       bool `protobuf:"varint,3,opt,name=no_check,json=noCheck,proto3" json:"no_check,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PutDeviceProfileRequest) Reset() {
@@ -920,10 +925,17 @@ func (x *PutDeviceProfileRequest) GetMoveServersNow() bool {
 	return false
 }
 
+func (x *PutDeviceProfileRequest) GetNoCheck() bool {
+	if x != nil {
+		return x.NoCheck
+	}
+	return false
+}
+
 type PutDeviceProfileResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Profile *DeviceProfile         `protobuf:"bytes,1,opt,name=profile,proto3" json:"profile,omitempty"`
-	// For people: the CA's chain shortens or forbids the profile's certificates, or a former CA still issues them.
+	// For people: a former CA still issues the profile's certificates, a removed maker's devices keep renewing, or a name is a node's.
 	Warnings      []string `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1272,10 +1284,10 @@ const file_warder_v1_deviceca_proto_rawDesc = "" +
 	"\x16InstallDeviceCARequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12&\n" +
-	"\tchain_pem\x18\x03 \x01(\tB\t\xbaH\x06r\x04(\x80\x80\x04R\bchainPem\"Z\n" +
+	"\tchain_pem\x18\x03 \x01(\tB\t\xbaH\x06r\x04(\x80\x80\x04R\bchainPem\"^\n" +
 	"\x17InstallDeviceCAResponse\x12#\n" +
-	"\x02ca\x18\x01 \x01(\v2\x13.warder.v1.DeviceCAR\x02ca\x12\x1a\n" +
-	"\bwarnings\x18\x02 \x03(\tR\bwarnings\"W\n" +
+	"\x02ca\x18\x01 \x01(\v2\x13.warder.v1.DeviceCAR\x02ca\x12\x1e\n" +
+	"\bwarnings\x18\x02 \x03(\tB\x02\x18\x01R\bwarnings\"W\n" +
 	"\x14ListDeviceCAsRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\"\xb2\x01\n" +
 	"\x15ListDeviceCAsResponse\x12%\n" +
@@ -1310,10 +1322,11 @@ const file_warder_v1_deviceca_proto_rawDesc = "" +
 	"\x0etpm_makers_pem\x18\f \x01(\tB\t\xbaH\x06r\x04(\x80\x80\x04R\ftpmMakersPem\x12!\n" +
 	"\acrl_url\x18\r \x01(\tB\b\xbaH\x05r\x03(\xff\x01R\x06crlUrl\x121\n" +
 	"\fip_addresses\x18\x0e \x03(\tB\x0e\xbaH\v\x92\x01\b\x10\x10\"\x04r\x02(@R\vipAddresses\x12\x12\n" +
-	"\x04acme\x18\x0f \x01(\bR\x04acme\"\x7f\n" +
+	"\x04acme\x18\x0f \x01(\bR\x04acme\"\x9a\x01\n" +
 	"\x17PutDeviceProfileRequest\x12:\n" +
 	"\aprofile\x18\x01 \x01(\v2\x18.warder.v1.DeviceProfileB\x06\xbaH\x03\xc8\x01\x01R\aprofile\x12(\n" +
-	"\x10move_servers_now\x18\x02 \x01(\bR\x0emoveServersNow\"j\n" +
+	"\x10move_servers_now\x18\x02 \x01(\bR\x0emoveServersNow\x12\x19\n" +
+	"\bno_check\x18\x03 \x01(\bR\anoCheck\"j\n" +
 	"\x18PutDeviceProfileResponse\x122\n" +
 	"\aprofile\x18\x01 \x01(\v2\x18.warder.v1.DeviceProfileR\aprofile\x12\x1a\n" +
 	"\bwarnings\x18\x02 \x03(\tR\bwarnings\"\x94\x01\n" +

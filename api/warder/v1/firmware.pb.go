@@ -97,8 +97,11 @@ type SignImageRequest struct {
 	UpdateBootRecord bool `protobuf:"varint,6,opt,name=update_boot_record,json=updateBootRecord,proto3" json:"update_boot_record,omitempty"`
 	// Refuse a request without key_version if the key has an earlier version that can still sign.
 	RefuseToGuessVersion bool `protobuf:"varint,7,opt,name=refuse_to_guess_version,json=refuseToGuessVersion,proto3" json:"refuse_to_guess_version,omitempty"`
-	unknownFields        protoimpl.UnknownFields
-	sizeCache            protoimpl.SizeCache
+	// The type of the TLV with the signature that the file has, such as one by a development key. If it is set, the node refuses a key
+	// that needs a boot loader for another algorithm.
+	SignatureTlv  uint32 `protobuf:"varint,8,opt,name=signature_tlv,json=signatureTlv,proto3" json:"signature_tlv,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SignImageRequest) Reset() {
@@ -178,6 +181,13 @@ func (x *SignImageRequest) GetRefuseToGuessVersion() bool {
 		return x.RefuseToGuessVersion
 	}
 	return false
+}
+
+func (x *SignImageRequest) GetSignatureTlv() uint32 {
+	if x != nil {
+		return x.SignatureTlv
+	}
+	return 0
 }
 
 type SignImageResponse struct {
@@ -1063,7 +1073,7 @@ var File_warder_v1_firmware_proto protoreflect.FileDescriptor
 
 const file_warder_v1_firmware_proto_rawDesc = "" +
 	"\n" +
-	"\x18warder/v1/firmware.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\"\xee\x02\n" +
+	"\x18warder/v1/firmware.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\"\x93\x03\n" +
 	"\x10SignImageRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12\"\n" +
@@ -1072,7 +1082,8 @@ const file_warder_v1_firmware_proto_rawDesc = "" +
 	"keyVersion\x128\n" +
 	"\x06scheme\x18\x05 \x01(\x0e2\x16.warder.v1.ImageSchemeB\b\xbaH\x05\x82\x01\x02\x10\x01R\x06scheme\x12,\n" +
 	"\x12update_boot_record\x18\x06 \x01(\bR\x10updateBootRecord\x125\n" +
-	"\x17refuse_to_guess_version\x18\a \x01(\bR\x14refuseToGuessVersion\"\xa0\x01\n" +
+	"\x17refuse_to_guess_version\x18\a \x01(\bR\x14refuseToGuessVersion\x12#\n" +
+	"\rsignature_tlv\x18\b \x01(\rR\fsignatureTlv\"\xa0\x01\n" +
 	"\x11SignImageResponse\x12\x1c\n" +
 	"\tsignature\x18\x01 \x01(\fR\tsignature\x12\x1d\n" +
 	"\n" +

@@ -1100,7 +1100,9 @@ type DisableIdentityResponse struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Identity *Identity              `protobuf:"bytes,1,opt,name=identity,proto3" json:"identity,omitempty"`
 	// Names each node that may go on passing the exits of bots, because it lacks this change.
-	Warnings      []string `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	Warnings []string `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// The further identities that have the same account, and are disabled too.
+	SamePerson    []*Principal `protobuf:"bytes,3,rep,name=same_person,json=samePerson,proto3" json:"same_person,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1145,6 +1147,13 @@ func (x *DisableIdentityResponse) GetIdentity() *Identity {
 func (x *DisableIdentityResponse) GetWarnings() []string {
 	if x != nil {
 		return x.Warnings
+	}
+	return nil
+}
+
+func (x *DisableIdentityResponse) GetSamePerson() []*Principal {
+	if x != nil {
+		return x.SamePerson
 	}
 	return nil
 }
@@ -1285,7 +1294,9 @@ type RevokeIdentityResponse struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Identity *Identity              `protobuf:"bytes,1,opt,name=identity,proto3" json:"identity,omitempty"`
 	// Names each node that may go on passing the exits of bots, because it lacks this change.
-	Warnings      []string `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	Warnings []string `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// The further identities that have the same account, and are revoked too.
+	SamePerson    []*Principal `protobuf:"bytes,3,rep,name=same_person,json=samePerson,proto3" json:"same_person,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1330,6 +1341,13 @@ func (x *RevokeIdentityResponse) GetIdentity() *Identity {
 func (x *RevokeIdentityResponse) GetWarnings() []string {
 	if x != nil {
 		return x.Warnings
+	}
+	return nil
+}
+
+func (x *RevokeIdentityResponse) GetSamePerson() []*Principal {
+	if x != nil {
+		return x.SamePerson
 	}
 	return nil
 }
@@ -1411,19 +1429,23 @@ const file_warder_v1_identity_proto_rawDesc = "" +
 	"\x12EndSessionResponse\"j\n" +
 	"\x16DisableIdentityRequest\x12:\n" +
 	"\tprincipal\x18\x01 \x01(\v2\x14.warder.v1.PrincipalB\x06\xbaH\x03\xc8\x01\x01R\tprincipal\x12\x14\n" +
-	"\x05prune\x18\x02 \x01(\bR\x05prune\"f\n" +
+	"\x05prune\x18\x02 \x01(\bR\x05prune\"\x9d\x01\n" +
 	"\x17DisableIdentityResponse\x12/\n" +
 	"\bidentity\x18\x01 \x01(\v2\x13.warder.v1.IdentityR\bidentity\x12\x1a\n" +
-	"\bwarnings\x18\x02 \x03(\tR\bwarnings\"S\n" +
+	"\bwarnings\x18\x02 \x03(\tR\bwarnings\x125\n" +
+	"\vsame_person\x18\x03 \x03(\v2\x14.warder.v1.PrincipalR\n" +
+	"samePerson\"S\n" +
 	"\x15EnableIdentityRequest\x12:\n" +
 	"\tprincipal\x18\x01 \x01(\v2\x14.warder.v1.PrincipalB\x06\xbaH\x03\xc8\x01\x01R\tprincipal\"I\n" +
 	"\x16EnableIdentityResponse\x12/\n" +
 	"\bidentity\x18\x01 \x01(\v2\x13.warder.v1.IdentityR\bidentity\"S\n" +
 	"\x15RevokeIdentityRequest\x12:\n" +
-	"\tprincipal\x18\x01 \x01(\v2\x14.warder.v1.PrincipalB\x06\xbaH\x03\xc8\x01\x01R\tprincipal\"e\n" +
+	"\tprincipal\x18\x01 \x01(\v2\x14.warder.v1.PrincipalB\x06\xbaH\x03\xc8\x01\x01R\tprincipal\"\x9c\x01\n" +
 	"\x16RevokeIdentityResponse\x12/\n" +
 	"\bidentity\x18\x01 \x01(\v2\x13.warder.v1.IdentityR\bidentity\x12\x1a\n" +
-	"\bwarnings\x18\x02 \x03(\tR\bwarnings*g\n" +
+	"\bwarnings\x18\x02 \x03(\tR\bwarnings\x125\n" +
+	"\vsame_person\x18\x03 \x03(\v2\x14.warder.v1.PrincipalR\n" +
+	"samePerson*g\n" +
 	"\rIdentityState\x12\x1e\n" +
 	"\x1aIDENTITY_STATE_UNSPECIFIED\x10\x00\x12\x19\n" +
 	"\x15IDENTITY_STATE_ACTIVE\x10\x01\x12\x1b\n" +
@@ -1507,35 +1529,37 @@ var file_warder_v1_identity_proto_depIdxs = []int32{
 	2,  // 19: warder.v1.RenewCertificateResponse.certificate:type_name -> warder.v1.Certificate
 	23, // 20: warder.v1.DisableIdentityRequest.principal:type_name -> warder.v1.Principal
 	1,  // 21: warder.v1.DisableIdentityResponse.identity:type_name -> warder.v1.Identity
-	23, // 22: warder.v1.EnableIdentityRequest.principal:type_name -> warder.v1.Principal
-	1,  // 23: warder.v1.EnableIdentityResponse.identity:type_name -> warder.v1.Identity
-	23, // 24: warder.v1.RevokeIdentityRequest.principal:type_name -> warder.v1.Principal
-	1,  // 25: warder.v1.RevokeIdentityResponse.identity:type_name -> warder.v1.Identity
-	3,  // 26: warder.v1.IdentityService.CreateIdentity:input_type -> warder.v1.CreateIdentityRequest
-	5,  // 27: warder.v1.IdentityService.GetIdentity:input_type -> warder.v1.GetIdentityRequest
-	7,  // 28: warder.v1.IdentityService.ListIdentities:input_type -> warder.v1.ListIdentitiesRequest
-	9,  // 29: warder.v1.IdentityService.SetIdentityGroups:input_type -> warder.v1.SetIdentityGroupsRequest
-	11, // 30: warder.v1.IdentityService.IssueCertificate:input_type -> warder.v1.IssueCertificateRequest
-	13, // 31: warder.v1.IdentityService.RenewCertificate:input_type -> warder.v1.RenewCertificateRequest
-	15, // 32: warder.v1.IdentityService.EndSession:input_type -> warder.v1.EndSessionRequest
-	17, // 33: warder.v1.IdentityService.DisableIdentity:input_type -> warder.v1.DisableIdentityRequest
-	19, // 34: warder.v1.IdentityService.EnableIdentity:input_type -> warder.v1.EnableIdentityRequest
-	21, // 35: warder.v1.IdentityService.RevokeIdentity:input_type -> warder.v1.RevokeIdentityRequest
-	4,  // 36: warder.v1.IdentityService.CreateIdentity:output_type -> warder.v1.CreateIdentityResponse
-	6,  // 37: warder.v1.IdentityService.GetIdentity:output_type -> warder.v1.GetIdentityResponse
-	8,  // 38: warder.v1.IdentityService.ListIdentities:output_type -> warder.v1.ListIdentitiesResponse
-	10, // 39: warder.v1.IdentityService.SetIdentityGroups:output_type -> warder.v1.SetIdentityGroupsResponse
-	12, // 40: warder.v1.IdentityService.IssueCertificate:output_type -> warder.v1.IssueCertificateResponse
-	14, // 41: warder.v1.IdentityService.RenewCertificate:output_type -> warder.v1.RenewCertificateResponse
-	16, // 42: warder.v1.IdentityService.EndSession:output_type -> warder.v1.EndSessionResponse
-	18, // 43: warder.v1.IdentityService.DisableIdentity:output_type -> warder.v1.DisableIdentityResponse
-	20, // 44: warder.v1.IdentityService.EnableIdentity:output_type -> warder.v1.EnableIdentityResponse
-	22, // 45: warder.v1.IdentityService.RevokeIdentity:output_type -> warder.v1.RevokeIdentityResponse
-	36, // [36:46] is the sub-list for method output_type
-	26, // [26:36] is the sub-list for method input_type
-	26, // [26:26] is the sub-list for extension type_name
-	26, // [26:26] is the sub-list for extension extendee
-	0,  // [0:26] is the sub-list for field type_name
+	23, // 22: warder.v1.DisableIdentityResponse.same_person:type_name -> warder.v1.Principal
+	23, // 23: warder.v1.EnableIdentityRequest.principal:type_name -> warder.v1.Principal
+	1,  // 24: warder.v1.EnableIdentityResponse.identity:type_name -> warder.v1.Identity
+	23, // 25: warder.v1.RevokeIdentityRequest.principal:type_name -> warder.v1.Principal
+	1,  // 26: warder.v1.RevokeIdentityResponse.identity:type_name -> warder.v1.Identity
+	23, // 27: warder.v1.RevokeIdentityResponse.same_person:type_name -> warder.v1.Principal
+	3,  // 28: warder.v1.IdentityService.CreateIdentity:input_type -> warder.v1.CreateIdentityRequest
+	5,  // 29: warder.v1.IdentityService.GetIdentity:input_type -> warder.v1.GetIdentityRequest
+	7,  // 30: warder.v1.IdentityService.ListIdentities:input_type -> warder.v1.ListIdentitiesRequest
+	9,  // 31: warder.v1.IdentityService.SetIdentityGroups:input_type -> warder.v1.SetIdentityGroupsRequest
+	11, // 32: warder.v1.IdentityService.IssueCertificate:input_type -> warder.v1.IssueCertificateRequest
+	13, // 33: warder.v1.IdentityService.RenewCertificate:input_type -> warder.v1.RenewCertificateRequest
+	15, // 34: warder.v1.IdentityService.EndSession:input_type -> warder.v1.EndSessionRequest
+	17, // 35: warder.v1.IdentityService.DisableIdentity:input_type -> warder.v1.DisableIdentityRequest
+	19, // 36: warder.v1.IdentityService.EnableIdentity:input_type -> warder.v1.EnableIdentityRequest
+	21, // 37: warder.v1.IdentityService.RevokeIdentity:input_type -> warder.v1.RevokeIdentityRequest
+	4,  // 38: warder.v1.IdentityService.CreateIdentity:output_type -> warder.v1.CreateIdentityResponse
+	6,  // 39: warder.v1.IdentityService.GetIdentity:output_type -> warder.v1.GetIdentityResponse
+	8,  // 40: warder.v1.IdentityService.ListIdentities:output_type -> warder.v1.ListIdentitiesResponse
+	10, // 41: warder.v1.IdentityService.SetIdentityGroups:output_type -> warder.v1.SetIdentityGroupsResponse
+	12, // 42: warder.v1.IdentityService.IssueCertificate:output_type -> warder.v1.IssueCertificateResponse
+	14, // 43: warder.v1.IdentityService.RenewCertificate:output_type -> warder.v1.RenewCertificateResponse
+	16, // 44: warder.v1.IdentityService.EndSession:output_type -> warder.v1.EndSessionResponse
+	18, // 45: warder.v1.IdentityService.DisableIdentity:output_type -> warder.v1.DisableIdentityResponse
+	20, // 46: warder.v1.IdentityService.EnableIdentity:output_type -> warder.v1.EnableIdentityResponse
+	22, // 47: warder.v1.IdentityService.RevokeIdentity:output_type -> warder.v1.RevokeIdentityResponse
+	38, // [38:48] is the sub-list for method output_type
+	28, // [28:38] is the sub-list for method input_type
+	28, // [28:28] is the sub-list for extension type_name
+	28, // [28:28] is the sub-list for extension extendee
+	0,  // [0:28] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_identity_proto_init() }

@@ -807,7 +807,9 @@ func (x *SetKeyScheduleRequest) GetEvery() *durationpb.Duration {
 type SetKeyScheduleResponse struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Schedule *KeySchedule           `protobuf:"bytes,1,opt,name=schedule,proto3" json:"schedule,omitempty"`
-	// For people.
+	// Always empty.
+	//
+	// Deprecated: Marked as deprecated in warder/v1/rotation.proto.
 	Warnings      []string `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -850,6 +852,7 @@ func (x *SetKeyScheduleResponse) GetSchedule() *KeySchedule {
 	return nil
 }
 
+// Deprecated: Marked as deprecated in warder/v1/rotation.proto.
 func (x *SetKeyScheduleResponse) GetWarnings() []string {
 	if x != nil {
 		return x.Warnings
@@ -1031,10 +1034,10 @@ const file_warder_v1_rotation_proto_rawDesc = "" +
 	"\x15SetKeyScheduleRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12/\n" +
-	"\x05every\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\x05every\"h\n" +
+	"\x05every\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\x05every\"l\n" +
 	"\x16SetKeyScheduleResponse\x122\n" +
-	"\bschedule\x18\x01 \x01(\v2\x16.warder.v1.KeyScheduleR\bschedule\x12\x1a\n" +
-	"\bwarnings\x18\x02 \x03(\tR\bwarnings\"\xdb\x01\n" +
+	"\bschedule\x18\x01 \x01(\v2\x16.warder.v1.KeyScheduleR\bschedule\x12\x1e\n" +
+	"\bwarnings\x18\x02 \x03(\tB\x02\x18\x01R\bwarnings\"\xdb\x01\n" +
 	"\x1aSetDatabaseScheduleRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12E\n" +

@@ -376,7 +376,9 @@ type Source struct {
 	// Set if a program has failed with the active value, or has failed while the old login was locked. The rotation goes on.
 	Failure string `protobuf:"bytes,20,opt,name=failure,proto3" json:"failure,omitempty"`
 	// What the last rotation could not test, the silent consumers that it has ignored, and the sessions that former_login had then.
-	Warnings      []string `protobuf:"bytes,12,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	Warnings []string `protobuf:"bytes,12,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// The schedule should have started a rotation more than ten minutes ago.
+	Late          bool `protobuf:"varint,23,opt,name=late,proto3" json:"late,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -514,6 +516,13 @@ func (x *Source) GetWarnings() []string {
 		return x.Warnings
 	}
 	return nil
+}
+
+func (x *Source) GetLate() bool {
+	if x != nil {
+		return x.Late
+	}
+	return false
 }
 
 type PutSourceRequest struct {
@@ -1145,9 +1154,12 @@ func (x *StartRotationRequest) GetAcceptLosses() bool {
 }
 
 type StartRotationResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Source        *Source                `protobuf:"bytes,1,opt,name=source,proto3" json:"source,omitempty"`
-	Warnings      []string               `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Source *Source                `protobuf:"bytes,1,opt,name=source,proto3" json:"source,omitempty"`
+	// Always empty.
+	//
+	// Deprecated: Marked as deprecated in warder/v1/source.proto.
+	Warnings      []string `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1189,6 +1201,7 @@ func (x *StartRotationResponse) GetSource() *Source {
 	return nil
 }
 
+// Deprecated: Marked as deprecated in warder/v1/source.proto.
 func (x *StartRotationResponse) GetWarnings() []string {
 	if x != nil {
 		return x.Warnings
@@ -1693,7 +1706,7 @@ const file_warder_v1_source_proto_rawDesc = "" +
 	"\frevoke_after\x18\x05 \x01(\v2\x19.google.protobuf.DurationB\x11\xbaH\x0e\xaa\x01\v\"\x05\b\x80\x9a\x9e\x012\x02\b\x01R\vrevokeAfter\x12<\n" +
 	"\x0eurl_parameters\x18\x06 \x01(\tB\x15\xbaH\x12\xd8\x01\x01r\r\x18\x80\b2\b^[!-~]+$R\rurlParameters\x12 \n" +
 	"\x06window\x18\a \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\x06window\x12\\\n" +
-	"\x13ignore_silent_after\x18\b \x01(\v2\x19.google.protobuf.DurationB\x11\xbaH\x0e\xaa\x01\v\"\x05\b\x80\x9a\x9e\x012\x02\b\x01R\x11ignoreSilentAfter\"\xd0\x04\n" +
+	"\x13ignore_silent_after\x18\b \x01(\v2\x19.google.protobuf.DurationB\x11\xbaH\x0e\xaa\x01\v\"\x05\b\x80\x9a\x9e\x012\x02\b\x01R\x11ignoreSilentAfter\"\xe4\x04\n" +
 	"\x06Source\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x125\n" +
@@ -1710,7 +1723,8 @@ const file_warder_v1_source_proto_rawDesc = "" +
 	"\x16former_login_statement\x18\x15 \x01(\tR\x14formerLoginStatement\x120\n" +
 	"\x14former_login_holders\x18\x16 \x03(\tR\x12formerLoginHolders\x12\x18\n" +
 	"\afailure\x18\x14 \x01(\tR\afailure\x12\x1a\n" +
-	"\bwarnings\x18\f \x03(\tR\bwarnings\"\xc9\x01\n" +
+	"\bwarnings\x18\f \x03(\tR\bwarnings\x12\x12\n" +
+	"\x04late\x18\x17 \x01(\bR\x04late\"\xc9\x01\n" +
 	"\x10PutSourceRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12=\n" +
@@ -1752,10 +1766,10 @@ const file_warder_v1_source_proto_rawDesc = "" +
 	"\n" +
 	"exposed_to\x18\x03 \x01(\v2\x14.warder.v1.PrincipalR\texposedTo\x12O\n" +
 	"\frevoke_after\x18\x04 \x01(\v2\x19.google.protobuf.DurationB\x11\xbaH\x0e\xaa\x01\v\"\x05\b\x80\x9a\x9e\x012\x02\b\x01R\vrevokeAfter\x12#\n" +
-	"\raccept_losses\x18\x05 \x01(\bR\facceptLosses\"^\n" +
+	"\raccept_losses\x18\x05 \x01(\bR\facceptLosses\"b\n" +
 	"\x15StartRotationResponse\x12)\n" +
-	"\x06source\x18\x01 \x01(\v2\x11.warder.v1.SourceR\x06source\x12\x1a\n" +
-	"\bwarnings\x18\x02 \x03(\tR\bwarnings\"\xce\x01\n" +
+	"\x06source\x18\x01 \x01(\v2\x11.warder.v1.SourceR\x06source\x12\x1e\n" +
+	"\bwarnings\x18\x02 \x03(\tB\x02\x18\x01R\bwarnings\"\xce\x01\n" +
 	"\x15ChangeRotationRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12=\n" +

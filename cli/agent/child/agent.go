@@ -33,8 +33,10 @@ type Config struct {
 	Command     []string
 	Environment Environment
 	// Tokens have a path, or the name of the variable that gets their path.
-	Tokens  tokenfile.Files
-	Masking Masking
+	Tokens tokenfile.Files
+	// AllowsRivals starts the program although a variable may take the place of a token.
+	AllowsRivals bool
+	Masking      Masking
 
 	// Restarts means that the program starts again when its values change.
 	Restarts bool
@@ -88,7 +90,11 @@ func (a *agent) run(ctx context.Context) (exitCode int, err error) {
 		return 0, err
 	}
 	a.warnOfReplacedHost(variables)
-	a.Tokens.WarnOfRivals(source, variables)
+	if !a.AllowsRivals {
+		if err := a.Tokens.CheckRivals(variables); err != nil {
+			return 0, err
+		}
+	}
 	defer a.Tokens.RemoveAll(source)
 	if err := a.Tokens.WriteAll(ctx, source); err != nil {
 		return 0, err

@@ -138,7 +138,6 @@ func listenAsVault(ctx context.Context, source *delivery.Source, config vault.Co
 }
 
 func writeTokens(ctx context.Context, source *delivery.Source, tokens tokenfile.Files) error {
-	tokens.WarnOfRivals(source, nil)
 	if err := tokens.WriteAll(ctx, source); err != nil {
 		return err
 	}

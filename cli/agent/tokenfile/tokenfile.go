@@ -56,15 +56,17 @@ func (files Files) Paths() []string {
 // rival matches a variable that a vendor's SDK can prefer to a token's file, even if it is empty.
 var rival = lazy.Regexp(`^(([A-Z]{3,})_(?:API_KEY|AUTH_TOKEN|ACCESS_KEY_ID|CLIENT_SECRET|CLIENT_CERTIFICATE_PATH|PROFILE))=`)
 
-// WarnOfRivals looks at the command's own environment, and at the variables that it adds. A variable counts if its vendor begins a
-// file's name, or is in an audience.
-func (files Files) WarnOfRivals(source *delivery.Source, added []string) {
+// CheckRivals refuses a variable that a program would use in place of its token. It looks at the command's own environment, and at the
+// variables that it adds. A variable counts if its vendor begins a file's name, or is in an audience.
+func (files Files) CheckRivals(added []string) error {
 	for _, variable := range append(os.Environ(), added...) {
 		match := rival().FindStringSubmatch(variable)
 		if match != nil && slices.ContainsFunc(files, func(f *File) bool { return f.isFor(match[2]) }) {
-			source.LogWarnings([]string{match[1] + " is set, and an SDK can use it instead of the token without saying so: unset it"})
+			return failure.New("unset it; if the program needs both, add --no-check",
+				"the program was not started: %s is set, and an SDK can use it instead of the token without saying so", match[1])
 		}
 	}
+	return nil
 }
 
 func (f *File) isFor(vendor string) bool {
@@ -100,9 +102,6 @@ func (f *File) write(ctx context.Context, h *host.Host, cluster *host.Cluster) e
 	}
 	if err != nil {
 		return failure.New("check that the directory exists, and that you may write to it", "write %s: %w", f.Path, err)
-	}
-	if f.Expires.IsZero() {
-		h.LogWarnings(reply.GetWarnings())
 	}
 	now, lifetime := time.Now().Round(0), reply.GetExpiresIn().AsDuration()
 	if lifetime < minAzureLifetime && f.isFor("AZURE") && !f.hasWarned {

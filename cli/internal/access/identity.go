@@ -189,8 +189,7 @@ func newIdentityDisableCmd(sess *session.Session) *cobra.Command {
 		Example: "  warder identity disable workload:trading/bot",
 		RunE: sess.CallWithIdentity(0, func(c *session.Client, p *warderv1.Principal) error {
 			reply, err := c.Identities.DisableIdentity(c.Context(), &warderv1.DisableIdentityRequest{Principal: p})
-			defer c.LogWarnings(reply.GetWarnings())
-			return showIdentity(c, reply.GetIdentity(), err)
+			return showEnded(c, "disabled", reply, err)
 		}),
 	}, "reject every request of %s")
 }
@@ -222,13 +221,29 @@ To stop all sign-ins, run "warder identity disable". To stop those through one i
 				c.Notice(session.ReadingsEnd(output.FullName(p.GetNamespace(), p.GetName())))
 			}
 			reply, err := c.Identities.RevokeIdentity(c.Context(), &warderv1.RevokeIdentityRequest{Principal: p})
-			defer c.LogWarnings(reply.GetWarnings())
-			return showIdentity(c, reply.GetIdentity(), err)
+			return showEnded(c, "revoked", reply, err)
 		}),
 		PostRun: func(_ *cobra.Command, args []string) {
 			sess.Noticef("the identity can sign in again if it has an issuer or a linked account; to stop new sign-ins, run: warder identity disable %s", args[0])
 		},
 	}, "revoke every token and certificate of %s")
+}
+
+// ending is the response to a request that ends an identity's access.
+type ending interface {
+	GetIdentity() *warderv1.Identity
+	GetSamePerson() []*warderv1.Principal
+	GetWarnings() []string
+}
+
+func showEnded(c *session.Client, state string, reply ending, err error) error {
+	if err := showIdentity(c, reply.GetIdentity(), err); err != nil {
+		return err
+	}
+	for _, other := range reply.GetSamePerson() {
+		c.Noticef("%s has the same account, and is %s too", output.Principal(other), state)
+	}
+	return failure.Unreached(reply.GetWarnings())
 }
 
 func showIdentity(c *session.Client, identity *warderv1.Identity, err error) error {

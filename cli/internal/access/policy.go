@@ -56,11 +56,10 @@ func newPolicyPutCmd(sess *session.Session) *cobra.Command {
 A request is denied unless a policy permits it. The command prints the identities and resources that each rule matches. If you may run
 "warder policy replay", it first prints a summary of that on stderr.
 
-Comparing an attribute with an impossible value, such as context.side == "SELL", is an error in a forbid, and a warning in a permit. So
-is an unknown identity or resource, or one in a namespace that the forbid does not reach; the error shows how to say that you mean it.
-A statement that is stored already gets only the warning. The command also warns about
-empty groups, misspelled symbols, and very small amounts. It refuses a text that would take a secret from a running
-program, except by a forbid without "unless".`,
+The command refuses to compare an attribute with an impossible value, such as context.side == "SELL". In a forbid, it also refuses an
+unknown identity or resource, or one in a namespace that the forbid does not reach; the error shows how to say that you mean it.
+A statement that is stored already gets only a warning, as do empty groups, misspelled symbols, and very small amounts.
+The command refuses a text that would take a secret from a running program, except by a forbid without "unless".`,
 		Example: `  warder policy put trading/bots - <<'END'
   @id("read")
   permit (
@@ -186,8 +185,13 @@ func testPolicy(c *session.Client, principal *warderv1.Principal, attributes, si
 	reply, err := c.Policies.TestPolicy(c.Context(), request)
 	err = c.ShowResponse(reply, err, func(t *output.Table) { addDecisionRows(t, "decision", reply) })
 	switch {
-	case err != nil || reply.GetDecision() == warderv1.Decision_DECISION_ALLOW:
+	case err != nil:
 		return err
+	case reply.GetLacksToken():
+		return failure.Refusal("permit token.issue too; for a secret, warder secret allow does both",
+			"%s would fail, because it needs a token, and no permit for token.issue covers it", request.GetAction())
+	case reply.GetDecision() == warderv1.Decision_DECISION_ALLOW:
+		return nil
 	case reply.GetSecondFactorWithin() != nil || len(reply.GetApprovals()) > 0:
 		return failure.Refusal("the caller must meet the requirements above", "%s would need further steps", request.GetAction())
 	}
@@ -209,9 +213,6 @@ func addDecisionRows(t *output.Table, label string, reply *warderv1.TestPolicyRe
 	}
 	if groups := reply.GetLastMappedGroups(); len(groups) > 0 {
 		t.Row("groups", strings.Join(groups, " ")+", as last seen from the provider")
-	}
-	if reply.GetLacksToken() {
-		t.Row("warning", "the request still fails, because it needs a token, and no permit for token.issue covers it")
 	}
 	t.Rows("error", reply.GetErrors())
 	for _, found := range reply.GetFindings() {
@@ -300,6 +301,9 @@ func explainIncident(c *session.Client, incident string) error {
 		}
 		if explanation.GetDecision() != warderv1.Decision_DECISION_UNSPECIFIED || len(explanation.GetErrors()) > 0 {
 			addDecisionRows(t, "now", explanation)
+		}
+		if explanation.GetLacksToken() {
+			t.Row("requires", "a token, but no permit for token.issue covers it")
 		}
 	})
 }

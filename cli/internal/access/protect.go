@@ -33,7 +33,6 @@ const (
 	condition = "when { context.loosens || context.reveals || context.destroys }"
 	// Policies that were stored before release 0.6.0 have olderCondition.
 	olderCondition = "when { context.loosens || context.reveals }"
-	olderWarning   = "the policy does not cover final destruction; run: warder policy protect --update"
 )
 
 // protection has the options of the policy. The zero value demands a second factor from everybody.
@@ -113,6 +112,7 @@ If you have no factor yet, run the command as root on a node, with --socket and 
 			}
 			return session.Run(dial, func(c *session.Client) error {
 				show := func(reply *warderv1.PutPolicyResponse, err error) error {
+					c.LogWarnings(reply.GetWarnings())
 					return c.ShowResponse(reply, err, func(t *output.Table) { t.Row("policy", output.FullName(protectionNamespace, protectionName)) })
 				}
 				if update {
@@ -159,9 +159,7 @@ func updateProtection(c *session.Client) (*warderv1.PutPolicyResponse, error) {
 	}
 	request := new(protection).request()
 	request.Text, request.ExpectedRevision = strings.Replace(stored.GetText(), olderCondition, condition, 1), new(stored.GetRevision())
-	reply, err := c.Policies.PutPolicy(c.Context(), request)
-	c.LogWarnings(reply.GetWarnings())
-	return reply, err
+	return c.Policies.PutPolicy(c.Context(), request)
 }
 
 // addExceptions adds the exceptions that a stored policy lacks.
@@ -177,9 +175,7 @@ func addExceptions(c *session.Client, options protection, stored *warderv1.Polic
 	if request.GetText() == stored.GetText() {
 		return &warderv1.PutPolicyResponse{Policy: stored}, nil
 	}
-	reply, err := c.Policies.PutPolicy(c.Context(), request)
-	c.LogWarnings(reply.GetWarnings())
-	return reply, err
+	return c.Policies.PutPolicy(c.Context(), request)
 }
 
 // storeProtection never replaces a policy of that name, which may have exceptions.
@@ -188,8 +184,7 @@ func storeProtection(c *session.Client, options protection) (*warderv1.PutPolicy
 	older := strings.Replace(request.GetText(), condition, olderCondition, 1)
 	switch stored, err := readProtection(c); {
 	case stored.GetText() == older:
-		c.LogWarnings([]string{olderWarning})
-		return &warderv1.PutPolicyResponse{Policy: stored}, nil
+		return updateProtection(c)
 	case stored.GetText() == request.GetText():
 		return &warderv1.PutPolicyResponse{Policy: stored}, nil
 	case options.canExtend(stored.GetText()):
@@ -200,28 +195,26 @@ func storeProtection(c *session.Client, options protection) (*warderv1.PutPolicy
 	if err := confirmInterruptions(c, options); err != nil {
 		return nil, err
 	}
-	reply, err := c.Policies.PutPolicy(c.Context(), request)
-	c.LogWarnings(reply.GetWarnings())
-	return reply, err
+	return c.Policies.PutPolicy(c.Context(), request)
 }
 
-// confirmInterruptions warns of the programs that the policy would stop, and asks.
+// confirmInterruptions asks before the policy stops programs.
 func confirmInterruptions(c *session.Client, options protection) error {
-	var warnings []string
+	var effects []string
 	verdict := c.DryRun(options.request())
 	if verdict == nil {
-		warnings = append(warnings, "the node has not said which programs would lose their secrets")
+		effects = append(effects, "may stop programs, which the node has not named")
 	}
 	for _, e := range verdict.GetEffects() {
 		if e.GetKind() == warderv1.EffectKind_EFFECT_KIND_INTERRUPTS {
-			warnings = append(warnings, "the policy "+e.GetText())
+			effects = append(effects, e.GetText())
 		}
 	}
-	if len(warnings) == 0 {
+	if len(effects) == 0 {
 		return nil
 	}
-	c.LogWarnings(append(warnings, "such programs stop within seconds, unless warder policy protect --except covers them"))
-	return c.Confirm(options.yes, "stop the programs that read secrets and have no exception")
+	const question = "stop the programs that read secrets, unless --except covers them: the policy %s"
+	return c.Confirm(options.yes, question, strings.Join(effects, ", and "))
 }
 
 // addFirstFactor makes sure that the context's operator has a factor, so that the policy cannot lock that person out. root is a client
@@ -295,15 +288,14 @@ func isUnprotected(root *session.Client) bool {
 }
 
 // OfferProtection offers the policy at a terminal, if its user may store it, and could send a request that loosens without any further step.
-// A failure is only a warning, because the command has done its own work.
-func OfferProtection(c *session.Client, loosening proto.Message) {
+func OfferProtection(c *session.Client, loosening proto.Message) error {
 	if !input.IsTerminal(c.Stdin) || c.JSON() {
-		return
+		return nil
 	}
 	verdict := c.DryRun(loosening)
 	isUnguarded := verdict != nil && verdict.GetSecondFactorWithin() == nil && len(verdict.GetApprovals()) == 0
 	if !isUnguarded || c.DryRun(new(protection).request()) == nil {
-		return
+		return nil
 	}
 	if lacksFactor(c) {
 		c.Logf("\nA program of your user can use your key to raise this limit. To demand a second factor for that, run on the node's machine:\n"+
@@ -312,7 +304,8 @@ func OfferProtection(c *session.Client, loosening proto.Message) {
 		c.Logf("\nA program of your user can use your key to raise this limit. To demand a second factor for that, run: warder policy protect")
 	} else if askYes(c.Session, "\n"+protectionQuestion) {
 		if _, err := storeProtection(c, protection{}); err != nil {
-			c.LogWarnings([]string{"the policy was not stored; to try again, run warder policy protect: " + failure.Summary(err)})
+			return failure.Refusal("run warder policy protect", "all else is done, but the policy was not stored: %s", failure.Summary(err))
 		}
 	}
+	return nil
 }

@@ -24,6 +24,7 @@ type execOptions struct {
 	keepEnv      []string
 	restart      bool
 	mask         bool
+	noCheck      bool
 	stopTimeout  time.Duration
 }
 
@@ -89,6 +90,7 @@ A new token replaces the file, and never restarts the program. The file is delet
 	o.copy.addFlags(cmd)
 	o.proof.addFlags(cmd)
 	o.tokens.addFlags(cmd, "NAME=SIGNER:AUDIENCE")
+	f.BoolVar(&o.noCheck, "no-check", false, "with --federate: start the program even if a variable such as AWS_ACCESS_KEY_ID is set")
 	f.SetInterspersed(false) // flags after COMMAND are the program's
 	return cmd
 }
@@ -121,7 +123,7 @@ func execWithSecrets(c *session.Client, o *execOptions, args []string) error {
 	return o.runAgent(c, func(secrets delivery.Config) (err error) {
 		c.ExitCode, err = child.Run(c.Context(), child.Config{
 			Secrets: secrets, Copy: o.copy.file, Program: cmp.Or(o.proof.program, filepath.Base(args[0])),
-			Command: args, Environment: wanted, Tokens: tokens, Masking: chooseMasking(c, o.mask),
+			Command: args, Environment: wanted, Tokens: tokens, AllowsRivals: o.noCheck, Masking: chooseMasking(c, o.mask),
 			Restarts: o.restart, Probe: o.proof.probe, StopTimeout: o.stopTimeout,
 			OnStart: func() { o.waits = false }, // a later failure must not start the program again
 		})

@@ -112,7 +112,6 @@ func runSigningTool(issuer *session.Client, o signOptions) error {
 	if now, err := hashInput(c.Session, o.input); err != nil || now != request.GetInput() || grant.GetVersion() != version {
 		return failure.New("run the command again", "the input or the key has changed while the command waited for its grant")
 	}
-	c.LogWarnings(grant.GetWarnings())
 	var made atomic.Int32
 	var failed atomic.Pointer[error]
 	tool.Stdin, tool.Stdout, tool.Stderr = c.Stdin, c.Stdout, c.Stderr

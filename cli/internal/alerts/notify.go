@@ -83,10 +83,6 @@ program that uses the bot.`,
 				return err
 			}
 			reply, err := notificationsOf(c).PutReceiver(c.Context(), &warderv1.PutReceiverRequest{Namespace: namespace, Name: name, Type: kind, Credential: credential, Events: events})
-			problem := reply.GetReceiver().GetFailure()
-			if problem != "" {
-				c.LogWarnings([]string{output.FullName(namespace, name) + " will get nothing: " + problem})
-			}
 			return c.ShowResponse(reply, err, func(t *output.Table) {
 				of := "only the namespace " + namespace
 				if namespace == "system" {
@@ -96,11 +92,7 @@ program that uses the bot.`,
 				if kind == "heartbeat" {
 					gets = "a ping every 30 seconds while the cluster can pass orders"
 				}
-				verb := " gets "
-				if problem != "" {
-					verb = " is stored; after the repair, it gets "
-				}
-				t.Row(output.FullName(namespace, name) + verb + gets)
+				t.Row(output.FullName(namespace, name) + " gets " + gets)
 				if takesCommands {
 					t.Row("the listed users can now send /status@BOT, /ack@BOT and /halt@BOT in the chat, with your rights; BOT is the Telegram bot's name")
 				}

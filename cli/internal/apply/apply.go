@@ -170,15 +170,26 @@ func (c *cluster) execute(ctx context.Context, p *plan, o applyOptions) error {
 	if err != nil {
 		return err
 	}
-	for _, ch := range p.Changes {
-		if !isSameRecord(now[ch.ref], p.stored[ch.ref]) {
-			return failure.Refusal(repeatHint, "nothing was changed, because somebody else has changed %s meanwhile", ch.ref)
-		}
+	if err := p.checkUnchanged(now); err != nil {
+		return err
 	}
 	if !o.yes && !maps.EqualFunc(now, p.stored, isSameRecord) {
 		return failure.Refusal(repeatHint, "nothing was changed, because somebody else has changed the cluster meanwhile")
 	}
+	if c.Config.WaitForApproval != nil {
+		return c.writeAfterApprovals(ctx, p, o.prune)
+	}
 	return c.write(ctx, p)
+}
+
+// checkUnchanged returns an error if an object that the plan has yet to change differs from the one that the plan has shown.
+func (p *plan) checkUnchanged(now objects) error {
+	for _, ch := range p.Changes {
+		if !ch.isBegun && !isSameRecord(now[ch.ref], p.stored[ch.ref]) {
+			return failure.Refusal(repeatHint, "not done, because somebody else has changed %s meanwhile", ch.ref)
+		}
+	}
+	return nil
 }
 
 func (p *plan) policyChanges() (all []*warderv1.PolicyChange) {

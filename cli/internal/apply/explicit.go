@@ -27,7 +27,8 @@ func makeExplicit(r ref, o *object, all objects) *object {
 	case *warderv1.Policy:
 		noteMissing(s, r.namespace, all)
 	case *warderv1.DatabaseRole:
-		s.AllowLogin = settingsOf[*warderv1.DatabaseRole](all[r]).GetAllowLogin()
+		stored := settingsOf[*warderv1.DatabaseRole](all[r])
+		s.AllowLogin, s.NoCheck = stored.GetAllowLogin(), stored.GetNoCheck()
 	case *warderv1.SourceSettings:
 		if !all[r].needsAttention { // otherwise these may be the wrong fields, and a new cluster must choose
 			nameLoginFields(s)

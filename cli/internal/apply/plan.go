@@ -48,6 +48,7 @@ type change struct {
 	ref          ref
 	stored, file *object // nil for a new object, and for a deleted one
 	isPruned     bool
+	isBegun      bool // a node has made one of its steps
 	statements   statementChanges
 	lastRequest  *warderv1.PlanStep
 }

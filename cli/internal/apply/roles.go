@@ -78,6 +78,7 @@ func clearRoleDefaults(stored, file *warderv1.DatabaseRole, dbname string) {
 	if !file.GetAllowLogin() { // only a new role needs it
 		stored.AllowLogin = false
 	}
+	stored.NoCheck = file.GetNoCheck() // it says how to store a role, so it is no difference
 	if file.GetDbname() == "" && stored.GetDbname() == dbname {
 		stored.Dbname = ""
 	}
@@ -87,6 +88,6 @@ func putRoleRequest(r ref, role *warderv1.DatabaseRole) *warderv1.PutDatabaseRol
 	return &warderv1.PutDatabaseRoleRequest{
 		Namespace: r.namespace, Name: r.name, Database: role.GetDatabase(), Role: role.GetRole(), Dbname: role.GetDbname(),
 		Ttl: role.GetTtl(), MaxTtl: role.GetMaxTtl(), MaxUsers: role.GetMaxUsers(), Addresses: role.GetAddresses(),
-		Tls: role.GetTls(), AllowLogin: role.GetAllowLogin(),
+		Tls: role.GetTls(), AllowLogin: role.GetAllowLogin(), NoCheck: role.GetNoCheck(),
 	}
 }

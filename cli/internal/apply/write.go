@@ -9,6 +9,7 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/output"
 )
@@ -37,6 +38,39 @@ func (c *cluster) write(ctx context.Context, p *plan) error {
 	return nil
 }
 
+// writeAfterApprovals is [cluster.write] for a run that waits for approvals. When it has one, it reads the objects again, because a
+// colleague may have changed them during the wait.
+func (c *cluster) writeAfterApprovals(ctx context.Context, p *plan, prune bool) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var conflict error
+	config := c.Config
+	config.WaitForApproval = func(request *warderv1.Approval) {
+		c.Config.WaitForApproval(request)
+		if request.GetState() != warderv1.ApprovalState_APPROVAL_STATE_APPROVED {
+			return
+		}
+		var now objects
+		if now, conflict = c.readFor(ctx, p.files, prune); conflict == nil {
+			conflict = p.checkUnchanged(now)
+		}
+		if conflict != nil {
+			cancel() // so that the client does not send the plan again
+		}
+	}
+	waiting, err := c.NewClient(c.Settings, config)
+	if err != nil {
+		return err
+	}
+	defer waiting.Close()
+	c.plans = client.Service(waiting.Client, warderv1connect.NewPlanServiceClient)
+	err = c.write(ctx, p)
+	if conflict != nil {
+		return conflict
+	}
+	return err
+}
+
 func (c *cluster) writePart(ctx context.Context, steps []step) error {
 	if waitsForPeople := c.Config.WaitForApproval != nil || c.Config.ProveSecondFactor != nil; !waitsForPeople {
 		var cancel context.CancelFunc
@@ -59,6 +93,7 @@ func (c *cluster) writePart(ctx context.Context, steps []step) error {
 		for _, warning := range done.GetWarnings() {
 			addOnce(&s.Warnings, warning)
 		}
+		s.isBegun = true
 		if s.Done = s.request == s.lastRequest; s.Done {
 			c.PrintText("done: %s %s", s.Action, s.ref)
 			if !c.JSON() {

@@ -3,6 +3,7 @@ package audit
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 	"time"
@@ -11,7 +12,6 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
-	"warder/cli/internal/output"
 	"warder/cli/internal/session"
 )
 
@@ -51,6 +51,7 @@ type archivedSearch struct {
 	request *warderv1.SearchBackupAuditRequest
 	owner   string // the endpoint of the node that has deleted the entries, and so knows their copy; empty for a lost log
 	stream  session.Stream[warderv1.SearchBackupAuditResponse]
+	gaps    []string // the entries that no backup has
 }
 
 func (s *archivedSearch) name() string { return "the backups of " + s.request.GetOrigin() }
@@ -75,8 +76,7 @@ func (s *archivedSearch) next(ctx context.Context) (*warderv1.TailAuditResponse,
 			return entry, nil
 		}
 		s.request.Query.FromIndex = message.GetGapEnd()
-		s.client.Logf("warning: entries %d to %d of %s were not searched: no node has them, and backup.destination has no copy that the current recovery key opens",
-			message.GetGapStart(), message.GetGapEnd()-1, output.Safe(s.request.GetOrigin()))
+		s.gaps = append(s.gaps, fmt.Sprintf("%d to %d of %s", message.GetGapStart(), message.GetGapEnd()-1, s.request.GetOrigin()))
 	}
 	_ = s.stream.Close()
 	s.stream = nil

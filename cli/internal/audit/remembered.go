@@ -21,9 +21,8 @@ import (
 
 // memory is the auditor's own file, with the last proved checkpoint of every log that it has seen.
 type memory struct {
-	path    string
-	isNamed bool // by the user
-	logs    []rememberedLog
+	path string
+	logs []rememberedLog
 }
 
 type rememberedLog struct {
@@ -37,7 +36,7 @@ type rememberedLog struct {
 
 // readMemory reads the file at path. The default is beside the CA's file, because that identifies the cluster without a word of its nodes.
 func readMemory(c *session.Client, path string) (*memory, error) {
-	m := &memory{path: cmp.Or(path, strings.TrimSuffix(c.Settings.CA, filepath.Ext(c.Settings.CA))+".audit.json"), isNamed: path != ""}
+	m := &memory{path: cmp.Or(path, strings.TrimSuffix(c.Settings.CA, filepath.Ext(c.Settings.CA))+".audit.json")}
 	if m.path == "-" {
 		return nil, failure.New("name a file", "--checkpoints cannot be standard input, because the command updates it")
 	}
@@ -69,7 +68,7 @@ func (r rememberedLog) saved() verify.Saved {
 	return verify.Saved{Origin: r.origin, Size: r.Entries, Root: r.Root, Time: r.Time, By: "this machine"}
 }
 
-// save remembers the checkpoints of the logs whose entries are proved. A default file that cannot be written causes only a warning.
+// save remembers the checkpoints of the logs whose entries are proved.
 func (m *memory) save(c *session.Client, verdicts []auditLogResult) error {
 	isFirst := len(m.logs) == 0
 	for _, v := range verdicts {
@@ -93,12 +92,11 @@ func (m *memory) save(c *session.Client, verdicts []auditLogResult) error {
 	if err == nil {
 		err = durable.Rename(own, m.path)
 	}
-	switch {
-	case err != nil && m.isNamed:
-		return failure.New("name a file that you can write", "cannot save the checkpoints in %s: %w", m.path, err)
-	case err != nil:
-		c.Logf("warning: cannot save the checkpoints in %s, so the next run may miss a rollback; name another file with --checkpoints", m.path)
-	case isFirst:
+	if err != nil {
+		return failure.New("name a file that you can write and keep, with --checkpoints",
+			"cannot save the checkpoints in %s, so the next run could miss a rollback: %w", m.path, err)
+	}
+	if isFirst {
 		c.Noticef("the checkpoints are saved in %s: keep this file, because each run proves that the logs continue them", m.path)
 	}
 	return nil

@@ -33,7 +33,7 @@ With --format json, each record is one line of JSON.
 Records past the retention period, or from before a restore, are read from backups. --since makes that faster.
 
 If a node does not answer, its records are missing from the output. The command then names the node at the end and exits with
-code 2.`,
+code 2. It does the same if --since reaches records that no node and no backup has.`,
 		Example: `  warder audit search --since 7d --identity workload:trading/bot --decision deny
   warder audit search --incident 7QK3XN2M5VJ4PA6TBRC8WDEFGH
   warder audit search --since 2026-01-31T00:00:00Z --resource credential:trading/main \
@@ -199,6 +199,27 @@ func search(ctx context.Context, first *session.Client, query *warderv1.SearchAu
 	if len(unanswered) > 0 {
 		return failure.Refusal("search again when these nodes answer", "records are missing, because not every node answered: %s", strings.Join(unanswered, "; "))
 	}
+	return checkNoGaps(first, query, sources)
+}
+
+// checkNoGaps fails for the entries that a finished search has found neither at a node nor in a backup. Without a start time, the
+// query asks for all that is left, so entries that a retention has deleted do not fail it.
+func checkNoGaps(c *session.Client, query *warderv1.SearchAuditRequest, sources []source) error {
+	var gaps []string
+	for _, s := range sources {
+		if archived, isArchived := s.(*archivedSearch); isArchived {
+			gaps = append(gaps, archived.gaps...)
+		}
+	}
+	if len(gaps) == 0 {
+		return nil
+	}
+	problem := "entries " + strings.Join(gaps, ", ") + " were not searched: no node has them, " +
+		"and backup.destination has no copy that the current recovery key opens"
+	if query.GetSince() != nil {
+		return failure.Refusal("give a later --since", "%s", problem)
+	}
+	c.LogWarnings([]string{problem})
 	return nil
 }
 

@@ -91,8 +91,8 @@ func checkHSM(sess *session.Session, token session.HSMToken) error {
 	if token.RootKeyBits != 3072 && token.RootKeyBits != 2048 {
 		return failure.New("give 3072 or 2048", "--root-key-bits is not a supported size")
 	}
-	if token.KMS.Region == "" {
-		sess.WarnIfGiven("it needs --kms-region", "kms-endpoint", "kms-credentials-file")
+	if name := sess.FirstGiven("kms-endpoint", "kms-credentials-file"); name != "" && token.KMS.Region == "" {
+		return failure.New("add --kms-region, or leave it out", "--%s needs --kms-region", name)
 	}
 	if sess.Env.HSM == nil {
 		return failure.NoServer()

@@ -24,7 +24,8 @@ func newHSMPolicyCmd(sess *session.Session) *cobra.Command {
 		Long: `Print the IAM policy with which a node creates, uses and deletes its keys in AWS KMS. The command asks neither AWS nor a cluster.
 
 Give each node its own role. The pods of a StatefulSet share one: with EKS Pod Identity, --pod-identity limits each pod to the keys of the
-node with its name. Other platforms have no such condition. There, name all nodes, each of which can then use the others' keys.`,
+node with its name. Other platforms have no such condition. There, name all nodes, each of which can then use and delete
+the others' keys until it loses the role, even after its removal.`,
 		Example: `  warder hsm policy --trust-domain example.org --node node-1
   warder hsm policy --trust-domain example.org --pod-identity`,
 		RunE: func(*cobra.Command, []string) error {
@@ -35,8 +36,6 @@ node with its name. Other platforms have no such condition. There, name all node
 				nodes = []string{podName}
 			case len(nodes) == 0 || slices.ContainsFunc(nodes, func(node string) bool { return !kmsnames.IsName(node) }):
 				return failure.New("use up to 63 lower-case letters, digits and dashes, as in node-1", "--node is not a valid name")
-			case len(nodes) > 1:
-				sess.LogWarnings([]string{"each of these nodes can use and delete the others' keys, also after its removal, until it loses the role"})
 			}
 			return sess.PrintJSON(kmsnames.Policy(trustDomain, nodes), "  ")
 		},

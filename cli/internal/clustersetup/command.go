@@ -31,7 +31,8 @@ const (
 	reportInterval = 10 * time.Second
 	runAgain       = "correct this, and run the same command again"
 	// globalFlags apply only with --cluster.
-	globalFlags = "context endpoint ca certificate key-file token sign-in proof timeout linearizable wait-for-approval"
+	callerFlags = "context endpoint ca certificate key-file token sign-in proof"
+	globalFlags = callerFlags + " timeout linearizable wait-for-approval"
 )
 
 const help = `
@@ -101,7 +102,9 @@ func AddTo(sess *session.Session, cmd *cobra.Command) *cobra.Command {
 			return failure.New("name trading or devices", "--without: unknown product %q", without[at])
 		}
 		if !*isCluster {
-			s.WarnIfGiven("it needs --cluster", strings.Fields(globalFlags)...)
+			if name := s.FirstGiven(strings.Fields(callerFlags)...); name != "" {
+				return failure.New("leave it out", "--%s needs --cluster", name)
+			}
 			return oneMachine(cmd, args)
 		}
 		return s.explain(s.run())
@@ -166,7 +169,8 @@ func (s *setup) run() error {
 		return err
 	}
 	defer unlock()
-	for _, step := range []func() error{s.askNodes, s.createCluster, s.connect, s.checkNewNodes, s.removeReplaced, s.joinNodes} {
+	steps := []func() error{s.askNodes, s.createCluster, s.connect, s.checkSettings, s.checkNewNodes, s.removeReplaced, s.joinNodes}
+	for _, step := range steps {
 		if err := step(); err != nil {
 			return err
 		}
@@ -181,9 +185,6 @@ func (s *setup) run() error {
 	r := result{ClusterID: s.gateway.status.GetClusterId(), Members: session.NamesOf(members, (*warderv1.Member).GetId), Context: s.contextFile}
 	if r.RecoveryKeyID, r.Shares, err = backup.EnsureRecovery(s.gateway.local, s.gateway.status, s.recovery); err != nil {
 		return err
-	}
-	if r.Shares == "" {
-		s.WarnIfGiven("the cluster has its recovery key; see warder recovery setup", "shares", "holder", "threshold", "exclude-hsm-keys")
 	}
 	if r.Backups, r.Verified, err = s.setUpBackups(r.Members); err != nil {
 		return err

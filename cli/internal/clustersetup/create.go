@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -30,7 +31,6 @@ func (s *setup) createCluster() error {
 			return failure.New("also name a member of that cluster; "+restoreInstead+"; for a separate cluster, give a new --context",
 				"%s belongs to a cluster, but none of these nodes does", s.contextFile)
 		}
-		s.WarnIfGiven("the cluster and your context exist", "cluster-name", "operator", "endpoint")
 		return os.RemoveAll(s.markFile())
 	}
 	first, err := s.markedNode()
@@ -38,7 +38,6 @@ func (s *setup) createCluster() error {
 	case err != nil:
 		return err
 	case first != nil && first.hasCluster():
-		s.WarnIfGiven("the cluster exists", "cluster-name")
 		return s.writeContext(first, s.issueAgain)
 	case member != nil:
 		return failure.New("give --context with the context of one of its operators; if there is none, see warder operator certificate --help",
@@ -117,4 +116,43 @@ func withKeygenProgress[Request, Reply any](s *setup, send func(context.Context,
 			s.Notice("waiting: the node may need minutes to generate its keys")
 		}
 	}
+}
+
+// checkSettings refuses a flag that contradicts what the cluster has already. The same command can be repeated.
+func (s *setup) checkSettings() error {
+	isGiven := s.Cmd.Flags().Changed
+	if name := s.gateway.status.GetClusterName(); isGiven("cluster-name") && name != s.clusterName {
+		return failure.Refusal("leave --cluster-name out", "the cluster exists, and has the name %s", name)
+	}
+	own, err := s.api.OwnCertificate(s.api.Settings)
+	if isGiven("operator") && err == nil && !strings.HasSuffix(certfile.Principal(own), "/"+s.operator) {
+		return failure.Refusal("leave --operator out; warder identity create adds an operator",
+			"the cluster exists, and your context belongs to %s", certfile.Principal(own))
+	}
+	if s.FirstGiven("holder", "threshold", "exclude-hsm-keys") == "" {
+		return nil
+	}
+	present, err := s.gateway.local.Recovery.GetRecovery(client.Linearizable(s.Context()), &warderv1.GetRecoveryRequest{})
+	if present.GetRecovery() == nil {
+		return err
+	}
+	if flag := s.contradictedRecoveryFlag(present.GetRecovery()); flag != "" {
+		return failure.Refusal("leave the flag out; warder recovery setup replaces the key",
+			"the cluster has its recovery key, with another --%s", flag)
+	}
+	return nil
+}
+
+func (s *setup) contradictedRecoveryFlag(stored *warderv1.Recovery) string {
+	isGiven := s.Cmd.Flags().Changed
+	isSameHolder := func(given, name string) bool { return strings.HasPrefix(given+"=", name+"=") }
+	switch {
+	case isGiven("holder") && !slices.EqualFunc(s.recovery.Holders, stored.GetHolders(), isSameHolder):
+		return "holder"
+	case isGiven("threshold") && s.recovery.Threshold != int(stored.GetThreshold()):
+		return "threshold"
+	case s.recovery.ExcludeHSMKeys && stored.GetHasCustodyKey():
+		return "exclude-hsm-keys"
+	}
+	return ""
 }

@@ -98,7 +98,6 @@ func (s *setup) removeReplaced() error {
 		if err != nil && !errors.Is(err, client.ErrNotFound) {
 			return err
 		}
-		s.LogWarnings(reply.GetWarnings())
 		if reply.GetTokenExposed() {
 			s.Notice("the earlier member knows the PIN of a shared HSM token; afterwards, run: warder operator exposure " + n.id())
 		}

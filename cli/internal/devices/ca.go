@@ -98,7 +98,6 @@ func newCAInstallCmd(sess *session.Session) *cobra.Command {
 				return err
 			}
 			reply, err := caService(c).InstallDeviceCA(c.Context(), &warderv1.InstallDeviceCARequest{Namespace: namespace, Name: name, ChainPem: chain})
-			defer c.LogWarnings(reply.GetWarnings())
 			return c.ShowResponse(reply, err, func(t *output.Table) { addCARows(t, reply.GetCa()) })
 		}),
 	}

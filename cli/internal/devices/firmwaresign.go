@@ -31,6 +31,7 @@ var imageSchemes = map[mcuboot.Scheme]warderv1.ImageScheme{
 type imageOptions struct {
 	out, keyFormat                      string
 	keyVersion, hexAddress, trailerSize uint32
+	isForNewBootLoader                  bool
 }
 
 func newFirmwareSignCmd(sess *session.Session) *cobra.Command {
@@ -64,6 +65,7 @@ elsewhere it refuses.`,
 	f.StringVar(&o.keyFormat, "public-key-format", "", "put the key's hash or the full key into the image: hash or full (default: as in the input, else hash)")
 	f.Uint32Var(&o.hexAddress, "hex-address", 0, "the slot's address for Intel HEX, such as 0xc000 (default: as in the input)")
 	f.Uint32Var(&o.trailerSize, "trailer-size", 0, "bytes that the boot loader needs at the end of a padded image (default: the largest usual size that fits)")
+	f.BoolVar(&o.isForNewBootLoader, "new-boot-loader", false, "sign although the input is signed with another algorithm than the key's")
 	command.CompleteFlagValues(cmd, "public-key-format", "hash", "full")
 	return command.Require(cmd, "out")
 }
@@ -134,6 +136,9 @@ func explainImageError(path string, err error) error {
 func (o imageOptions) sign(issuer *session.Client, namespace, name string, file mcuboot.File) (err error) {
 	request := &warderv1.SignImageRequest{Namespace: namespace, Name: name, Image: file.Signed, Scheme: imageSchemes[file.Scheme], UpdateBootRecord: file.HasBootRecord()}
 	request.RefuseToGuessVersion = true
+	if !o.isForNewBootLoader {
+		request.SignatureTlv = uint32(file.SignatureTLV())
+	}
 	if request.KeyVersion, err = issuer.AskKeyVersion(namespace, name, o.keyVersion); err != nil {
 		return err
 	}
@@ -157,8 +162,6 @@ func (o imageOptions) sign(issuer *session.Client, namespace, name string, file 
 	if err := certfile.WriteNew(o.out, signed, 0o644); err != nil {
 		return err
 	}
-	reply.Warnings = append(reply.Warnings, file.Differences(key)...)
-	c.LogWarnings(reply.GetWarnings())
 	return c.Show(reply, func(t *output.Table) {
 		t.Row("version", reply.GetRecord().GetImageVersion())
 		t.Row("security counter", reply.GetRecord().GetSecurityCounter())

@@ -37,7 +37,7 @@ func newProfilePutCmd(sess *session.Session) *cobra.Command {
 	p := &warderv1.DeviceProfile{}
 	var manufacturers, tpmMakers []string
 	var lifetime, grace time.Duration
-	var yes, serversNow bool
+	var yes, serversNow, noCheck bool
 	cmd := &cobra.Command{
 		Use: "put NAME", Short: "Create a profile, or replace all its settings",
 		Long: `Create a profile, or replace all its settings. A profile is a certificate template. Changes apply when a device renews.
@@ -70,7 +70,8 @@ For an existing NAME, repeat each setting, or remove it with "none".`,
 			if err := confirmProfile(c, yes, p); err != nil {
 				return err
 			}
-			reply, err := caService(c).PutDeviceProfile(c.Context(), &warderv1.PutDeviceProfileRequest{Profile: p, MoveServersNow: serversNow})
+			request := &warderv1.PutDeviceProfileRequest{Profile: p, MoveServersNow: serversNow, NoCheck: noCheck}
+			reply, err := caService(c).PutDeviceProfile(c.Context(), request)
 			defer c.LogWarnings(reply.GetWarnings())
 			return c.ShowResponse(reply, err, func(t *output.Table) { addProfileRows(t, reply.GetProfile()) })
 		}),
@@ -91,6 +92,7 @@ For an existing NAME, repeat each setting, or remove it with "none".`,
 		"admit only devices that the inventory lists with this profile (default: true with --manufacturer)")
 	f.StringArrayVar(&tpmMakers, "tpm-maker", nil, "file with a CA of TPMs; the device's key must be in such a TPM; may be repeated")
 	f.StringVar(&p.CrlUrl, "crl-url", "", "address of the revocation list, for the certificates")
+	f.BoolVar(&noCheck, "no-check", false, "store the profile although the CA's chain forbids or shortens an example certificate")
 	command.AddYesFlag(cmd, &yes)
 	command.GroupFlags(cmd, "servers", "server dns ip servers-now")
 	command.GroupFlags(cmd, "enrolment", "manufacturer listed-only tpm-maker")

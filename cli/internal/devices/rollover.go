@@ -48,7 +48,9 @@ for profiles with --server until the longest lifetime of its profiles has passed
 			moved := &warderv1.ListDeviceCAsResponse{}
 			for _, p := range profiles {
 				p.Ca = successor
-				reply, err := caService(c).PutDeviceProfile(c.Context(), &warderv1.PutDeviceProfileRequest{Profile: p, MoveServersNow: serversNow})
+				// profilesToMove has tried the chain. One that ends early must not hold up the move away from a stolen CA.
+				request := &warderv1.PutDeviceProfileRequest{Profile: p, MoveServersNow: serversNow, NoCheck: true}
+				reply, err := caService(c).PutDeviceProfile(c.Context(), request)
 				if err != nil {
 					c.Noticef("%d of %d profiles have moved; run the command again for the others", len(moved.GetProfiles()), len(profiles))
 					return err
@@ -106,7 +108,7 @@ func profilesToMove(c *session.Client, namespace, name, successor string, server
 	return profiles, checkSuccessor(c, next, profiles)
 }
 
-// checkSuccessor refuses a CA whose chain forbids a profile's certificates, and warns if it shortens them.
+// checkSuccessor refuses a CA whose chain forbids a profile's certificates.
 func checkSuccessor(c *session.Client, next *warderv1.DeviceCA, profiles []*warderv1.DeviceProfile) error {
 	var chain devicecert.Chain
 	for block, rest := pem.Decode([]byte(next.GetChainPem())); block != nil; block, rest = pem.Decode(rest) {
@@ -124,7 +126,6 @@ func checkSuccessor(c *session.Client, next *warderv1.DeviceCA, profiles []*ward
 		}
 		return err
 	}
-	isShortened := false
 	for _, p := range profiles {
 		example := devicecert.Profile{TrustDomain: trustDomain, Namespace: p.GetNamespace(), Subject: p.GetSubject(), DNSNames: p.GetDnsNames(), Server: p.GetServer()}
 		example.IPAddresses, _ = devicecert.ParseAddresses(p.GetIpAddresses()) // the node has parsed them
@@ -132,10 +133,6 @@ func checkSuccessor(c *session.Client, next *warderv1.DeviceCA, profiles []*ward
 			return failure.Refusal("nothing has moved; change the profile, or give that CA another chain with: warder device ca install",
 				"the chain of the CA %s does not allow the certificates of the profile %s: %w", next.GetName(), output.FullName(p.GetNamespace(), p.GetName()), err)
 		}
-		isShortened = isShortened || time.Until(chain.FirstToEnd().NotAfter) < p.GetLifetime().AsDuration()
-	}
-	if isShortened {
-		c.LogWarnings([]string{chain.Shortening()})
 	}
 	return nil
 }

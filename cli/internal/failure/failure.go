@@ -49,6 +49,14 @@ func Refusal(hint, format string, args ...any) error {
 	return WithExitCode(New(hint, format, args...), exitRemote)
 }
 
+// Unreached returns the error of a revocation that is stored, but that some nodes lack. Each text names one. It returns nil for none.
+func Unreached(nodes []string) error {
+	if len(nodes) == 0 {
+		return nil
+	}
+	return Refusal("do that, or repeat the command when the node is back", "the change is stored, but %s", strings.Join(nodes, "; and "))
+}
+
 // Report is the error message for the user, as text or JSON.
 type Report struct {
 	Command  string   `json:"command"`

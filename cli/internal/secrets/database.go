@@ -2,7 +2,6 @@ package secrets
 
 import (
 	"cmp"
-	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -37,7 +36,8 @@ func newDatabasePutCmd(sess *session.Session) *cobra.Command {
 		Long: `Register a database server, like Vault's database/config. The node tests the login first. Name the primary, not a pooler.
 
 Use a dedicated administrator. In PostgreSQL it needs CREATEROLE and INHERIT. In MySQL and MariaDB it needs CREATE USER, PROCESS,
-CONNECTION_ADMIN, and EVENT on a schema with its own name. List each PostgreSQL standby: Warder ends sessions there, and follows a failover.
+CONNECTION_ADMIN, EVENT on a schema with its own name, and event_scheduler=ON.
+List each PostgreSQL standby: Warder ends sessions there, and follows a failover.
 
 For an existing NAME, repeat each setting, or remove it with "none". Without --password, the stored one stays, except for a new
 address of MySQL.
@@ -164,13 +164,10 @@ func newDatabaseDeleteCmd(sess *session.Session) *cobra.Command {
 		Use:   "delete NAME",
 		Short: "Remove a server and its administrator's password",
 		Long: `Remove a server and its administrator's password. Delete its roles first. The command refuses while a user is not dropped yet,
-because nothing would end its sessions.`,
+because nothing would end its sessions. It lists the users and logins that it abandons: drop them in the server.`,
 		Example: "  warder database delete shop/main",
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
 			reply, err := c.Databases.DeleteDatabase(c.Context(), &warderv1.DeleteDatabaseRequest{Namespace: namespace, Name: name, AbandonUsers: abandon})
-			if count := len(reply.GetAbandonedUsers()); count > 0 {
-				c.LogWarnings([]string{fmt.Sprintf("%d users may still exist in the server, and have sessions: drop them there", count)})
-			}
 			return c.ShowResponse(reply, err, func(t *output.Table) {
 				t.Row("deleted", output.FullName(namespace, name))
 				t.Rows("abandoned", reply.GetAbandonedUsers())

@@ -29,7 +29,8 @@ func newDatabaseRolePutCmd(sess *session.Session) *cobra.Command {
 the SQL role --rights-of. Callers need the action database.connect. As a test, the node creates a user, logs in, and drops it.
 
 Programs get the primary's address, or --address, such as a pooler's. PostgreSQL can have several, of which libpq picks the writable one.
-They also get the database's TLS mode and CA, which the node tests at that address. --tls sets another mode; "unset" leaves it to them.
+They also get the database's TLS mode and CA. --tls sets another mode; "unset" leaves it to them. The node logs in at each address, now
+and before each rotation. If only programs can reach one, add --no-check.
 
 The users of an SQL role that can log in could set its password, and so outlast their end. Such a role needs --allow-login.
 
@@ -60,7 +61,6 @@ For an existing NAME, repeat each setting, or remove it with "none". Only --tls 
 				return err
 			}
 			reply, err := c.Databases.PutDatabaseRole(c.Context(), &request)
-			c.LogWarnings(reply.GetWarnings())
 			return c.ShowResponse(reply, err, func(t *output.Table) {
 				role := reply.GetRole()
 				t.Row("role", output.FullName(namespace, name))
@@ -80,6 +80,7 @@ For an existing NAME, repeat each setting, or remove it with "none". Only --tls 
 	f.StringSliceVar(&request.Addresses, "address", nil, "where programs connect, as `HOST[:PORT]` (default: the primary server); may be repeated")
 	f.StringVar(&request.Tls, "tls", "", "`mode` for programs: inherit, verify-full, verify-ca, require, disable or unset (default: inherit)")
 	f.BoolVar(&request.AllowLogin, "allow-login", false, "accept an SQL role that can log in, while programs move away from that login")
+	f.BoolVar(&request.NoCheck, "no-check", false, "store the role although the node's trial says that programs could fail with it")
 	command.DurationVar(f, &ttl, "ttl", 3*time.Hour, "how long a user lasts after its creation or renewal, from 10s to 30d")
 	command.DurationVar(f, &maxTTL, "max-ttl", output.Day, "how long a user lasts with all renewals")
 	f.Uint32Var(&request.MaxUsers, "max-users", 100, "how many users each identity may have; a running program needs up to four")

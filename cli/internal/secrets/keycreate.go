@@ -100,6 +100,7 @@ func newKeyCreateCmd(sess *session.Session) *cobra.Command {
 func newKeyImportCmd(sess *session.Session) *cobra.Command {
 	var o keyOptions
 	var sample string
+	var acceptsLosses bool
 	cmd := o.addFlags(&cobra.Command{
 		Use:   "import NAME FILE",
 		Short: "Store an existing private key, or a transit key of Vault",
@@ -115,7 +116,7 @@ numbers, so existing ciphertext still decrypts. Repeat the command after Vault h
   warder key import shop/cards cards.json --purpose encryption --verify test.enc`,
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
 			if o.encrypts() {
-				return importTransitKey(c, namespace, name, c.Args[1], sample)
+				return importTransitKey(c, namespace, name, c.Args[1], sample, acceptsLosses)
 			}
 			key, err := c.ReadPrivateKey(c.Args[1])
 			if err != nil {
@@ -138,5 +139,6 @@ numbers, so existing ciphertext still decrypts. Repeat the command after Vault h
 		}),
 	}, "")
 	cmd.Flags().StringVar(&sample, "verify", "", "`file` (- for stdin) with a ciphertext from Vault, without associated data; nothing is stored unless the export decrypts it")
+	cmd.Flags().BoolVar(&acceptsLosses, "accept-losses", false, "import a transit key although older versions or settings would be lost")
 	return cmd
 }

@@ -61,7 +61,6 @@ which needs the action key.read. "openssl pkeyutl -verify" of OpenSSL 3.5 accept
 				if hashedFor != 0 && reply.GetVersion() != hashedFor {
 					return failure.New("run the command again", "the key was rotated while the file was read, so the signature would be invalid")
 				}
-				c.LogWarnings(reply.GetWarnings())
 				if out != "" {
 					return certfile.WriteNew(out, reply.GetSignature(), 0o644)
 				}

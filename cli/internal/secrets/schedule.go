@@ -65,7 +65,6 @@ a program that reads its secret only once, as from envFrom, then keeps a passwor
 			if !off {
 				err = failure.WithHint(err, client.ErrNotFound, "see warder key list; a secret first needs warder rotation source")
 			}
-			c.LogWarnings(reply.GetWarnings())
 			return c.ShowResponse(reply, err, scheduleRows("key", reply.GetSchedule()))
 		})
 	}

@@ -125,9 +125,6 @@ directory at the issuer's URL. For SSH, the file is NAMESPACE.NAME.pub, for sshd
 			if reply.GetSettings().GetSsh() {
 				files = map[string]string{namespace + "." + name + ".pub": reply.GetSshKeys()}
 			}
-			if reply.GetSshKeys() == "" && !strings.Contains(reply.GetJwks(), `"kid"`) {
-				c.LogWarnings([]string{"the signer has no keys, so a verifier with these files accepts nothing: run warder signer rotate " + c.Args[0]})
-			}
 			var written []string
 			for _, file := range slices.Sorted(maps.Keys(files)) {
 				path := filepath.Join(dir, file)
@@ -196,8 +193,8 @@ func newSignerDropCmd(sess *session.Session) *cobra.Command {
 		Use: "drop NAME KEY", Short: "Destroy a retired or stolen key at once",
 		Example: "  warder signer drop shop/cloud 5f0c1d2e3a4b6978",
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
-			warnOfActiveKey(c, namespace, name, c.Args[1])
-			if err := c.ConfirmChange(yes, "destroy a key of the signer %s: %s", c.Args[0], c.Args[1]); err != nil {
+			key := describeSignerKey(c, namespace, name, c.Args[1])
+			if err := c.ConfirmChange(yes, "destroy a key of the signer %s: %s", c.Args[0], key); err != nil {
 				return err
 			}
 			reply, err := c.Signers.DropSignerKey(c.Context(), &warderv1.DropSignerKeyRequest{Namespace: namespace, Name: name, KeyId: c.Args[1]})
@@ -208,7 +205,8 @@ func newSignerDropCmd(sess *session.Session) *cobra.Command {
 	return cmd
 }
 
-func warnOfActiveKey(c *session.Client, namespace, name, id string) {
+// describeSignerKey returns a key's ID, and what its end means if it is the active one.
+func describeSignerKey(c *session.Client, namespace, name, id string) string {
 	listed, _ := c.Signers.ListSigners(c.Context(), &warderv1.ListSignersRequest{Namespace: namespace}) // dropping needs no signer.read
 	for _, s := range listed.GetSigners() {
 		var others []string
@@ -218,9 +216,10 @@ func warnOfActiveKey(c *session.Client, namespace, name, id string) {
 			}
 		}
 		if s.GetName() == name && len(others) < len(s.GetKeys()) {
-			c.LogWarnings([]string{id + " is the active key, so signing stops; the keys that remain: " + cmp.Or(strings.Join(others, ", "), "none")})
+			return id + ", the active key, so signing stops; the keys that remain: " + cmp.Or(strings.Join(others, ", "), "none")
 		}
 	}
+	return id
 }
 
 func newSignerConfirmCmd(sess *session.Session) *cobra.Command {

@@ -153,6 +153,8 @@ func describeSource(s *warderv1.Source) (state, details string) {
 		state = output.Enum(s.GetStep())
 	} else if isUnfinished(s) {
 		state, details = "unfinished", details+"; "+stepToEndFormer(s)
+	} else if s.GetLate() {
+		state = "late"
 	}
 	if len(s.GetWaitsFor()) > 0 {
 		details = "waiting for " + strings.Join(s.GetWaitsFor(), "; ")

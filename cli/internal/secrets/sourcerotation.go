@@ -38,7 +38,6 @@ A single replica under "warder exec --restart" is down while it restarts. Run tw
 			Namespace: namespace, Name: name, RevokeAfter: durationIf(cmd.Flags().Changed("revoke-after"), revokeAfter),
 			AcceptLosses: acceptLosses,
 		})
-		c.LogWarnings(reply.GetWarnings())
 		return reply.GetSource(), err
 	}))
 }

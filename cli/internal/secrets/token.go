@@ -65,7 +65,6 @@ To keep a token in a file for an SDK, use --federate of "warder exec" or "warder
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
 			request.Namespace, request.Name, request.Ttl = namespace, name, durationpb.New(ttl)
 			reply, err := c.Signers.FederateToken(c.Context(), &request)
-			c.LogWarnings(reply.GetWarnings())
 			err = failure.WithHint(err, client.ErrPermissionDenied, fmt.Sprintf(
 				"a permit must name the action token.federate for the signer %s/%s, the audience %s and --ttl %s",
 				namespace, name, request.GetAudience(), durationtext.Format(ttl)))

@@ -11,6 +11,7 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"strings"
 
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/failure"
@@ -32,12 +33,12 @@ type transitAnswer struct {
 	RotateAfter  int64                      `json:"auto_rotate_period"` // in seconds
 }
 
-func importTransitKey(c *session.Client, namespace, name, path, samplePath string) error {
+func importTransitKey(c *session.Client, namespace, name, path, samplePath string, acceptsLosses bool) error {
 	text, err := c.ReadText("transit key", path)
 	if err != nil {
 		return err
 	}
-	versions, warnings, err := parseTransitKey(text)
+	versions, losses, err := parseTransitKey(text)
 	if err != nil {
 		return err
 	}
@@ -50,10 +51,13 @@ func importTransitKey(c *session.Client, namespace, name, path, samplePath strin
 			return err
 		}
 	}
+	if len(losses) > 0 && !acceptsLosses {
+		return failure.New("change that in Vault, and export the key again; or add --accept-losses",
+			"nothing was stored, because the import would lose something: %s", strings.Join(losses, "; and "))
+	}
 	if err := createEncryptionKey(c, namespace, name, versions); err != nil {
 		return err
 	}
-	c.LogWarnings(warnings)
 	if samplePath == "" {
 		c.Notice("without --verify, the export of hmac-key passes too, and decrypts nothing: decrypt one of your ciphertexts while Vault still runs")
 	}
@@ -95,7 +99,7 @@ func verifyTransitKey(versions []*warderv1.ImportedKeyVersion, sample string) er
 
 // parseTransitKey parses Vault's description of a key and its export, in any order. The export alone does not say whether the key is derived, or
 // whether versions are missing. Errors do not quote the text.
-func parseTransitKey(text []byte) (versions []*warderv1.ImportedKeyVersion, warnings []string, err error) {
+func parseTransitKey(text []byte) (versions []*warderv1.ImportedKeyVersion, losses []string, err error) {
 	var descriptions, exports []transitAnswer
 	for decoder := json.NewDecoder(bytes.NewReader(text)); ; {
 		var answer struct{ Data transitAnswer }
@@ -132,16 +136,16 @@ func parseTransitKey(text []byte) (versions []*warderv1.ImportedKeyVersion, warn
 		versions = append(versions, version)
 	}
 	if description.MinDecrypt > max(description.MinAvailable, 1) {
-		warnings = append(warnings, fmt.Sprintf("Vault exports no version below its min_decryption_version, %d, so data of those versions does not decrypt; "+
-			"to keep it, lower that setting in Vault, and import the key under another name", description.MinDecrypt))
+		losses = append(losses, fmt.Sprintf("Vault exports no version below its min_decryption_version, %d, "+
+			"so data of those versions would not decrypt; lower that setting to %d", description.MinDecrypt, max(description.MinAvailable, 1)))
 	}
 	if description.MinEncrypt > numbers[0] {
-		warnings = append(warnings, fmt.Sprintf("the key's min_encryption_version, %d, is not kept: a caller that names an older version can encrypt with it; "+
-			"warder key min-version stops that, and also decryption", description.MinEncrypt))
+		losses = append(losses, fmt.Sprintf("the key's min_encryption_version, %d, is not kept, so a caller could encrypt "+
+			"with an older version; warder key min-version stops that, and also decryption", description.MinEncrypt))
 	}
 	if description.RotateAfter > 0 { // a schedule would give a version's number to another key than Vault does
-		warnings = append(warnings, fmt.Sprintf("the key's auto_rotate_period is not kept, because Vault still adds versions; once nothing uses Vault, "+
-			"run: warder rotation schedule KEY --every %dh", max(24, description.RotateAfter/3600)))
+		losses = append(losses, fmt.Sprintf("the key's auto_rotate_period is not kept, because Vault still adds versions; "+
+			"once nothing uses Vault, run: warder rotation schedule KEY --every %dh", max(24, description.RotateAfter/3600)))
 	}
-	return versions, warnings, nil
+	return versions, losses, nil
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"warder/cli/internal/command"
+	"warder/internal/slicesx"
 )
 
 // Flags are the values of the flags that every command has.
@@ -52,13 +53,9 @@ func (sess *Session) AddGlobalFlags(root *cobra.Command) {
 	_ = root.MarkPersistentFlagFilename("context", "yaml", "yml") // the flag exists
 }
 
-// WarnIfGiven says why these flags have no effect, for each that the user has given.
-func (sess *Session) WarnIfGiven(why string, flags ...string) {
-	for _, name := range flags {
-		if sess.Cmd.Flags().Changed(name) {
-			sess.Logf("warning: --%s has no effect: %s", name, why)
-		}
-	}
+// FirstGiven returns the first of some flags that the user has given, or "".
+func (sess *Session) FirstGiven(flags ...string) string {
+	return slicesx.First(flags, sess.Cmd.Flags().Changed)
 }
 
 // WithConfirmation makes a command ask for confirmation before it changes something, unless the user gives --yes. format completes the sentence

@@ -68,7 +68,11 @@ func (sess *Session) Begin(cmd *cobra.Command, args []string) error {
 	if cmp.Or(sess.Flags.SignIn, sess.Getenv("WARDER_SIGN_IN")) != "" { // the namespace can be the issuer's
 		unused = slices.DeleteFunc(unused, func(name string) bool { return name == "namespace" })
 	}
-	sess.WarnIfGiven("it does not apply to this command", unused...)
+	for _, name := range unused {
+		if cmd.Flags().Changed(name) { // a wrapper may pass it to every command
+			sess.Logf("warning: --%s has no effect: it does not apply to this command", name)
+		}
+	}
 	if err := sess.checkEmptyVariables(); err != nil {
 		return err
 	}

@@ -136,7 +136,6 @@ func (in *installer) setUpRecovery(c *session.Client, owner *user.User, r *resul
 		}
 	}
 	if !certfile.MayExist(filepath.Join(dir, "share-1.txt")) {
-		in.WarnIfGiven("the cluster has its recovery key; see warder recovery setup", "shares")
 		return nil
 	}
 	r.Shares = dir

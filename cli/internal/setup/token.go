@@ -68,17 +68,26 @@ func (in *installer) createToken(dir, pin string) (token, error) {
 	case !hasTPM:
 		in.Notice("this machine has no TPM 2.0")
 	default:
-		created, err := in.tryToken(tpm, dir, pin)
-		if errors.Is(err, errUnusable) && input.IsTerminal(in.Env.Stdin) {
-			small, smallErr := in.tryToken(smallTPM, dir, pin)
-			if smallErr == nil && in.acceptsSmallTPM() {
-				return small, nil
-			}
-		}
-		if err == nil || in.hsm == "tpm" || !errors.Is(err, errUnusable) || in.Context().Err() != nil {
-			return created, err
-		}
-		in.Noticef("not using the TPM: %v", err)
+		return in.createTPMToken(dir, pin)
+	}
+	return in.tryToken(softHSM, dir, pin)
+}
+
+// createTPMToken takes a weaker token only if a person at a terminal chooses it.
+func (in *installer) createTPMToken(dir, pin string) (token, error) {
+	created, err := in.tryToken(tpm, dir, pin)
+	if !errors.Is(err, errUnusable) || !input.IsTerminal(in.Env.Stdin) {
+		return created, err
+	}
+	small, smallErr := in.tryToken(smallTPM, dir, pin)
+	if smallErr != nil {
+		return token{}, err
+	}
+	if in.acceptsSmallTPM() {
+		return small, nil
+	}
+	if in.hsm == "tpm" || in.Context().Err() != nil {
+		return token{}, err
 	}
 	return in.tryToken(softHSM, dir, pin)
 }
@@ -118,7 +127,8 @@ func (in *installer) tryToken(kind tokenKind, dir, pin string) (token, error) {
 		}
 	}
 	if err != nil {
-		return token{}, failure.New("choose another --hsm, such as tpm-2048, or see docs/operate/hsm.md", "%w: %v", errUnusable, err)
+		return token{}, failure.New("choose another --hsm, such as tpm-2048 or softhsm, or see docs/operate/hsm.md",
+			"%w: %v", errUnusable, err)
 	}
 	return token{kind, modules[0]}, nil
 }

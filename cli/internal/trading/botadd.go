@@ -118,7 +118,7 @@ If the bot runs on another machine, begin with "warder bot key" there. Its priva
 				return err
 			}
 			if !adder.isTrial { // a second factor protects nothing while the node's keys are in plain files
-				access.OfferProtection(c, adder.limitRemoval())
+				return access.OfferProtection(c, adder.limitRemoval())
 			}
 			return nil
 		}),

@@ -18,7 +18,9 @@ func (f *fixture) putChat(n *notify.Notifier, events ...string) (notify.Receiver
 	name := identity.MustName("r")
 	as := identity.Creator{Principal: identity.Principal{Kind: identity.Operator, Namespace: name, Name: name}, Epoch: 1}
 	f.now = f.now.Add(time.Second)
-	return n.Put(f.t.Context(), notify.Receiver{Namespace: name, Name: name, Type: "telegram", Credential: name, Events: events, Commands: notify.Commands{As: as}})
+	return n.Put(f.t.Context(), notify.Receiver{
+		Namespace: name, Name: name, Type: "telegram", Credential: name, Events: events, Commands: notify.Commands{As: as},
+	}, acceptAddress)
 }
 
 func chatFields(users string) channel.Fields {

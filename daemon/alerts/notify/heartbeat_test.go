@@ -12,7 +12,9 @@ import (
 
 func (f *fixture) putHeartbeat(n *notify.Notifier, events ...string) error {
 	name := identity.MustName("r")
-	_, err := n.Put(f.t.Context(), notify.Receiver{Namespace: identity.MustName("a"), Name: name, Type: channel.Heartbeat, Credential: name, Events: events})
+	_, err := n.Put(f.t.Context(), notify.Receiver{
+		Namespace: identity.MustName("a"), Name: name, Type: channel.Heartbeat, Credential: name, Events: events,
+	}, acceptAddress)
 	return err
 }
 

@@ -61,7 +61,9 @@ func (f *fixture) newNode() *notify.Notifier {
 func (f *fixture) put(n *notify.Notifier, namespace string, events ...string) {
 	f.t.Helper()
 	name := identity.MustName("r")
-	if _, err := n.Put(f.t.Context(), notify.Receiver{Namespace: identity.MustName(namespace), Name: name, Type: "slack", Credential: name, Events: events}); err != nil {
+	if _, err := n.Put(f.t.Context(), notify.Receiver{
+		Namespace: identity.MustName(namespace), Name: name, Type: "slack", Credential: name, Events: events,
+	}, acceptAddress); err != nil {
 		f.t.Fatal(err)
 	}
 }
@@ -215,3 +217,5 @@ func TestOnlyAReceiverOfAlertsHearsANamespace(t *testing.T) {
 		want("a", true)
 	})
 }
+
+func acceptAddress(*channel.Channel) error { return nil }

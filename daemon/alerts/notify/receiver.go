@@ -145,8 +145,8 @@ func (n *Notifier) openChannel(ctx context.Context, r *Receiver) (*channel.Chann
 }
 
 // Put adds or replaces a receiver. The caller must have checked that its user may reveal the credential, and name that user
-// in r.Commands.As.
-func (n *Notifier) Put(ctx context.Context, r Receiver) (Receiver, error) {
+// in r.Commands.As. checkAddress returns an error if the node would send nothing to a channel.
+func (n *Notifier) Put(ctx context.Context, r Receiver, checkAddress func(*channel.Channel) error) (Receiver, error) {
 	r.chooseCommands(n.cfg.Clock().UTC())
 	events := allEvents()
 	if r.Type == channel.Heartbeat {
@@ -164,6 +164,9 @@ func (n *Notifier) Put(ctx context.Context, r Receiver) (Receiver, error) {
 	}
 	if r.TakesCommands() && !c.HasCommandUsers() {
 		return r, fmt.Errorf("%w: commands need the type telegram, and the field command_users in the credential", ErrInvalid)
+	}
+	if err := checkAddress(c); err != nil {
+		return r, fmt.Errorf("%w: it would get nothing: %w", ErrInvalid, err)
 	}
 	r.Server, r.Bot = c.Server(), c.Bot()
 	err = n.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
@@ -284,15 +287,6 @@ func (n *Notifier) Problem(ctx context.Context, r *Receiver) string {
 		return fmt.Sprintf("messages were given up (%d); the last failure was at %s: %s", h.Lost, h.LastFailed.UTC().Format(time.RFC3339), h.LastFailure)
 	}
 	return r.Failure
-}
-
-// CheckChannel passes a receiver's channel to check.
-func (n *Notifier) CheckChannel(ctx context.Context, r *Receiver, check func(*channel.Channel) error) error {
-	c, err := n.openSameChannel(ctx, r)
-	if err != nil {
-		return err
-	}
-	return check(c)
 }
 
 func (n *Notifier) openSameChannel(ctx context.Context, r *Receiver) (*channel.Channel, error) {

@@ -202,12 +202,13 @@ func (s identityService) DisableIdentity(
 	if err != nil {
 		return nil, err
 	}
-	others, err := followSamePerson(ctx, "disable", disable)
+	others, err := followSamePerson(ctx, disable)
 	if err != nil {
 		return nil, err
 	}
-	warnings := append(others, s.unreached(ctx)...)
-	return &warderv1.DisableIdentityResponse{Identity: FromIdentity(s.trustDomain, changed), Warnings: warnings}, nil
+	return &warderv1.DisableIdentityResponse{
+		Identity: FromIdentity(s.trustDomain, changed), SamePerson: others, Warnings: s.unreached(ctx),
+	}, nil
 }
 
 func (s identityService) EnableIdentity(ctx context.Context, _ *warderv1.EnableIdentityRequest) (*warderv1.EnableIdentityResponse, error) {
@@ -226,12 +227,13 @@ func (s identityService) RevokeIdentity(ctx context.Context, _ *warderv1.RevokeI
 	if err != nil {
 		return nil, err
 	}
-	others, err := followSamePerson(ctx, "revoke", identities.Revoke)
+	others, err := followSamePerson(ctx, identities.Revoke)
 	if err != nil {
 		return nil, err
 	}
-	warnings := append(others, s.unreached(ctx)...)
-	return &warderv1.RevokeIdentityResponse{Identity: FromIdentity(s.trustDomain, changed), Warnings: warnings}, nil
+	return &warderv1.RevokeIdentityResponse{
+		Identity: FromIdentity(s.trustDomain, changed), SamePerson: others, Warnings: s.unreached(ctx),
+	}, nil
 }
 
 // certificateTTL returns the requested validity period of a certificate, or the default.

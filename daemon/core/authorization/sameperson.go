@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/identity/registry"
 	"warder/daemon/core/authorization/policy"
@@ -15,10 +16,10 @@ var errSamePersonRemains = problem.Public(problem.IllegalState, "the person stil
 	problem.Hint("you may not change that identity, so ask an administrator to run the same command"))
 
 // followSamePerson ends the access of a person's further identities, after the request has ended that of the one that it names.
-// It returns a sentence for each. The caller needs the request's action for each of them.
+// It returns them. The caller needs the request's action for each of them.
 func followSamePerson(
-	ctx context.Context, verb string, end func(context.Context, identity.Principal) (registry.Identity, error),
-) (done []string, _ error) {
+	ctx context.Context, end func(context.Context, identity.Principal) (registry.Identity, error),
+) (ended []*warderv1.Principal, _ error) {
 	grant := rpc.GrantOf(ctx)
 	if grant.Change() == nil {
 		return nil, nil
@@ -30,7 +31,7 @@ func followSamePerson(
 		if _, err := end(ctx, other); err != nil {
 			return nil, fmt.Errorf("the person still has access as %s: %w", other, err)
 		}
-		done = append(done, fmt.Sprintf("%s has the same account, and is %sd too", other, verb))
+		ended = append(ended, rpc.FromPrincipal(other))
 	}
-	return done, nil
+	return ended, nil
 }

@@ -7,7 +7,6 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/custody/seal"
 	"warder/daemon/core/requests/access"
-	"warder/internal/version"
 	"warder/keystore/kv"
 )
 
@@ -39,10 +38,6 @@ func (s clusterService) RotateRoot(ctx context.Context, request *warderv1.Rotate
 		// Whoever names the node says that its firmware is updated.
 		if member, _, err := s.keeper.Member(ctx, node.ID); err == nil && member.HasROCA() && request.GetNodeId() == "" {
 			return nil, fmt.Errorf("%w; replace node %s, or rotate it with --node after the update", seal.ErrROCA, node.ID)
-		}
-		if node.SealType == version.SealAWSKMS {
-			response.Warnings = append(response.Warnings, fmt.Sprintf("AWS KMS deletes the replaced root key of %s only after 7 days: "+
-				"until then, whoever may cancel that can open earlier backups and copies of a disk", node.ID))
 		}
 	}
 	former, _ := s.keeper.NodesWithLeftRootKeys(ctx) // a token that fails here holds up the rotation, whose status says so

@@ -157,12 +157,14 @@ func profileKey(namespace, name identity.Name) kv.Key {
 }
 
 // PutProfile creates or replaces a profile. With moveServersNow, its former CAs issue no more certificates: see [GetIssuingProfile].
-func (s *Store) PutProfile(ctx context.Context, p Profile, moveServersNow bool) error {
+// skipsExample leaves out [Store.checkExample].
+func (s *Store) PutProfile(ctx context.Context, p Profile, moveServersNow, skipsExample bool) error {
 	if err := p.check(); err != nil {
 		return err
 	}
 	return kvwrite.Update(ctx, s.db, func(tx *kv.Tx) error {
-		if _, err := Get(tx, p.Namespace, p.CA); err != nil {
+		issuer, err := Get(tx, p.Namespace, p.CA)
+		if err != nil {
 			return err
 		}
 		if err := p.checkACME(); err != nil {
@@ -177,6 +179,11 @@ func (s *Store) PutProfile(ctx context.Context, p Profile, moveServersNow bool) 
 		}
 		if err != nil {
 			return err
+		}
+		if !skipsExample {
+			if err := s.checkExample(issuer, p, old); err != nil {
+				return err
+			}
 		}
 		if old.CA != p.CA {
 			backup.Request(tx)

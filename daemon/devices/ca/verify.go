@@ -1,14 +1,12 @@
 package ca
 
 import (
-	"context"
 	"crypto/x509"
 	"errors"
 	"fmt"
 	"slices"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/custody/pki"
 	"warder/daemon/core/requests/problem"
 	"warder/internal/devicecert"
@@ -43,40 +41,6 @@ func setValidity(template *x509.Certificate, chain devicecert.Chain, lifetime ti
 	return nil
 }
 
-// Review returns warnings about the certificates that a CA would issue now: by one profile, or by all of its profiles if that name is zero.
-func (s *Store) Review(ctx context.Context, namespace, name, only identity.Name) (warnings []string) {
-	var chain devicecert.Chain
-	var profiles []Profile
-	err := s.db.View(ctx, func(tx *kv.Tx) error {
-		ca, err := Get(tx, namespace, name)
-		if err == nil {
-			profiles, err = ListProfiles(tx, namespace)
-		}
-		if err == nil {
-			chain, err = ca.issuers()
-		}
-		return err
-	})
-	if err != nil { // the CA may wait for its certificate
-		return nil
-	}
-	first := chain.FirstToEnd()
-	isShortened := only.IsZero() && first != chain[0]
-	for _, p := range profiles {
-		if p.CA != name || !only.IsZero() && p.Name != only {
-			continue
-		}
-		isShortened = isShortened || first.NotAfter.Sub(s.clock()) < p.Lifetime
-		if err := s.try(p, chain); err != nil {
-			warnings = append(warnings, fmt.Sprintf("a device named x would get no certificate by the profile %s: %v", p.Name, err))
-		}
-	}
-	if isShortened {
-		warnings = append(warnings, chain.Shortening())
-	}
-	return warnings
-}
-
 // try verifies an example of a profile's certificates.
 func (s *Store) try(p Profile, chain devicecert.Chain) error {
 	if err := setValidity(&x509.Certificate{}, chain, p.Lifetime, s.clock()); err != nil {
@@ -87,12 +51,37 @@ func (s *Store) try(p Profile, chain devicecert.Chain) error {
 	}, s.clock())
 }
 
-// checkProfiles refuses a new chain that would stop enrolments or renewals which the CA's present chain allows.
-func (s *Store) checkProfiles(tx *kv.Tx, ca CA, next devicecert.Chain) error {
-	if len(ca.Chain) == 0 {
+var errExample = problem.Public(problem.IllegalState, "nothing was stored, because a device named x would not get this certificate",
+	problem.Hint("change the profile, or the CA's chain with warder device ca install; to store the profile anyway, add --no-check"))
+
+// checkExample refuses a profile whose certificates the CA's chain forbids or shortens, unless the stored profile old has that fault too.
+func (s *Store) checkExample(issuer CA, p, old Profile) error {
+	if len(issuer.Chain) == 0 { // [Store.Install] checks the profile
 		return nil
 	}
-	present, err := ca.issuers()
+	chain, err := issuer.issuers()
+	if err != nil {
+		return err
+	}
+	for _, check := range []func(Profile, devicecert.Chain) error{s.try, s.checkLifetime} {
+		hasFaultAlready := old.CA == p.CA && check(old, chain) != nil
+		if err := check(p, chain); err != nil && !hasFaultAlready {
+			return fmt.Errorf("%w: %s", errExample, err.Error())
+		}
+	}
+	return nil
+}
+
+func (s *Store) checkLifetime(p Profile, chain devicecert.Chain) error {
+	if first := chain.FirstToEnd(); first.NotAfter.Sub(s.clock()) < p.Lifetime {
+		return fmt.Errorf("%q ends on %s, before the lifetime would", first.Subject, first.NotAfter.Format(time.DateOnly))
+	}
+	return nil
+}
+
+// checkProfiles refuses a chain that forbids a profile's enrolments or renewals, unless the CA's present chain forbids them too.
+func (s *Store) checkProfiles(tx *kv.Tx, ca CA, next devicecert.Chain) error {
+	present, err := x509.ParseCertificates(slices.Concat(ca.Chain...))
 	if err != nil {
 		return err
 	}
@@ -101,7 +90,11 @@ func (s *Store) checkProfiles(tx *kv.Tx, ca CA, next devicecert.Chain) error {
 		if p.CA != ca.Name {
 			continue
 		}
-		before, after := s.try(p, present), s.try(p, next)
+		var before error
+		if len(present) > 0 {
+			before = s.try(p, present)
+		}
+		after := s.try(p, next)
 		stopsRenewals := errors.Is(before, devicecert.ErrCommonName) && !errors.Is(after, devicecert.ErrCommonName)
 		if after != nil && (before == nil || stopsRenewals) {
 			return fmt.Errorf("%w %s/%s: %w", ErrNarrower, p.Namespace, p.Name, after)

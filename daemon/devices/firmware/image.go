@@ -18,7 +18,9 @@ const highestPrefix = "firmware-highest"
 
 // Errors of this package.
 var (
-	ErrImage    = problem.Public(problem.InvalidArgument, "the image cannot be signed")
+	ErrImage      = problem.Public(problem.InvalidArgument, "the image cannot be signed")
+	ErrBootLoader = problem.Public(problem.InvalidArgument, "the image's boot loader would refuse the signature",
+		problem.Hint("sign with a key of its algorithm; if the devices get another boot loader, add --new-boot-loader"))
 	ErrPurpose  = problem.Public(problem.InvalidArgument, "the key is not for firmware", problem.Hint("create one with: warder key create NAME --purpose firmware"))
 	ErrRollback = problem.Public(problem.IllegalState, "the image is a rollback",
 		problem.Hint("raise its version or security counter; if an earlier image was a mistake, run: warder firmware reset KEY"))
@@ -57,7 +59,10 @@ type Image struct {
 }
 
 // NewImage parses the signed part of an image. If updateBootRecord is set, it names the key in the image's boot record.
-func NewImage(key signingkey.Key, signed []byte, scheme mcuboot.Scheme, updateBootRecord bool) (image Image, err error) {
+// signatureTLV is from [mcuboot.File.SignatureTLV], or 0.
+func NewImage(
+	key signingkey.Key, signed []byte, scheme mcuboot.Scheme, updateBootRecord bool, signatureTLV uint16,
+) (image Image, err error) {
 	image.Key = key
 	var bootKey mcuboot.Key
 	version, _ := key.Signing() // the caller reports that error
@@ -71,6 +76,9 @@ func NewImage(key signingkey.Key, signed []byte, scheme mcuboot.Scheme, updateBo
 		return image, fmt.Errorf("%w: %w", ErrImage, err)
 	} else if len(image.Rest) > 0 {
 		return image, fmt.Errorf("%w: send only its header, code and protected TLVs", ErrImage)
+	}
+	if err := bootKey.CheckBootLoader(signatureTLV, scheme); err != nil {
+		return image, fmt.Errorf("%w: %w", ErrBootLoader, err)
 	}
 	image.Digest, image.input = bootKey.Digest(image.Signed), bootKey.Input(image.Image)
 	return image, nil

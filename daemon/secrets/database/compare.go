@@ -66,6 +66,9 @@ func (s *Store) TrySwitch(ctx context.Context, role ID, present []Login) (found 
 		if found, err = c.compare(ctx, present, trial); err != nil {
 			return err
 		}
+		if err := s.ReachPoolers(ctx, trial); err != nil {
+			return err
+		}
 		untested, err := s.TestAddresses(ctx, trial, present...)
 		found.Notes = slices.Concat(found.Notes, untested, s.UnlistedStandbys(ctx, trial))
 		return err

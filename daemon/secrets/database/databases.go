@@ -64,6 +64,11 @@ func (d Database) Format(f fmt.State, _ rune) { _, _ = fmt.Fprintf(f, "database 
 
 func (d Database) traits() engine.Traits { return engines[d.Engine].Traits() }
 
+// lists reports whether an address is that of the primary server or of a standby.
+func (d Database) lists(address string) bool {
+	return address == d.Address || slices.Contains(d.Standbys, address)
+}
+
 func (d Database) passwords() []string {
 	return slices.DeleteFunc([]string{d.Password, d.NextPassword}, func(password string) bool { return password == "" })
 }
@@ -156,8 +161,7 @@ func checkServer(ctx context.Context, conn engine.Conn, isNew bool) (warnings []
 	if isNew && len(obstacles) > 0 {
 		return nil, errors.New(strings.Join(obstacles, "; "))
 	}
-	warnings, err = conn.CheckAdmin(ctx)
-	return append(obstacles, warnings...), err
+	return obstacles, conn.CheckAdmin(ctx)
 }
 
 // endAtFormerServer ends users that the server at a database's new address lacks, because no later attempt would reach them. It returns

@@ -247,8 +247,7 @@ func (s *Store) UnlistedStandbys(ctx context.Context, l Login) (warnings []strin
 	server := d.Server
 	server.DBName = r.DBName
 	for _, address := range r.Addresses {
-		isListed := address == d.Address || slices.Contains(d.Standbys, address)
-		if !isListed && engines[d.Engine].IsStandby(ctx, server, s.cfg.Network, address, l.Name, l.Password) {
+		if !d.lists(address) && engines[d.Engine].IsStandby(ctx, server, s.cfg.Network, address, l.Name, l.Password) {
 			warnings = append(warnings, address+warning)
 		}
 	}

@@ -7,10 +7,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/requests/problem"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/core/storage/kvwrite"
 	"warder/daemon/secrets/database/engine"
@@ -34,6 +36,8 @@ type Role struct {
 	TLS engine.TLS `json:"tls,omitempty"`
 	// AllowsLogin accepts a MemberOf that can log in.
 	AllowsLogin bool `json:"allows_login,omitempty"`
+	// IsChecked means that the trial of [Store.PutRole] has left no doubt, so the nodes can reach Addresses.
+	IsChecked bool `json:"checked,omitempty"`
 }
 
 func (r Role) addresses(d Database) []string {
@@ -70,42 +74,48 @@ func (s *Store) Roles(ctx context.Context, namespace identity.Name) ([]Role, err
 	return kvread.List[Role](ctx, s.cfg.DB, below(rolePrefix, namespace))
 }
 
-// PutRole stores a role, if a user of it can be created and dropped. Zero fields get their defaults. by is the holder of that user.
-// An empty TLS keeps a stored role's. A rehearsal creates no user.
-func (s *Store) PutRole(ctx context.Context, r Role, by registry.Identity) (_ Role, warnings []string, err error) {
+// PutRole stores a role, if a user of it can be created, log in and be dropped. Zero fields get their defaults. by is the holder of that
+// user. An empty TLS keeps a stored role's. A rehearsal creates no user. acceptsDoubts is no_check of warder.v1.PutDatabaseRoleRequest.
+func (s *Store) PutRole(ctx context.Context, r Role, by registry.Identity, acceptsDoubts bool) (Role, error) {
 	d, err := s.database(ctx, r.database())
 	if err != nil {
-		return r, nil, err
+		return r, err
 	}
 	r.TTL, r.MaxTTL = dbrole.Lifetimes(r.TTL, r.MaxTTL)
 	r.MaxUsers, r.DBName = cmp.Or(r.MaxUsers, dbrole.MaxUsers), cmp.Or(r.DBName, d.DBName)
 	if r.TTL > r.MaxTTL {
-		return r, nil, fmt.Errorf("%w: ttl is longer than max_ttl", ErrSettings)
+		return r, fmt.Errorf("%w: ttl is longer than max_ttl", ErrSettings)
 	}
 	if r.Addresses, err = withPorts(d.Engine, r.Addresses); err != nil {
-		return r, nil, err
+		return r, err
 	}
 	stored, _, err := s.role(ctx, r.ID)
 	if err != nil && !errors.Is(err, ErrNoRole) {
-		return r, nil, err
+		return r, err
 	}
 	if r.TLS, err = chooseTLS(r, stored, d); err != nil {
-		return r, nil, err
+		return r, err
 	}
+	var doubts []string
 	if kvwrite.Rehearsal(ctx) == nil {
 		err = s.withConn(ctx, &d, ErrSettings, func(conn engine.Conn) error {
-			warnings, err = s.tryRole(ctx, conn, d, r, by)
+			doubts, err = s.tryRole(ctx, conn, d, r, by, acceptsDoubts)
 			return err
 		})
 	}
 	if err != nil {
-		return r, nil, err
+		return r, err
+	}
+	if !acceptsDoubts {
+		if err := s.refuseDoubts(ctx, r, stored, doubts); err != nil {
+			return r, err
+		}
+		r.IsChecked = len(doubts) == 0
 	}
 	if err := s.checkOpenLogins(ctx, d, r, stored); err != nil { // last, because --allow-login mends nothing else
-		return r, nil, err
+		return r, err
 	}
-	warnings = append(warnings, s.hostListWarnings(ctx, r)...)
-	return r, warnings, kvwrite.Update(ctx, s.cfg.DB, func(tx *kv.Tx) error {
+	return r, kvwrite.Update(ctx, s.cfg.DB, func(tx *kv.Tx) error {
 		roles, err := kvjson.List[Role](tx, below(rolePrefix, r.Namespace))
 		switch at := slices.IndexFunc(roles, func(other Role) bool { return other.ID == r.ID }); {
 		case err != nil:
@@ -126,48 +136,59 @@ func (s *Store) PutRole(ctx context.Context, r Role, by registry.Identity) (_ Ro
 	})
 }
 
-// hostListWarnings warns before a role that rotated secrets use gets a second address.
-func (s *Store) hostListWarnings(ctx context.Context, next Role) []string {
-	stored, _, _ := s.role(ctx, next.ID) // a new role is no source
-	if len(next.Addresses) <= 1 || len(stored.Addresses) > 1 {
+var errDoubts = problem.Public(problem.InvalidArgument, "nothing was stored, because programs could fail with the role",
+	problem.Hint("correct that; if it does not concern your programs, add --no-check (in a file, no_check: true)"))
+
+// refuseDoubts lets a role keep its doubts if it was stored with them, so that its other settings can change.
+// stored is zero for a new role.
+func (s *Store) refuseDoubts(ctx context.Context, r, stored Role, doubts []string) error {
+	isSame := stored.MemberOf == r.MemberOf && slices.Equal(stored.Addresses, r.Addresses)
+	if isSame && !stored.IsChecked {
 		return nil
 	}
-	err := s.cfg.DB.View(ctx, func(tx *kv.Tx) error { return s.cfg.CheckUnused(tx, next.ID) })
-	if !errors.Is(err, ErrInUse) {
-		return nil
+	if len(r.Addresses) > 1 && len(stored.Addresses) <= 1 {
+		err := s.cfg.DB.View(ctx, func(tx *kv.Tx) error { return s.cfg.CheckUnused(tx, r.ID) })
+		if errors.Is(err, ErrInUse) {
+			doubts = append(doubts, "the next rotation of its secrets writes a list of hosts into their URLs, which Node's pg and some "+
+				"other drivers reject; for those, give one --address that follows the primary")
+		}
 	}
-	return []string{"the next rotation of this role's secrets writes a list of hosts into their URLs, which Node's pg and some " +
-		"other drivers reject; warder diagnose names the fields"}
+	if len(doubts) > 0 {
+		return fmt.Errorf("%w: %s", errDoubts, strings.Join(doubts, "; "))
+	}
+	return nil
 }
 
 // tryRole takes a user through its whole life, so that missing rights show now, and not when a program needs a user or must lose it.
-func (s *Store) tryRole(ctx context.Context, conn engine.Conn, d Database, r Role, by registry.Identity) (warnings []string, err error) {
+func (s *Store) tryRole(
+	ctx context.Context, conn engine.Conn, d Database, r Role, by registry.Identity, skipsAddresses bool,
+) (doubts []string, err error) {
 	u, password := s.newUser(r, by, s.userName(d.Engine, by.Principal)), rand.Text()
 	if err := s.storeNew(ctx, u, kv.NoUpperLimit); err != nil {
 		return nil, err
 	}
-	warnings, failure := conn.CreateTrialUser(ctx, u.Name, password, r.MemberOf, u.Expires)
+	doubts, failure := conn.CreateTrialUser(ctx, u.Name, password, r.MemberOf, u.Expires)
 	if failure == nil {
 		err := s.tryLogin(ctx, d.Server, r.DBName, u.Name, password)
 		if errors.Is(err, engine.ErrRefused) || errors.Is(err, engine.ErrNoDatabase) {
 			failure = err
 		} else if err != nil { // pg_hba.conf may admit only the programs' machines
-			warnings = append(warnings, "this node could not log in with a new user, so check that your programs can: "+engine.OneLine(err))
+			doubts = append(doubts, "this node could not log in with a new user: "+engine.OneLine(err))
 		}
 	}
-	if failure == nil {
+	if failure == nil && !skipsAddresses {
 		var untested []string
-		untested, failure = s.tryTLS(ctx, d, r, u.Name, password)
-		warnings = append(warnings, untested...)
+		untested, failure = s.tryAddresses(ctx, d, r, r.addresses(d), Login{Name: u.Name, Password: password})
+		doubts = append(doubts, untested...)
 	}
 	unfinished, err := s.finish(ctx, conn, []User{u})
 	if failure == nil && len(unfinished) > 0 {
 		failure = fmt.Errorf("a new user could not be ended: %s", unfinished[0].Failure)
 	}
 	if failure != nil {
-		return warnings, serverError(ErrSettings, failure)
+		return doubts, serverError(ErrSettings, failure)
 	}
-	return warnings, err
+	return doubts, err
 }
 
 // DeleteRole deletes a role, and ends its users.
@@ -188,9 +209,11 @@ func (s *Store) DeleteRole(ctx context.Context, id ID) (Outcome, error) {
 	return s.endNow(ctx, d, func(u User) bool { return u.Role == r.Name })
 }
 
-// RoleIn returns a role as a transaction sees it.
+// RoleIn returns a role's settings as a transaction sees them. It leaves out IsChecked, which the approvals of release 0.9.0 do not cover.
 func RoleIn(tx *kv.Tx, namespace, name identity.Name) (Role, error) {
-	return roleTx(tx, ID{namespace, name})
+	r, err := roleTx(tx, ID{namespace, name})
+	r.IsChecked = false
+	return r, err
 }
 
 // ServerIn returns the server of a database as a transaction sees it.

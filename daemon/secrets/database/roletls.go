@@ -3,10 +3,13 @@ package database
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"warder/daemon/secrets/database/engine"
+	"warder/internal/wait"
 )
 
 // The values of Role.TLS that are no modes.
@@ -49,26 +52,45 @@ func chooseTLS(r, stored Role, d Database) (engine.TLS, error) {
 	return cmp.Or(r.TLS, InheritTLS), nil
 }
 
-// tryTLS logs in as the programs will. An address that this node cannot reach is only a warning, such as a pooler beside each program.
-func (s *Store) tryTLS(ctx context.Context, d Database, r Role, user, password string) (warnings []string, _ error) {
-	protection := r.Protection(d)
-	if protection.TLS == "" || protection.TLS == engine.NoTLS {
-		return nil, nil
-	}
-	addresses := slices.DeleteFunc(slices.Clone(r.addresses(d)), func(address string) bool {
-		return address == d.Address && protection.TLS == d.TLS // as the administrator has just done
-	})
+// tryAddresses logs in as the programs will. A failure is only a doubt, because the address may be that of a pooler beside each program.
+// A failure of TLS in a mode that the role demands is an error.
+func (s *Store) tryAddresses(ctx context.Context, d Database, r Role, addresses []string, l Login) (doubts []string, _ error) {
+	demanded := r.Protection(d)
+	protection := cmp.Or(demanded, Protection{d.TLS, d.CA})
 	for _, address := range addresses {
-		server := engine.Server{Engine: d.Engine, Address: address, TLS: protection.TLS, CA: protection.CA}
-		err := s.tryLogin(ctx, server, r.DBName, user, password)
-		if engine.IsTLSFailure(err) {
-			return nil, fmt.Errorf("programs could not connect to %s with %s; give that address a certificate from the database's CA, "+
-				"or choose another mode with --tls (in a file, tls): %w", address, protection.TLS, err)
+		if address == d.Address && protection.TLS == d.TLS { // the caller has just tried that
+			continue
 		}
-		if err != nil {
-			warnings = append(warnings, fmt.Sprintf("this node could not log in at %s with %s, so check that your programs can: %s",
-				address, protection.TLS, engine.OneLine(err)))
+		server := engine.Server{Engine: d.Engine, Address: address, TLS: protection.TLS, CA: protection.CA}
+		err := s.tryLogin(ctx, server, r.DBName, l.Name, l.Password)
+		if errors.Is(err, engine.ErrRefused) && wait.Sleep(ctx, replicaLag) == nil {
+			err = s.tryLogin(ctx, server, r.DBName, l.Name, l.Password)
+		}
+		switch {
+		case err == nil:
+		case !engine.IsTLSFailure(err):
+			doubts = append(doubts, fmt.Sprintf("this node could not log in at %s: %s", address, engine.OneLine(err)))
+		case demanded.TLS != "":
+			return nil, fmt.Errorf("programs could not connect to %s with %s; give that address a certificate from the database's CA, "+
+				"or choose another mode with --tls (in a file, tls): %w", address, demanded.TLS, err)
 		}
 	}
-	return warnings, nil
+	return doubts, nil
+}
+
+// replicaLag is how long a replica gets to receive a new user.
+const replicaLag = 500 * time.Millisecond
+
+// ReachPoolers returns an error unless a login works at each address of its role that is no listed server. It tries only a role whose
+// addresses the nodes could reach when it was stored.
+func (s *Store) ReachPoolers(ctx context.Context, l Login) error {
+	r, d, err := s.role(ctx, l.Role)
+	if err != nil || !r.IsChecked {
+		return err
+	}
+	doubts, err := s.tryAddresses(ctx, d, r, slices.DeleteFunc(r.Addresses, d.lists), l)
+	if len(doubts) > 0 {
+		err = fmt.Errorf("%s; if only programs can reach that address, put the role again with --no-check", doubts[0])
+	}
+	return serverError(ErrUnavailable, err)
 }

@@ -29,6 +29,10 @@ const (
 var (
 	ErrInterval   = problem.Public(problem.InvalidArgument, "invalid schedule: the interval must be between a day and ten years")
 	ErrNoSchedule = problem.Public(problem.NotFound, "the key has no schedule", problem.Hint("warder rotation status lists the schedules"))
+	ErrFirmware   = problem.Public(problem.InvalidArgument, "a key for firmware takes no schedule, because devices refuse new versions",
+		problem.Hint("run warder key rotate when you prepare a boot loader with the next public key"))
+	ErrNoVersion = problem.Public(problem.IllegalState, "the key has no active version, so its schedule would never begin",
+		problem.Hint("first run warder key rotate"))
 )
 
 // Schedule says at which age a signing key's active version is replaced. So a rotation by hand postpones the next one.
@@ -84,8 +88,14 @@ func (s *Schedules) Set(ctx context.Context, key signingkey.Key, every time.Dura
 	if every < minInterval || every > maxInterval {
 		return Schedule{}, ErrInterval
 	}
-	schedule := Schedule{Namespace: key.Namespace, Name: key.Name, Every: every}
-	schedule.Active, _ = key.Active()
+	if key.Spec.Purpose == signingkey.PurposeFirmware {
+		return Schedule{}, ErrFirmware
+	}
+	active, hasActive := key.Active()
+	if !hasActive {
+		return Schedule{}, ErrNoVersion
+	}
+	schedule := Schedule{Namespace: key.Namespace, Name: key.Name, Every: every, Active: active}
 	return schedule, s.DB.Update(ctx, func(tx *kv.Tx) error {
 		return kvjson.Put(tx, schedule.key(), schedule)
 	})

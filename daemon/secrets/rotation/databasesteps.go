@@ -63,6 +63,11 @@ func (s *Store) prepareSwitch(ctx context.Context, r *Record, next database.Logi
 	if err := s.unlessExposed(r, err); err != nil {
 		return err
 	}
+	if !r.isUrgent() {
+		if err := s.Databases.ReachPoolers(ctx, next); err != nil {
+			return err
+		}
+	}
 	if r.Active.IsManaged {
 		refusal := s.Databases.HandOver(ctx, r.login(r.Active), next)
 		if err := s.unlessExposed(r, refusal); err != nil {

@@ -84,6 +84,11 @@ func (r *Record) due() time.Time {
 // IsDue reports whether the schedule wants a rotation, as soon as its window allows.
 func (r *Record) IsDue(now time.Time) bool { return !r.due().IsZero() && !r.due().After(now) }
 
+// IsLate reports whether a scheduled rotation should have started by now, as after the cluster was off.
+func (r *Record) IsLate(now time.Time) bool {
+	return r.IsDue(now) && now.After(r.Settings.Window.Next(r.due()).Add(maxOverdue))
+}
+
 func (r *Record) mayStart(now time.Time) bool { return r.IsDue(now) && r.Settings.Window.Include(now) }
 
 // Next returns when the schedule starts a rotation, or zero. A time that has passed means now.

@@ -69,7 +69,9 @@ func (r *Record) Summary(now time.Time) string {
 	if r.Cause != "" {
 		text += "; " + r.Cause
 	}
-	if next := r.Next(now); !next.IsZero() {
+	if r.IsLate(now) {
+		text += "; late since " + r.due().UTC().Format(time.RFC3339) + ": warder rotation start " + r.Secret.String() + " rotates it now"
+	} else if next := r.Next(now); !next.IsZero() {
 		text += "; next at " + next.Format(time.RFC3339)
 	}
 	return text

@@ -4,8 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/url"
-	"strings"
 	"time"
 
 	"github.com/go-jose/go-jose/v4"
@@ -25,22 +23,6 @@ func (s Settings) Check() error {
 	case !s.IsSSH && !issuerURL().MatchString(s.IssuerURL):
 		return fmt.Errorf("%w: write the issuer's URL as in https://id.example.com/shop, with the host in lower case, "+
 			"and without a query or a final slash", ErrInvalid)
-	}
-	return nil
-}
-
-// Warnings names the verifiers that refuse valid settings.
-func (s Settings) Warnings() []string {
-	if parsed, err := url.Parse(s.IssuerURL); err == nil && parsed.Port() != "" {
-		return []string{"AWS refuses an issuer's URL with a port, and Anthropic and OpenAI fetch keys only from port 443: leave the port out for them"}
-	}
-	return nil
-}
-
-// SubjectWarnings says if the audience's verifier refuses the subject.
-func SubjectWarnings(subject, audience string) []string {
-	if len(subject) > 127 && strings.Contains(audience, "//iam.googleapis.com/") {
-		return []string{"Google refuses a subject of more than 127 bytes: use an identity with a shorter name, or map a part of " + subject}
 	}
 	return nil
 }

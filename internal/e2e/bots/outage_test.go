@@ -186,9 +186,8 @@ func TestExitsWithoutQuorum(t *testing.T) {
 	u.run("resume --credential trading/" + spot.credential)
 	o.await("the bot sells", gateway.Answered, "FILLED", func() answer { return atMarket("SELL") })
 	o.await("the bot enters again", gateway.Answered, "FILLED", func() answer { return atMarket("BUY") })
-	for _, command := range []string{"halt --reason again", "identity revoke workload:trading/bot --yes"} {
-		u.run(command, "node "+others[1].ID+" was not reached", "!node "+others[0].ID)
-	}
+	u.run("halt --reason again", "node "+others[1].ID+" was not reached", "!node "+others[0].ID)
+	u.refuse("identity revoke workload:trading/bot --yes", "is stored, but node "+others[1].ID+" was not reached", "!node "+others[0].ID)
 	u.run("operator remove --yes --no-wait "+others[1].ID, "node "+others[1].ID+" may not learn of this")
 }
 

@@ -271,7 +271,8 @@ func TestCaseBothLoginsCanDoTheSame(t *testing.T) {
 func TestCasePoolerWithAFileOfUsers(t *testing.T) {
 	withRole(t, "postgresql", func(f *caseFixture) {
 		pooler := f.server.postgres.StartPgBouncer(f.T)
-		f.Warder(putRole + "--address " + pooler.Address)
+		f.Fails(putRole+"--address "+pooler.Address, "could not log in at "+pooler.Address)
+		f.Warder(putRole + "--no-check --address " + pooler.Address)
 		f.putLegacy()
 		f.readAsBob()
 		f.Warder(setSource, pooler.Address+" refuses")

@@ -80,7 +80,9 @@ func TestDriversOfPostgreSQLLogIn(t *testing.T) {
 		f.want(f.nodePostgres(), "^true .* "+f.active().name)
 
 		standby := f.server.postgres.StartStandby(f.T)
-		f.Warder(putRole+"--format json --address "+standby.Address+" --address "+primary, "list of hosts.*Node's pg")
+		both := putRole + "--address " + standby.Address + " --address " + primary
+		f.Fails(both, "list of hosts.*Node's pg")
+		f.Warder(both + " --no-check")
 		f.Warder(setSource, "DATABASE_URL of shop/db gets a list of hosts.*Node's pg", "!(JDBC|PYTHON) of shop/db gets a list")
 		for range 2 {
 			wantAll(f.rotate().name)

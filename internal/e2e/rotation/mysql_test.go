@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"warder/daemon/core/authorization/identity"
 	"warder/daemon/secrets/database"
 	"warder/daemon/secrets/database/engine"
 	"warder/internal/testkit/programs"
@@ -30,6 +31,7 @@ func TestMySQL(t *testing.T) {
 				{"passwords", checkPasswords},
 				{"role privileges", checkRolePrivileges},
 				{"administrator privileges", checkAdministratorPrivileges},
+				{"missing user", checkMissingUser},
 				{"settings", checkMySQLSettings},
 				{"obstacles", checkObstacles},
 				{"expiry during a restart", checkExpiryDuringARestart}, // last, because the server ends with it
@@ -66,6 +68,9 @@ func checkViews(f *storeFixture) {
 func checkScheduler(f *storeFixture) {
 	f.sql("SET GLOBAL event_scheduler = OFF")
 	f.wantError(f.put(func(*engine.Server) {}), "warning: short-lived users do not expire")
+	f.wantError(f.putRole(database.Role{MemberOf: "app"}), "SET GLOBAL event_scheduler = ON")
+	_, _, err := f.Put(f.Context(), database.ID{Namespace: f.id.Namespace, Name: identity.MustName("new")}, f.settings, adminPassword)
+	f.wantError(err, "nothing was stored: short-lived users do not expire while Warder is down; run SET GLOBAL event_scheduler = ON")
 	f.wantError(asError(f.checked().Lacking), "event_scheduler=ON")
 	f.sql("SET GLOBAL event_scheduler = ON")
 	if lacking := fmt.Sprint(f.checked().Lacking); strings.Contains(lacking, "event_scheduler") {
@@ -76,7 +81,7 @@ func checkScheduler(f *storeFixture) {
 	f.sql("ALTER DEFINER=warder EVENT warder." + user.name + " ON SCHEDULE AT NOW() + INTERVAL 1 SECOND") // as after a jump of the clock
 	testcluster.Eventually(f.T, "the event runs", time.Minute, func() error { return f.server.refuses(user) })
 	f.ahead = time.Hour
-	_, err := f.Renew(f.Context(), f.id, database.Holder{Identity: f.holder}, user.name, 0)
+	_, err = f.Renew(f.Context(), f.id, database.Holder{Identity: f.holder}, user.name, 0)
 	f.wantError(err, "has ended")
 	f.ahead = -4 * time.Hour
 	f.wantError(f.putRole(database.Role{MemberOf: "app"}), "clock")
@@ -96,6 +101,23 @@ func checkExpiryDuringARestart(f *storeFixture) {
 	if !f.server.hasUser(f.T, user.name) {
 		f.Error("the restart has lost the user")
 	}
+}
+
+// MySQL 8.4 validates an empty password for an account that is missing.
+func checkMissingUser(f *storeFixture) {
+	if f.server.kind == "mysql" {
+		f.sql("INSTALL COMPONENT 'file://component_validate_password'")
+		defer f.sql("UNINSTALL COMPONENT 'file://component_validate_password'")
+	}
+	revoked, renewed, login := f.createUser(), f.createUser(), f.enable(f.NewPair("web"), "a")
+	f.sql("DROP USER " + revoked.name + ", " + renewed.name + ", " + login.Name)
+	if outcome := f.revoke(revoked); outcome.Dropped != 1 {
+		f.Errorf("the user has not ended: %+v", outcome)
+	}
+	f.check(f.DisableLogin(f.Context(), login, due))
+	f.ahead = time.Hour
+	_, err := f.Renew(f.Context(), f.id, database.Holder{Identity: f.holder}, renewed.name, 0)
+	f.wantError(err, "has ended")
 }
 
 func checkReadOnly(f *storeFixture) {
@@ -131,7 +153,7 @@ func checkPasswords(f *storeFixture) {
 func checkRolePrivileges(f *storeFixture) {
 	const role, quoted, refusal = "o`dd'; --?", "`o``dd'; --?`", "keep their access"
 	for grant, want := range map[string]string{
-		"SELECT, PROCESS, SHOW VIEW ON *.* TO ROLE": "", "INSERT ON `shop%`.* TO ROLE": "", "ALL ON shop.* TO ROLE": "warning: a user can create",
+		"SELECT, PROCESS, SHOW VIEW ON *.* TO ROLE": "", "INSERT ON `shop%`.* TO ROLE": "", "ALL ON shop.* TO ROLE": "a user can create",
 		"ALL ON mysql.* TO ROLE": refusal, "FILE ON *.* TO ROLE": refusal, "SELECT, UPDATE ON *.* TO ROLE": refusal,
 		"INSERT ON mysql.db TO ROLE": refusal, "UPDATE (user) ON mysql.db TO ROLE": refusal, "UPDATE ON `m_s%`.* TO ROLE": refusal,
 		"EVENT ON warder.* TO ROLE": refusal, "SELECT ON shop.* TO ROLE WITH GRANT OPTION": refusal, "app TO ROLE WITH ADMIN OPTION": refusal,
@@ -183,12 +205,14 @@ func checkMySQLSettings(f *storeFixture) {
 	f.wantError(f.put(func(s *engine.Server) { s.Standbys = []string{s.Address} }), "only for PostgreSQL")
 	f.wantError(f.putRole(database.Role{MemberOf: "app", Addresses: []string{"a.invalid", "b.invalid"}}), "only for PostgreSQL")
 	f.wantError(f.put(func(s *engine.Server) { s.Engine = engine.PostgreSQL }), "--engine")
-	f.check(f.putRole(database.Role{MemberOf: "app", Addresses: []string{"127.0.0.2"}, TLS: database.UnsetTLS}))
+	pooled := database.Role{ID: f.id, Database: f.id.Name, MemberOf: "app", Addresses: []string{"127.0.0.2"}}
+	_, err := f.PutRole(f.Context(), pooled, f.holder, true)
+	f.check(err)
 	if to, err := f.Destination(f.Context(), f.id); to.Fields()["MYSQL_TCP_PORT"] != "3306" {
 		f.Errorf("the addresses are %q: %v", to.Addresses, err)
 	}
 	moved := f.settings
-	_, _, err := f.Put(f.Context(), f.id, moved, "")
+	_, _, err = f.Put(f.Context(), f.id, moved, "")
 	f.check(err)
 	moved.Address, moved.TLS = strings.Replace(moved.Address, "127.0.0.1", "localhost", 1), engine.VerifyCA
 	_, _, err = f.Put(f.Context(), f.id, moved, "")

@@ -71,7 +71,7 @@ func wantNoPassword(t *testing.T, place, text string, passwords []string) {
 	}
 }
 
-// put stores the database with changed settings. Like putRole, it returns warnings as an error.
+// put stores the database with changed settings. It returns warnings as an error.
 func (f *storeFixture) put(change func(*engine.Server)) error {
 	settings := f.settings
 	change(&settings)
@@ -84,11 +84,8 @@ func (f *storeFixture) put(change func(*engine.Server)) error {
 
 func (f *storeFixture) putRole(role database.Role) error {
 	role.ID, role.Database = f.id, f.id.Name
-	_, warnings, err := f.PutRole(f.Context(), role, f.holder)
-	if err != nil {
-		return err
-	}
-	return asError(warnings)
+	_, err := f.PutRole(f.Context(), role, f.holder, false)
+	return err
 }
 
 func asError(warnings []string) error {

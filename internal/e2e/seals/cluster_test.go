@@ -158,7 +158,7 @@ func (f *fixture) rotateRoots(k *localkms.KMS) {
 	token := openKMS(f.t, k, "n2")
 	_, err = token.RootKey(f.t.Context(), replaced)
 	must(f.t, err)
-	f.run("operator rotate root --yes", "replaced root key of n2 only after 7 days", "phase +done")
+	f.run("operator rotate root --yes", "phase +done")
 	for i, n := range f.Nodes {
 		if f.hsmOf(n).GetRootKeyFingerprint() == before[i] {
 			f.t.Fatalf("%s keeps its root key", n.ID)

@@ -102,7 +102,7 @@ func TestSetupWithTPM(t *testing.T) {
 	for name, c := range map[string]struct{ flags, typed, want string }{
 		"accepted": {"", "yes\nno\n", "(?s)holds only RSA-2048.*keys +TPM-2048.*backups +/var"},
 		"declined": {toJoin, "no\n", "(?s)holds only RSA-2048.*keys +SoftHSM"},
-		"script":   {toJoin + " </dev/null", "", "(?s)TPM token\n[^\n]*not using the TPM.*keys +SoftHSM"},
+		"script":   {toJoin + " </dev/null", "", "(?s)cannot use the token.*--hsm, such as tpm-2048"},
 		"named":    {toJoin + " --hsm tpm-2048 </dev/null", "", "(?s)keys +TPM-2048.*--accept-weaker-key"},
 	} {
 		t.Run(name, func(t *testing.T) {

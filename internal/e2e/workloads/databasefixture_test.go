@@ -90,10 +90,7 @@ func (f *storeFixture) newHolder(name string) registry.Identity {
 }
 
 func (f *storeFixture) putRole() error {
-	_, warnings, err := f.PutRole(f.Context(), f.role, f.holder)
-	if err == nil && len(warnings) > 0 {
-		return fmt.Errorf("warnings: %q", warnings)
-	}
+	_, err := f.PutRole(f.Context(), f.role, f.holder, false)
 	return err
 }
 

@@ -75,7 +75,7 @@ func (r statementReviewer) checkTerm(term ast.IsNode) {
 // checkAttributeExists checks the name after "has". Cedar accepts any name there, and does not validate the terms that such a test guards.
 func (r statementReviewer) checkAttributeExists(name string) {
 	if c, err := schemaChecker(); err == nil && !slices.Contains(c.members, name) {
-		r.reportImpossible(name, "no request has the attribute "+name, spellingHint(name, c.members))
+		r.refuse(name, "no request has the attribute "+name, spellingHint(name, c.members))
 	}
 }
 
@@ -135,16 +135,21 @@ func (r statementReviewer) checkText(attribute, text string, alternatives ...str
 			r.warn(text, fmt.Sprintf("context.symbol is the symbol as the exchange writes it, which is probably never %q", text), "write "+usual)
 		}
 	case "principal.name", "principal.namespace", "resource.name", "resource.namespace":
+		report := r.refuse
+		mayBePerson := attribute == "principal.name" && strings.Contains(text, "/") // the name of a provider's person has its namespace
+		if mayBePerson && r.statement.policy.Effect() == cedar.Permit {
+			report = r.warn
+		}
 		if _, err := identity.ParseName(text); err != nil {
-			r.reportImpossible(text, never, "it has only a-z, 0-9 and single hyphens between them; a name does not include its namespace")
+			report(text, never, "it has only a-z, 0-9 and single hyphens between them; a name does not include its namespace")
 		}
 	case "context.identity":
 		if _, err := identity.ParsePrincipal(text); err != nil {
-			r.reportImpossible(text, never, "it has the form workload:trading/bot")
+			r.refuse(text, never, "it has the form workload:trading/bot")
 		}
 	default:
 		if values := r.values(attribute); values != nil && !slices.Contains(values, text) {
-			r.reportImpossible(text, never, valuesHint(attribute, text, values))
+			r.refuse(text, never, valuesHint(attribute, text, values))
 		}
 	}
 }
@@ -153,18 +158,9 @@ func (r statementReviewer) checkPattern(attribute string, pattern types.Pattern)
 	text := strings.Trim(string(pattern.MarshalCedar()), `"`)
 	matches := func(value string) bool { return pattern.Match(types.String(value)) }
 	if values := r.values(attribute); values != nil && !slices.ContainsFunc(values, matches) {
-		r.reportImpossible(text, fmt.Sprintf("%s is never like %q", attribute, text), valuesHint(attribute, text, values))
+		r.refuse(text, fmt.Sprintf("%s is never like %q", attribute, text), valuesHint(attribute, text, values))
 	} else if attribute == "context.symbol" && !strings.Contains(text, "*") {
 		r.checkText(attribute, text)
-	}
-}
-
-// reportImpossible reports a comparison whose result is the same for every request. In a forbid, it can let requests pass unnoticed.
-func (r statementReviewer) reportImpossible(word, message, hint string) {
-	if r.statement.policy.Effect() == cedar.Forbid {
-		r.add(&r.found.Errors, word, message, hint)
-	} else {
-		r.warn(word, message, hint)
 	}
 }
 

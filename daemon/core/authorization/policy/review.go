@@ -51,8 +51,9 @@ type ResourceLister func(ResourceType) (ids []string, areKnown bool)
 
 // Mistakes lists the parts of a valid policy that probably do not do what its author meant.
 type Mistakes struct {
-	// Errors are forbids that miss what they name, permits of "warder secret allow" for an unknown identity, and characters that mislead
-	// a reader. A node refuses to store such a policy, but keeps using a stored one.
+	// Errors are comparisons with impossible values, permits without effect, forbids that miss what they name, permits of "warder secret
+	// allow" for an unknown identity, and characters that mislead a reader. A node refuses to store such a policy, but keeps using a
+	// stored one.
 	Errors   []Problem
 	Warnings []Problem
 }
@@ -150,6 +151,10 @@ func (r statementReviewer) add(list *[]Problem, word, message, hint string) {
 	}
 	line, column := r.text.find(word)
 	*list = slicesx.AppendNew(*list, Problem{Line: line, Column: column, Message: message, Hint: hint})
+}
+
+func (r statementReviewer) refuse(word, message, hint string) {
+	r.add(&r.found.Errors, word, message, hint)
 }
 
 func (r statementReviewer) warn(word, message, hint string) {

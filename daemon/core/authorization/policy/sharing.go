@@ -103,10 +103,10 @@ func scopeNamespace(scope ast.IsScopeNode) string {
 	return namespace
 }
 
-// checkReaches warns of a permit whose scope has only requests for which it does not count.
+// checkReaches refuses a permit whose scope has only requests for which it does not count.
 func (r statementReviewer) checkReaches(tree *ast.Policy) {
 	from, to := scopeNamespace(tree.Principal), scopeNamespace(tree.Resource)
 	if from != "" && to != "" && areSeparate(from, to) && tree.Effect == ast.EffectPermit && !r.statement.shares {
-		r.warn("permit", "this permit has no effect, because it joins the namespaces "+from+" and "+to+" without @share", shareHint)
+		r.refuse("permit", "this permit has no effect, because it joins the namespaces "+from+" and "+to+" without @share", shareHint)
 	}
 }

@@ -70,7 +70,7 @@ type Conn interface {
 // Admin manages the administrator's own account.
 type Admin interface {
 	// CheckAdmin returns an error if the administrator cannot create and end users.
-	CheckAdmin(ctx context.Context) (warnings []string, err error)
+	CheckAdmin(ctx context.Context) error
 	// Obstacles returns why users could not work at this server, each with its remedy.
 	Obstacles(ctx context.Context) ([]string, error)
 	// Password returns the password that the server has accepted.
@@ -86,7 +86,8 @@ type Users interface {
 	// CreateUser creates a user that acts as role. The server itself stops its logins at until.
 	CreateUser(ctx context.Context, name, password, role string, until time.Time) (warnings []string, err error)
 	// CreateTrialUser is like CreateUser, but fails if a user of the role could outlast its end. The user may exist even then.
-	CreateTrialUser(ctx context.Context, name, password, role string, until time.Time) (warnings []string, err error)
+	// Each doubt is a fault of the role that an operator may accept, with its remedy.
+	CreateTrialUser(ctx context.Context, name, password, role string, until time.Time) (doubts []string, err error)
 	// OpenLogins returns the roles that can log in, and whose password a user of role could set.
 	OpenLogins(ctx context.Context, role string) ([]string, error)
 	// Extend moves that time, or returns [ErrNoUser].

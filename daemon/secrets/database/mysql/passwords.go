@@ -35,7 +35,7 @@ func (c *Conn) setOnlyPassword(ctx context.Context, account, password string) er
 	if err != nil || c.isMariaDB {
 		return err
 	}
-	return c.execute(ctx, "ALTER USER "+account+" DISCARD OLD PASSWORD")
+	return c.alter(ctx, account, "DISCARD OLD PASSWORD")
 }
 
 var errRefusesHashes = errors.New("refuses hashed passwords, and Warder sends no others; set strict_password_validation=OFF")

@@ -49,11 +49,20 @@ func (c *Conn) Obstacles(ctx context.Context) ([]string, error) {
 	} else if err != nil {
 		return nil, err
 	}
+	unscheduled, err := c.checkScheduler(ctx)
+	if err != nil {
+		return nil, err
+	}
 	grants, err := c.column(ctx, "SHOW GRANTS")
-	if _, excess := c.checkGrants(ctx, ofPublic(grants)); excess != nil {
+	if slices.ContainsFunc(grants, superuser().MatchString) {
+		const problem = " is a superuser, so dropping a user breaks its views: give Warder an administrator of its own"
+		found = append(found, quote(c.server.Admin)+problem)
+	}
+	public, excess := c.checkGrants(ctx, ofPublic(grants))
+	if excess != nil {
 		found = append(found, "no role will be accepted, because "+engine.OneLine(excess))
 	}
-	return found, err
+	return slices.Concat(found, unscheduled, public), err
 }
 
 func ofPublic(grants []string) []string {
@@ -64,29 +73,21 @@ func ofPublic(grants []string) []string {
 func (c *Conn) OpenLogins(context.Context, string) ([]string, error) { return nil, nil }
 
 // CheckAdmin implements [engine.Admin].
-func (c *Conn) CheckAdmin(ctx context.Context) (warnings []string, err error) {
+func (c *Conn) CheckAdmin(ctx context.Context) error {
 	admin := quote(c.server.Admin)
 	if err := c.execute(ctx, needsProcess, c.needsEvent(), "DROP USER IF EXISTS "+quote(rand.Text())); err != nil {
-		return nil, fmt.Errorf("%w; run CREATE DATABASE %s; GRANT EVENT ON %[2]s.* TO %[2]s; GRANT CREATE USER, PROCESS ON *.* TO %[2]s",
+		return fmt.Errorf("%w; run CREATE DATABASE %s; GRANT EVENT ON %[2]s.* TO %[2]s; GRANT CREATE USER, PROCESS ON *.* TO %[2]s",
 			err, admin)
 	}
-	lacking, err := c.Reconcile(ctx, nil)
-	if err != nil {
-		return nil, err
-	}
-	grants, err := c.column(ctx, "SHOW GRANTS")
-	if err != nil {
-		return nil, err
-	}
-	if slices.ContainsFunc(grants, superuser().MatchString) {
-		warnings = append(warnings, admin+" is a superuser, so dropping a user breaks its views: give Warder an administrator of its own")
-	}
-	public, _ := c.checkGrants(ctx, ofPublic(grants)) // Obstacles reports the error
-	return slices.Concat(warnings, lacking, public), nil
+	return c.enableEvents(ctx)
 }
 
 // CreateTrialUser implements [engine.Users]. It logs in as the user, because the administrator may not see a role's privileges.
-func (c *Conn) CreateTrialUser(ctx context.Context, name, password, role string, until time.Time) (warnings []string, err error) {
+func (c *Conn) CreateTrialUser(ctx context.Context, name, password, role string, until time.Time) (doubts []string, err error) {
+	unscheduled, err := c.checkScheduler(ctx)
+	if err != nil {
+		return nil, err
+	}
 	if _, err := c.CreateUser(ctx, name, password, role, until); err != nil {
 		return nil, err
 	}
@@ -97,17 +98,17 @@ func (c *Conn) CreateTrialUser(ctx context.Context, name, password, role string,
 	defer own.Close()
 	grants, err := own.column(ctx, "SHOW GRANTS")
 	if err == nil {
-		warnings, err = c.checkGrants(ctx, grants)
+		doubts, err = c.checkGrants(ctx, grants)
 	}
 	endErr := c.endSessions(ctx, name, "TRUE") // even if the role is refused
 	if err != nil {
-		return warnings, err
+		return nil, err
 	}
-	return warnings, endErr
+	return append(doubts, unscheduled...), endErr
 }
 
 // checkGrants returns an error if lines of SHOW GRANTS would let a user outlast its end.
-func (c *Conn) checkGrants(ctx context.Context, grants []string) (warnings []string, err error) {
+func (c *Conn) checkGrants(ctx context.Context, grants []string) (doubts []string, err error) {
 	for _, line := range grants {
 		grantee, remedy := "the role", "choose a role with privileges only on your own schemas"
 		if toPublic().MatchString(line) {
@@ -123,12 +124,12 @@ func (c *Conn) checkGrants(ctx context.Context, grants []string) (warnings []str
 			if slices.Contains(guarded, "1") {
 				excess = fmt.Sprintf("%.100s on the schemas %s", privileges, quote(schemas))
 			} else if schedules().MatchString(privileges) {
-				warnings = append(warnings, "a user can create an event that runs after its end: revoke EVENT on "+quote(schemas)+" from "+grantee)
+				doubts = append(doubts, "a user can create an event that runs after its end: revoke EVENT on "+quote(schemas)+" from "+grantee)
 			}
 		}
 		if excess != "" {
 			return nil, fmt.Errorf("its users could keep their access (%s); %s", excess, remedy)
 		}
 	}
-	return warnings, err
+	return doubts, err
 }

@@ -36,7 +36,7 @@ func (c *Conn) CreateUser(ctx context.Context, name, password, role string, unti
 // Extend implements [engine.Users]. It never unlocks the user, who may just have been revoked.
 func (c *Conn) Extend(ctx context.Context, name string, until time.Time) error {
 	err := c.execute(ctx, "ALTER USER "+quote(name)+" PASSWORD EXPIRE NEVER", "ALTER EVENT "+c.event(name)+schedule(until))
-	if hasCode(err, codeNoUser, codeNoEvent) { // the first statement only shows whether the user exists
+	if hasCode(err, codeNoUser, codeWeakPassword, codeNoEvent) { // the first statement only shows whether the user exists; see [Conn.alter]
 		return engine.ErrNoUser
 	}
 	if err != nil {
@@ -89,11 +89,17 @@ func (c *Conn) Reconcile(ctx context.Context, _ map[string]string) (warnings []s
 	if err := c.enableEvents(ctx); err != nil {
 		return nil, err
 	}
+	return c.checkScheduler(ctx)
+}
+
+// checkScheduler returns a problem with its remedy if the server runs no events. That is MariaDB's default.
+func (c *Conn) checkScheduler(ctx context.Context) ([]string, error) {
 	scheduler, err := c.column(ctx, "SELECT @@event_scheduler")
 	if err != nil || slices.Contains(scheduler, "ON") {
 		return nil, err
 	}
-	return []string{"short-lived users do not expire while Warder is down; set event_scheduler=ON in the server"}, nil
+	return []string{"short-lived users do not expire while Warder is down; " +
+		"run SET GLOBAL event_scheduler = ON, and add event_scheduler=ON to the server's configuration"}, nil
 }
 
 // putUser creates or unlocks a user.
@@ -119,9 +125,19 @@ func (c *Conn) putUser(ctx context.Context, name, password, role string) error {
 	return own.execute(ctx, "SET DEFAULT ROLE "+quote(role))
 }
 
+// alter changes an account without setting a password. If the account is missing, MySQL 8.4 gives an empty password to its component
+// validate_password, and reports the refusal, even with IF EXISTS.
+func (c *Conn) alter(ctx context.Context, account, change string) error {
+	err := c.execute(ctx, "ALTER USER "+account+" "+change)
+	if hasCode(err, codeWeakPassword) {
+		return nil
+	}
+	return err
+}
+
 // Lock implements [engine.Users]. An expired password would not do, because the user could set a new one.
 func (c *Conn) Lock(ctx context.Context, name string) error {
-	lockErr := c.execute(ctx, "ALTER USER IF EXISTS "+quote(name)+" ACCOUNT LOCK")
+	lockErr := c.alter(ctx, "IF EXISTS "+quote(name), "ACCOUNT LOCK")
 	endErr := c.endSessions(ctx, name, "TRUE") // even if the account is not locked
 	if lockErr != nil {
 		return lockErr

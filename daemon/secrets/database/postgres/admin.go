@@ -10,23 +10,22 @@ import (
 )
 
 // CheckAdmin returns an error if the administrator cannot create and end users.
-func (c *Conn) CheckAdmin(ctx context.Context) (warnings []string, err error) {
+func (c *Conn) CheckAdmin(ctx context.Context) error {
 	facts, err := column(ctx, c.pg, `SELECT unnest(ARRAY[CASE WHEN rolsuper THEN 'superuser' END, CASE WHEN rolcreaterole THEN 'createrole' END,
 		CASE WHEN rolinherit THEN 'inherit' END]) FROM pg_roles WHERE rolname = session_user`)
 	switch admin := quote(c.server.Admin); {
 	case err != nil:
-		return nil, err
-	case slices.Contains(facts, "superuser"):
-		warnings = append(warnings, admin+" is a superuser: Warder needs only an administrator of its own with CREATEROLE")
+		return err
+	case slices.Contains(facts, "superuser"): // it may do everything
 	case !slices.Contains(facts, "createrole") || !slices.Contains(facts, "inherit"):
-		return nil, fmt.Errorf("the administrator could not create and end users; run ALTER ROLE %s CREATEROLE INHERIT", admin)
+		return fmt.Errorf("the administrator could not create and end users; run ALTER ROLE %s CREATEROLE INHERIT", admin)
 	}
 	for _, o := range c.standbys(ctx) {
 		if o.err != nil {
-			return nil, fmt.Errorf("standby %s: %w", o.address, o.err)
+			return fmt.Errorf("standby %s: %w", o.address, o.err)
 		}
 	}
-	return warnings, nil
+	return nil
 }
 
 // Obstacles implements [engine.Admin]. What keeps a user from working depends on its role.

@@ -204,8 +204,8 @@ func verifier(password string) (string, error) {
 	return fmt.Sprintf("'SCRAM-SHA-256$%d:%s$%s:%s'", iterations, encode(salt), encode(stored[:]), encode(key("Server Key"))), err
 }
 
-// CreateTrialUser returns an error if users must not get a role's rights, and warnings about what their end would not take back.
-func (c *Conn) CreateTrialUser(ctx context.Context, name, password, role string, until time.Time) (warnings []string, err error) {
+// CreateTrialUser returns an error if users must not get a role's rights, and doubts about what they or Warder would lack.
+func (c *Conn) CreateTrialUser(ctx context.Context, name, password, role string, until time.Time) (doubts []string, err error) {
 	reachable := func(condition string) (names []string) { // a user can SET ROLE to each of them
 		if err == nil {
 			names, err = column(ctx, c.pg, `SELECT r.rolname FROM pg_roles r, pg_roles named
@@ -216,6 +216,7 @@ func (c *Conn) CreateTrialUser(ctx context.Context, name, password, role string,
 	all := reachable("true")
 	granted := reachable("r.oid = named.oid AND pg_has_role(session_user, r.oid, 'MEMBER WITH ADMIN OPTION')")
 	mighty := reachable(`r.rolsuper OR r.rolcreaterole OR r.rolname IN ('pg_execute_server_program', 'pg_read_server_files', 'pg_write_server_files')`)
+	granting := reachable("EXISTS (SELECT FROM pg_auth_members m WHERE m.member = r.oid AND m.admin_option)")
 	switch {
 	case err != nil:
 		return nil, err
@@ -223,12 +224,15 @@ func (c *Conn) CreateTrialUser(ctx context.Context, name, password, role string,
 		return nil, fmt.Errorf("the server has no role %s; create it with CREATE ROLE", quote(role))
 	case len(mighty) > 0:
 		return nil, fmt.Errorf("its users could act as %s, which may create users or use the server's files, and so could keep their access; choose another role", quote(mighty[0]))
+	case len(granting) > 0:
+		return nil, fmt.Errorf("its users could act as %s, which has ADMIN OPTION on another role, and their grants would outlast them; "+
+			"run REVOKE ADMIN OPTION FOR that role FROM %[1]s, or choose another role", quote(granting[0]))
 	}
 	if len(granted) == 0 {
-		warnings = append(warnings, "after an upgrade to PostgreSQL 16 or later, Warder could create no user; "+c.grantAdvice(role))
+		doubts = append(doubts, "after an upgrade to PostgreSQL 16 or later, Warder could create no user; "+c.grantAdvice(role))
 	}
 	lacking, err := c.CreateUser(ctx, name, password, role, until)
-	return append(warnings, lacking...), err
+	return append(doubts, lacking...), err
 }
 
 // OpenLogins implements [engine.Users]. A user can SET ROLE to each of them, and any role may set its own password.
