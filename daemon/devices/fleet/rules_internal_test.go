@@ -76,13 +76,13 @@ func TestWhichUnknownCertificateIsNewerThanTheEntry(t *testing.T) {
 	predates := func(r record, after time.Duration) bool {
 		return r.predates(&x509.Certificate{NotBefore: noon.Add(after)})
 	}
-	enrolled := record{registered: true, Entry: Entry{Certificates: []certificate{{}}, Latest: answer{Time: noon}}}
+	enrolled := record{registered: true, Certificates: []certificate{{}}, Latest: answer{Time: noon}}
 	ruletest.True(t, map[string]bool{
-		"the device never enrolled": predates(record{Entry: Entry{Profile: meters}}, 0),
+		"the device never enrolled": predates(record{Profile: meters}, 0),
 		"a later one":               predates(enrolled, 61*time.Second),
 	})
 	ruletest.False(t, map[string]bool{
-		"the device was revoked before it enrolled": predates(record{Entry: Entry{Profile: meters, Generation: 1}}, 0),
+		"the device was revoked before it enrolled": predates(record{Profile: meters, Generation: 1}, 0),
 		"the device has no profile":                 predates(record{}, 0),
 		"within the clocks' difference":             predates(enrolled, time.Minute),
 		"all its certificates were revoked":         predates(record{registered: true}, time.Hour),

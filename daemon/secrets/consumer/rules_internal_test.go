@@ -17,7 +17,7 @@ var (
 
 func TestOnlyALaterReadEndsASilence(t *testing.T) {
 	isBack := func(hasEnded bool, readAfter time.Duration) bool {
-		c := record{Report: Report{Sequence: 5, HasEnded: hasEnded}, SilentSince: noon}
+		c := record{Sequence: 5, HasEnded: hasEnded, SilentSince: noon}
 		return c.addRead(Read{Sequence: 5, Time: noon.Add(readAfter)}) && !c.isSilent()
 	}
 	ruletest.True(t, map[string]bool{"a later read": isBack(false, time.Second)})
@@ -26,7 +26,7 @@ func TestOnlyALaterReadEndsASilence(t *testing.T) {
 
 func TestAConsumerCountsWithTheOldestVersionThatItHasRead(t *testing.T) {
 	after := func(number uint32, sequence uint64) [2]uint64 {
-		c := record{Report: Report{Uses: []Use{{Secret: shopKey, Version: Version{Number: 2}, Read: 5}}}}
+		c := record{Uses: []Use{{Secret: shopKey, Version: Version{Number: 2}, Read: 5}}}
 		c.add(Use{Secret: shopKey, Version: Version{Number: number}, Read: sequence})
 		return [2]uint64{uint64(c.Uses[0].Version.Number), c.Uses[0].Read}
 	}
@@ -41,7 +41,7 @@ func TestWhenASilentConsumerLeavesTheList(t *testing.T) {
 	isGone := func(silence, downtime time.Duration, change func(*record)) bool {
 		tracker := &Tracker{cfg: Config{SteadyClock: func() time.Time { return noon }}}
 		tracker.outages.recent = []outage{{noon.Add(-downtime), noon}}
-		usual := record{Report: Report{Sequence: 1, Uses: []Use{{Secret: shopKey}}}, SilentSince: noon.Add(-silence)}
+		usual := record{Sequence: 1, Uses: []Use{{Secret: shopKey}}, SilentSince: noon.Add(-silence)}
 		return tracker.isGone(ruletest.With(usual, change), noon)
 	}
 	expires, usesNothing, neverReported := func(c *record) {

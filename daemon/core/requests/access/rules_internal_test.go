@@ -16,8 +16,7 @@ import (
 
 func TestWhoCanSignOthersIn(t *testing.T) {
 	can := func(change func(*Caller)) bool {
-		usual := Caller{Certificate: &x509.Certificate{}}
-		usual.Principal = ruletest.Must(identity.ParsePrincipal("workload:a/endpoint"))
+		usual := Caller{Certificate: &x509.Certificate{}, Principal: ruletest.Must(identity.ParsePrincipal("workload:a/endpoint"))}
 		return ruletest.With(usual, change).CanBeEndpoint()
 	}
 	ruletest.True(t, map[string]bool{"a workload with its certificate": can(nil)})
