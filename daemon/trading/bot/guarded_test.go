@@ -58,6 +58,7 @@ const (
 
 // Each request has SIDE where a sale and a purchase differ.
 func TestGuardedSalesPassAHaltOfEntries(t *testing.T) {
+	const futures = "BTC/USDT:USDT"
 	for _, c := range []struct{ exchange, symbol, target, body, sell, buy string }{
 		{"whitebit", "BTC/USDT", "POST whitebit.com/api/v4/order/stock_market",
 			`{"market":"BTC_USDT","side":"SIDE","amount":"0.01"}`, "sell", "buy"},
@@ -71,6 +72,12 @@ func TestGuardedSalesPassAHaltOfEntries(t *testing.T) {
 		{"bitfinex", "BTC/USDT", bitfinexUpdate, `{"id":7,"amount":"SIDE","price":"9"}`, "-1", "1"},
 		{"woo", "BTC/USDT", wooAlgo, wooOCO + `{"side":"SIDE","type":"MARKET","triggerPrice":"4"}]}`, "SELL", "BUY"},
 		{"woo", "BTC/USDT", wooAlgo, wooOCO + `{"side":"SELL"}SIDE]}`, "", `,{"side":"BUY"}`},
+		{"woo", futures, wooAlgo, `{"symbol":"PERP_BTC_USDT","algoType":"POSITIONAL_TP_SL","childOrders":[` +
+			`{"type":"CLOSE_POSITION","reduceOnly":true},{"type":"MARKET","reduceOnly":SIDE}]}`, "true", "false"},
+		{"woo", futures, wooAlgo, `{"symbol":"PERP_BTC_USDT","algoType":"OCO","side":"SELL","quantity":"1","reduceOnly":SIDE,` +
+			`"childOrders":[{"side":"SELL","reduceOnly":true}]}`, "true", "false"},
+		{"woofipro", "BTC/USDC:USDC", "POST api-evm.orderly.org/v1/algo/order", `{"symbol":"PERP_BTC_USDC","algo_type":"POSITIONAL_TP_SL",` +
+			`"child_orders":[{"reduce_only":true},{"reduce_only":true SIDE}]}`, "", `,"child_orders":[{"side":"BUY"}]`},
 		{"coinspot", "BTC/AUD", "POST www.coinspot.com.au/api/v2/my/SIDE/edit", `{"id":"7","newrate":9}`, "sell", "buy"},
 	} {
 		t.Run(c.exchange, func(t *testing.T) {
@@ -129,6 +136,8 @@ func TestGuardedBotKeepsToItsMarket(t *testing.T) {
 		{"whitebit", "PERP/USDT", "POST whitebit.com/api/v4/order/new", `{"market":"PERP_USDT","side":"sell","amount":"1"}`, true},
 		{"woo", "PERP/USDT", "POST api.woox.io/v3/trade/order", `{"symbol":"SPOT_PERP_USDT","side":"SELL","quantity":"1"}`, true},
 		{"woo", "BTC/USDT", wooAlgo, wooOCO + `{"side":"SELL","symbol":"SPOT_ETH_USDT"}]}`, false},
+		{"woo", futures, wooAlgo, `{"symbol":"PERP_BTC_USDT","algoType":"BRACKET","childOrders":[{"symbol":"PERP_BTC_USDT"}]}`, true},
+		{"woo", futures, wooAlgo, `{"symbol":"PERP_BTC_USDT","algoType":"BRACKET","childOrders":[{"symbol":"PERP_ETH_USDT"}]}`, false},
 		{"xt", spot, "PUT sapi.xt.com/v4/order/7", `{"quantity":"9","price":"9"}`, true},
 		{"xt", spot, xtUpdate, `{"orderId":"7","origQty":"9999","price":"60000"}`, false},
 		{"xt", futures, xtUpdate, `{"orderId":"7","origQty":"9999","price":"60000"}`, true},

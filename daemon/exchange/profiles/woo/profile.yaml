@@ -64,15 +64,25 @@ attributes:
     kind: if(starts_with(param('symbol'), 'PERP_'), 'futures', '')
     reduce_only: all(starts_with(param('symbol'), 'PERP_'), eq(opt(param('reduceOnly')), 'true'))
     at_market: is('type', 'MARKET')
-  # The two orders of an OCO pair share the symbol and the quantity. The pair has a side only if both have the same.
-  oco:
+  # These child orders share the order's symbol. An OCO pair also shares the quantity, and has a side if both orders have the same.
+  pair:
     symbol: param('symbol')
     side: >-
       if(all(is('algoType', 'OCO'), eq(count('childOrders'), '1'), eq(opt(json('/childOrders/0/side')), opt(param('side')))), param('side'), '')
     qty: param('quantity')
     qty_in_coins: yes
     kind: if(starts_with(param('symbol'), 'PERP_'), 'futures', '')
+    reduce_only: >-
+      all(starts_with(param('symbol'), 'PERP_'),
+      any(is('algoType', 'POSITIONAL_TP_SL', 'TP_SL'), all(is('algoType', 'OCO'), eq(opt(param('reduceOnly')), 'true'))),
+      eq(opt(json('/childOrders/0/reduceOnly')), 'true'),
+      any(eq(count('childOrders'), '1'), all(eq(count('childOrders'), '2'), eq(opt(json('/childOrders/1/reduceOnly')), 'true'))))
     at_market: any(is('type', 'MARKET'), eq(opt(json('/childOrders/0/type')), 'MARKET'))
+  # An entry with its exits. Its child order names a symbol too, and the entry has one only if both are the same.
+  bracket:
+    symbol: if(all(eq(count('childOrders'), '1'), eq(opt(json('/childOrders/0/symbol')), param('symbol'))), param('symbol'), '')
+    kind: if(starts_with(param('symbol'), 'PERP_'), 'futures', '')
+    at_market: is('type', 'MARKET')
   # The order may ignore the price.
   amend: {qty: param('quantity'), price: param('price'), amends: yes}
   symbol: {symbol: param('symbol')}
@@ -107,9 +117,8 @@ endpoints:
   - {methods: [POST], paths: [/v3/trade/order], class: trade, effect: increases, value: stated, attributes: order, params: +order}
   - {methods: [POST], paths: [/v1/order], class: trade, effect: increases, value: stated, attributes: order_v1, params: +order_v1}
   - {methods: [POST], paths: [/v3/trade/algoOrder, /v3/algo/order], class: trade, effect: increases, value: stated, attributes: algo, params: +algo, match_params: true}
-  - {methods: [POST], paths: [/v3/trade/algoOrder, /v3/algo/order], class: trade, effect: increases, value: none, attributes: oco, params: "+algo childOrders[leg]", match_params: true}
-  # These child orders have their own symbols, so policies see no attributes.
-  - {methods: [POST], paths: [/v3/trade/algoOrder, /v3/algo/order], class: trade, effect: increases, value: none, params: "+algo childOrders[child]"}
+  - {methods: [POST], paths: [/v3/trade/algoOrder, /v3/algo/order], class: trade, effect: increases, value: none, attributes: pair, params: "+algo childOrders[leg]", match_params: true}
+  - {methods: [POST], paths: [/v3/trade/algoOrder, /v3/algo/order], class: trade, effect: increases, value: none, attributes: bracket, params: "+algo childOrders[child]"}
   - methods: [PUT]
     paths:
       - /v3/trade/order

@@ -38,7 +38,12 @@ attributes:
     qty: param('quantity')
     price: if(is('type', 'LIMIT'), param('price'), '')
     kind: "'futures'"
-    reduce_only: all(is('algo_type', 'STOP'), eq(opt(param('reduce_only')), 'true'))
+    reduce_only: >-
+      any(all(is('algo_type', 'STOP'), eq(opt(param('reduce_only')), 'true')),
+      all(is('algo_type', 'POSITIONAL_TP_SL', 'TP_SL'),
+      eq(opt(json('/child_orders/0/reduce_only')), 'true'), empty(opt(json_raw('/child_orders/0/child_orders'))),
+      any(eq(count('child_orders'), '1'), all(eq(count('child_orders'), '2'),
+      eq(opt(json('/child_orders/1/reduce_only')), 'true'), empty(opt(json_raw('/child_orders/1/child_orders')))))))
     at_market: all(is('algo_type', 'STOP'), is('type', 'MARKET'))
   algo_edit: {qty: param('quantity'), price: param('price'), kind: "'futures'", amends: yes}
   symbol: {symbol: "param('symbol', 'balance_token')"}
