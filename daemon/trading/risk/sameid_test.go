@@ -78,7 +78,7 @@ func TestACancelledOrderEndsWhileAnotherWithItsIDIsOpen(t *testing.T) {
 			memnet.Test(t, func(t *testing.T) {
 				e, _ := openExchange(t)
 				n := e.node()
-				e.limit(n, risk.Limit{MaxPosition: money.Int(1000)})
+				e.limit(n, risk.Limit{MaxPosition: money.Int(1000), Dedicated: true}) // so the other spot order counts
 				cancelled := e.rest(n, spot("buy", 50))
 				e.place(other).ID = cancelled.ID
 				cancelled.Ended = true

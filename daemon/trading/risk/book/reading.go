@@ -31,7 +31,7 @@ type Reading struct {
 	Interval time.Duration `json:"interval"`
 	Lag      time.Duration `json:"lag,omitempty"` // as in [Times]
 	By       string        `json:"by"`            // the process that has read it
-	// Exposures are the positions, and the open orders that can increase them. They lack the spot orders in Book.Orders.
+	// Exposures are the positions, and the open orders that can increase them. See [Book.countsInReading] for spot orders.
 	Exposures []Exposure `json:"exposures,omitempty"`
 	// Entries are these open orders. A book keeps those for futures and margin.
 	Entries []ListedEntry `json:"entries,omitempty"`
@@ -123,7 +123,7 @@ func (b *Book) applyPositions(s *Snapshot, now time.Time) {
 	}
 	b.Reading.Exposures = slices.Clone(s.Exposures)
 	b.Reading.Entries = where(s.Entries, func(e ListedEntry) bool { return e.Kind != trade.Spot && e.Filled.Less(e.Qty) })
-	for _, e := range where(s.Entries, func(e ListedEntry) bool { return e.Kind != trade.Spot || !b.Knows(e.Symbol, e.ID) }) {
+	for _, e := range where(s.Entries, func(e ListedEntry) bool { return b.countsInReading(e, s.Rules) }) {
 		b.Reading.AddExposure(e.Exposure)
 	}
 	for _, o := range where(s.Orders.Open, func(o trade.ListedOrder) bool { return o.Kind != trade.Spot && closes(o) }) {
@@ -135,6 +135,18 @@ func (b *Book) applyPositions(s *Snapshot, now time.Time) {
 	for _, o := range where(b.Orders, func(o *Order) bool { return o.isUnshown() && o.IsStated && s.Began.Sub(o.Seen) >= s.Lag }) {
 		b.notify(now, "the exchange's positions lack a fill in %s; it counts against position limits until they show it, for up to an hour", o.Symbol)
 	}
+}
+
+// countsInReading reports whether an open entry counts against position limits, although no order of the book stands for it.
+// In a shared account, an unknown spot order is the owner's, unless a restore may have lost it.
+func (b *Book) countsInReading(e ListedEntry, rules *Rules) bool {
+	switch {
+	case e.Kind != trade.Spot:
+		return true
+	case b.Knows(e.Symbol, e.ID):
+		return false
+	}
+	return rules.IsDedicated || e.Created.IsZero() || b.MayBeSinceBackup(&trade.ListedOrder{Created: e.Created})
 }
 
 // revalueCoins brings the values of the bots' coins up to date. Those without a price keep their last value.
