@@ -229,7 +229,7 @@ func SelectWithCoins(orders []*OpenOrder, words []string, known *book.Book, at b
 	unknown := slices.DeleteFunc(slices.Clone(orders), func(o *OpenOrder) bool { return known.Knows(o.Symbol, o.ID) })
 	if len(words) == 0 && len(unknown) > 0 {
 		const text = "%w: nothing was assigned, because Warder does not know whose these open orders are: %s; " +
-			"add --orders with the IDs of the bot's, or with all, or with none"
+			"add --orders with the IDs of the bot's, which warder orders search lists, or with all, or with none"
 		return fmt.Errorf(text, ErrAdoption, NameOrders(unknown, func(*OpenOrder) bool { return true }))
 	}
 	if err := Select(orders, words); err != nil || isDedicated {

@@ -1,6 +1,7 @@
 package risk
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -171,7 +172,23 @@ func (s *LimitStore) CheckCoinsAreAssigned(ctx context.Context, l, previous *Lim
 	if steps := l.assigningSteps(account); steps != "" {
 		return invalid("a bot could not sell what it has ordered while Warder saw no fills; first %srepeat this command", steps)
 	}
+	if previous.hasDailyBudget() {
+		return l.checkAssignedValue(account)
+	}
 	return nil
+}
+
+// checkAssignedValue refuses a first position limit if its bots have got more than twice that. Their quantity is then probably mistyped,
+// and they could sell the owner's coins.
+func (l *Limit) checkAssignedValue(account *book.Book) error {
+	held := account.Used(book.Bound{Covers: func(at book.Slot) bool {
+		return at.Owner != identity.Principal{} && cmp.Or(l.Identity, at.Owner) == at.Owner
+	}})
+	if l.MaxPosition.IsZero() || !l.MaxPosition.Add(l.MaxPosition).Less(held) {
+		return nil
+	}
+	return invalid("the assigned coins and bids are worth %s, more than twice --max-position; "+
+		"correct the quantity with `warder limit assign %s`, or choose a higher limit", held.Round(2, money.Up), l.Credential)
 }
 
 // AmountsFor returns the largest order and the daily turnover that suit a position limit. A market order can cost more than its value.

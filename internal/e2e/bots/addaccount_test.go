@@ -127,7 +127,10 @@ func TestBotAddLooksAtTheAccount(t *testing.T) {
 			u.run(add+"BTCUSDT=0.006", "adopted", "!limit assign trading/heir --identity workload:trading/heir BTC/USDT=0.006")
 			u.run("limit show heir", "own coins", "0.006")
 
-			u.run("limit assign heir --identity workload:heir BTCUSDT=0")
+			const takeAway = "limit assign heir --identity workload:heir BTCUSDT=0"
+			u.refuse(takeAway, "less than the bot's open sales")
+			stub.Account("binance").Cancel(engine.Filter{})
+			u.run(takeAway)
 			u.run(add+"BTCUSDT=0.006", "--adopt is ignored") // a repeated command must not give the bot coins that it has sold since
 			u.run("limit show heir", "!own coins")
 		})

@@ -106,8 +106,11 @@ func TestCloseLeavesTheExitOfCoinsOnCredit(t *testing.T) {
 		u.refuse(assign(2*half), "nothing was assigned", "--orders")
 		u.refuse(assign(1.9*half)+" --orders all", "assign at least")
 		u.run("status", "limit assign")
-		u.run(assign(2*half)+" --orders all", "the bot's orders")
-		u.run("limit set bot --max-position 1000 --markets spot --lowest-price none")
+		const count = "limit set bot --max-position 1000 --markets spot --lowest-price none"
+		u.run(assign(20*half)+" --orders all", "the bot's orders")
+		u.refuse(count, "more than twice --max-position")
+		u.run(assign(2 * half))
+		u.run(count)
 		u.refuse(assign(1.9*half), "less than the bot's open sales")
 		s.node.closingOperator().close(scopeOfBot(), true)
 		if open := s.account.Open(engine.Filter{}); len(open) != 0 {

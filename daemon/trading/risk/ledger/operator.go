@@ -83,9 +83,9 @@ func (l *Ledger) Assign(
 	return done, err
 }
 
-// isTooFewForSales reports whether a new quantity does not cover a bot's open sales. Taking all coins away always works.
+// isTooFewForSales reports whether a lower quantity no longer covers a bot's open sales. These can exceed its coins by the fees.
 func isTooFewForSales(qty money.Amount, own book.Coins) bool {
-	return qty.Sign() > 0 && qty.Less(own.InOpenSales)
+	return qty.Less(own.Qty) && qty.Less(own.InOpenSales)
 }
 
 // AdoptOrders makes open spot orders a bot's. What they fill from now on changes its coins. Orders that the book knows stay as they are.
