@@ -2598,6 +2598,12 @@ components:
           maxLength: 64
           format: byte
           description: RevealCredentialResponse.tag, which proves that the caller has read the version.
+        presentTag:
+          type: string
+          title: present_tag
+          maxLength: 64
+          format: byte
+          description: 'If the request''s own secret already has the fields: the tag of that version. The request then only records the copy.'
       title: CopySource
       additionalProperties: false
       description: |-
@@ -3680,6 +3686,10 @@ components:
         ifVault:
           title: if_vault
           $ref: '#/components/schemas/warder.v1.VaultCondition'
+        refuseIfHeld:
+          type: boolean
+          title: refuse_if_held
+          description: 'With destroy: see DestroyCredentialVersionRequest.'
       title: DeleteCredentialRequest
       additionalProperties: false
     warder.v1.DeleteCredentialResponse:
@@ -4024,6 +4034,14 @@ components:
           title: kept_id
           maxLength: 32
           description: See SecretVersion.kept_id.
+        refuseIfHeld:
+          type: boolean
+          title: refuse_if_held
+          description: 'Fail with ILLEGAL_STATE, and change nothing, if something would still have an ended value: see Ending.holders.'
+        withSharingVersions:
+          type: boolean
+          title: with_sharing_versions
+          description: Also destroy the other versions that have an ended value beside a value of their own. Otherwise they are holders.
       title: DestroyCredentialVersionRequest
       additionalProperties: false
     warder.v1.DestroyCredentialVersionResponse:
@@ -4601,6 +4619,10 @@ components:
             type: string
           title: holders
           description: 'For people: what still has one of the values, such as a copy in another secret, and how to end it there.'
+        noValueEnded:
+          type: boolean
+          title: no_value_ended
+          description: No value has ended, for example because the active version has them all.
       title: Ending
       additionalProperties: false
       description: Ending says what has become of the values that a request has destroyed. Backups are not changed.
@@ -12616,6 +12638,14 @@ components:
         copiedFrom:
           title: copied_from
           $ref: '#/components/schemas/warder.v1.CopySource'
+        refuseIfHeld:
+          type: boolean
+          title: refuse_if_held
+          description: 'With a grace of 0: see DestroyCredentialVersionRequest.'
+        withSharingVersions:
+          type: boolean
+          title: with_sharing_versions
+          description: 'With a grace of 0: see DestroyCredentialVersionRequest.'
       title: RotateCredentialRequest
       additionalProperties: false
     warder.v1.RotateCredentialResponse:

@@ -65,7 +65,7 @@ func NewCredentialService(
 	return rpc.NewService[warderv1connect.CredentialServiceHandler](warderv1connect.RegisterCredentialServiceHandler, s, rpc.Rows{
 		"PutCredential": {
 			Action: policy.CredentialWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: newSecretTarget, HasVaultPath: true,
-			Judge: access.Both(judgeProfile, judgeVaultPath), JudgedFields: 16, Asks: access.Asks{access.Shows: {policy.CredentialRead}},
+			Judge: access.Both(judgeProfile, judgeVaultPath), JudgedFields: 17, Asks: access.Asks{access.Shows: {policy.CredentialRead}},
 		},
 		"ListCredentials": {
 			Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: rpc.NamespaceTarget,
@@ -84,7 +84,7 @@ func NewCredentialService(
 		},
 		"RotateCredential": {
 			Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.conditionalTarget,
-			Judge: access.Both(access.Both(rotatesSecret, judgeKeptExpiry(clock)), withPresent(clock, judgeReplacement)), JudgedFields: 23,
+			Judge: access.Both(access.Both(rotatesSecret, judgeKeptExpiry(clock)), withPresent(clock, judgeReplacement)), JudgedFields: 26,
 			HasVaultPath: true, Asks: access.Asks{
 				access.Shows: {policy.CredentialRead}, access.Prepares: {policy.CredentialReveal}, access.MayNeed: {policy.CredentialRotate},
 			},
@@ -99,13 +99,13 @@ func NewCredentialService(
 		},
 		"DestroyCredentialVersion": {
 			Action: policy.CredentialDelete, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Credential),
-			Judge: withHistory(clock, judgeDestruction), JudgedFields: 4,
+			Judge: withHistory(clock, judgeDestruction), JudgedFields: 6,
 			Asks: access.Asks{access.Shows: {policy.CredentialRead}, access.Prepares: {policy.CredentialReveal}},
 		},
 		"DeleteCredential": {
 			Action: policy.CredentialDelete, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.conditionalTarget,
 			HasVaultPath: true,
-			Judge:        access.Both(judgeDeletion(clock), judgeDeletedSource), JudgedFields: 7,
+			Judge:        access.Both(judgeDeletion(clock), judgeDeletedSource), JudgedFields: 8,
 			Asks: access.Asks{
 				access.MayNeed: {rotationConfigure}, access.Shows: {policy.CredentialRead}, access.Prepares: {policy.CredentialReveal},
 			},
@@ -136,6 +136,9 @@ func (s credentialService) PutCredential(ctx context.Context, request *warderv1.
 	first.CopiedFrom, err = s.readOriginal(ctx, request.GetCopiedFrom())
 	if err != nil {
 		return nil, err
+	}
+	if source := request.GetCopiedFrom(); len(source.GetPresentTag()) > 0 {
+		return &warderv1.PutCredentialResponse{}, s.recordCopy(ctx, source, first)
 	}
 	stored, err := s.credentials.CreateIn(rpc.Rejudging(ctx), h, request.GetProfile(), request.GetEnvironment(), first, s.clock())
 	if err != nil {
@@ -221,12 +224,16 @@ func (s credentialService) RotateCredential(ctx context.Context, request *warder
 		change.Grace = asked.AsDuration()
 	}
 	if destroysReplaced(request) {
-		change.Ending = s.newEnding(ctx)
+		change.Ending = s.newEnding(ctx, request)
+		change.Ending.WithSharing = request.GetWithSharingVersions()
 	}
 	change.InUse, _ = s.consumers.InUse(ctx, AuthorizedCredential(ctx)) // a damaged report must not stop a write
 	change.CopiedFrom, err = s.readOriginal(ctx, request.GetCopiedFrom())
 	if err != nil {
 		return nil, err
+	}
+	if source := request.GetCopiedFrom(); len(source.GetPresentTag()) > 0 {
+		return &warderv1.RotateCredentialResponse{}, s.recordCopy(ctx, source, change)
 	}
 	var offset int64
 	if request.GetIfVault() != nil {
@@ -248,7 +255,7 @@ func (s credentialService) RotateCredential(ctx context.Context, request *warder
 		rotated.Credential, err = s.credentials.AddVersion(rejudgingIf(ctx, request), AuthorizedCredential(ctx), change, s.clock())
 	}
 	if err != nil {
-		return nil, err
+		return nil, explainRefusal(ctx, change.Ending, err)
 	}
 	stored, warnings := rotated.Credential, rotated.Warnings
 	warnings = append(warnings, s.duplicateWarnings(ctx, stored, values)...)
@@ -258,7 +265,7 @@ func (s credentialService) RotateCredential(ctx context.Context, request *warder
 		RestorableUntil: s.replacedUntil(ctx, stored),
 	}
 	if change.Ending != nil {
-		response.Ending = s.describeEnding(ctx, change.Ending)
+		response.Ending = describeEnding(ctx, change.Ending)
 	}
 	if request.GetIfVault() != nil {
 		response.VaultVersion = int64(stored.ActiveVersion()) + offset
@@ -272,12 +279,13 @@ func (s credentialService) SetCredentialEnvironment(ctx context.Context, request
 }
 
 func (s credentialService) DestroyCredentialVersion(ctx context.Context, request *warderv1.DestroyCredentialVersionRequest) (*warderv1.DestroyCredentialVersionResponse, error) {
-	ending := s.newEnding(ctx)
+	ending := s.newEnding(ctx, request)
+	ending.WithSharing = request.GetWithSharingVersions()
 	stored, err := s.credentials.Destroy(rpc.Rejudging(ctx), AuthorizedCredential(ctx), selectorOf(request), ending, s.clock())
 	if err != nil {
-		return nil, err
+		return nil, explainRefusal(ctx, ending, err)
 	}
-	described := s.describeEnding(ctx, ending)
+	described := describeEnding(ctx, ending)
 	return &warderv1.DestroyCredentialVersionResponse{
 		Credential: s.fromCredential(ctx, stored), Ending: described, Warnings: described.GetHolders(),
 	}, nil
@@ -289,7 +297,7 @@ func (s credentialService) DeleteCredential(
 	how := credential.Deletion{IsFinal: request.GetDestroy(), IfRevision: request.IfRevision}
 	how.MustBeUndoable = rpc.CallerOf(ctx).Principal.Kind == identity.Workload
 	if how.IsFinal {
-		how.Ending = s.newEnding(ctx)
+		how.Ending = s.newEnding(ctx, request)
 	}
 	last := &rotation.Record{}
 	how.Source = func(tx *kv.Tx) json.RawMessage {
@@ -298,7 +306,7 @@ func (s credentialService) DeleteCredential(
 	}
 	until, err := s.credentials.Delete(rejudgingIf(ctx, request), AuthorizedCredential(ctx), how, s.clock())
 	if err != nil && !errors.Is(err, credential.ErrNotFound) {
-		return nil, err
+		return nil, explainRefusal(ctx, how.Ending, err)
 	}
 	if err != nil && request.GetIfVault() != nil { // the name may belong to an exchange's key
 		return nil, err
@@ -311,7 +319,7 @@ func (s credentialService) DeleteCredential(
 	response := &warderv1.DeleteCredentialResponse{RestorableUntil: rpc.Timestamp(until)}
 	response.Warnings = s.sources.AfterDeletion(ctx, AuthorizedCredential(ctx), last)
 	if how.IsFinal {
-		response.Ending = s.describeEnding(ctx, how.Ending)
+		response.Ending = describeEnding(ctx, how.Ending)
 	}
 	return response, kv.WrapPostCommitReadError(errors.Join(forgotten, reloaded))
 }

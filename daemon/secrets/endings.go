@@ -2,6 +2,7 @@ package secrets
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -17,7 +18,9 @@ import (
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/secrets/rotation"
 	"warder/keystore"
+	"warder/keystore/kv"
 )
 
 // This file has what CredentialService needs to follow a value into its copies, and the jobs that end old values.
@@ -33,32 +36,76 @@ func (s credentialService) readOriginal(ctx context.Context, source *warderv1.Co
 	}
 	h, version, isValid := tags.Verify(source.GetSecret(), source.GetTag())
 	if !isValid {
-		return nil, fmt.Errorf("%w: the tag in copied_from is not one that you have got for that secret", rpc.ErrField)
+		return nil, fmt.Errorf("%w: a tag in copied_from is not one that you have got for that secret", rpc.ErrField)
 	}
 	return s.credentials.ReadOriginal(ctx, h, version.Number, time.Unix(0, version.Stored), s.clock())
 }
 
+// recordCopy serves a write whose fields the secret already has. The two tags prove that the caller has read both versions.
+func (s credentialService) recordCopy(ctx context.Context, source *warderv1.CopySource, change credential.Change) error {
+	h := AuthorizedCredential(ctx)
+	present, err := s.readOriginal(ctx, &warderv1.CopySource{Secret: h.String(), Tag: source.GetPresentTag()})
+	if err != nil {
+		return err
+	}
+	return s.credentials.RecordCopy(ctx, change.CopiedFrom, present, change.Values)
+}
+
+// endingRequest is a request that can destroy a value.
+type endingRequest interface{ GetRefuseIfHeld() bool }
+
 // newEnding prepares the destruction of a value of the request's credential.
-func (s credentialService) newEnding(ctx context.Context) *credential.Ending {
-	_, mayRead := mayReveal(ctx, s.credentials, AuthorizedCredential(ctx), 0)
-	ending := &credential.Ending{MayCompare: mayRead}
+func (s credentialService) newEnding(ctx context.Context, request endingRequest) *credential.Ending {
+	h := AuthorizedCredential(ctx)
+	ending := &credential.Ending{RefusesIfHeld: request.GetRefuseIfHeld()}
+	ending.MayReadNow, ending.MayCompare = mayReveal(ctx, s.credentials, h, 0)
+	ending.SourceKeeps = func(view *kv.Tx, matches func(field, text string) bool) bool {
+		r, err := rotation.Load(view, h) // most credentials have no source
+		return err == nil && r.Keeps(matches)
+	}
 	if caller := rpc.CallerOf(ctx).Principal; caller.Kind == identity.Operator {
 		ending.Operator = caller
 	}
 	return ending
 }
 
-// describeEnding names what still has the values that a request has destroyed.
-func (s credentialService) describeEnding(ctx context.Context, ending *credential.Ending) *warderv1.Ending {
-	message := &warderv1.Ending{AlsoDestroyed: ending.AlsoDestroyed}
+// describeEnding says what a request has destroyed, and what still has the values.
+func describeEnding(ctx context.Context, ending *credential.Ending) *warderv1.Ending {
+	return &warderv1.Ending{AlsoDestroyed: ending.AlsoDestroyed, Holders: describeHolders(ctx, ending), NoValueEnded: !ending.EndsAValue()}
+}
+
+// explainRefusal adds the holders to [credential.ErrHeld].
+func explainRefusal(ctx context.Context, ending *credential.Ending, err error) error {
+	if !errors.Is(err, credential.ErrHeld) {
+		return err
+	}
+	return fmt.Errorf("%w in: %s", credential.ErrHeld, strings.Join(describeHolders(ctx, ending), "; and in: "))
+}
+
+func describeHolders(ctx context.Context, ending *credential.Ending) []string {
+	holders := describeSharing(ending.Sharing)
 	for _, c := range ending.Copies {
-		message.Holders = append(message.Holders, describeCopy(ctx, c))
+		holders = append(holders, describeCopy(ctx, c))
 	}
-	h := AuthorizedCredential(ctx)
-	if r, err := s.sources.Get(ctx, h); err == nil && r.Keeps(ending.HasEnded) { // most credentials have no source
-		message.Holders = append(message.Holders, "the running rotation, until it ends; see warder rotation status "+h.String())
+	if ending.IsInSource {
+		holders = append(holders, "the running rotation, until it ends; see warder rotation status "+AuthorizedCredential(ctx).String())
 	}
-	return message
+	return holders
+}
+
+// describeSharing has one text for all versions that share the same fields.
+func describeSharing(versions []credential.SharingVersion) (holders []string) {
+	byFields := map[string][]uint32{}
+	for _, v := range versions {
+		fields := strings.Join(v.Fields, ", ")
+		byFields[fields] = append(byFields[fields], v.Number)
+	}
+	for fields, numbers := range byFields {
+		const format = "version %s, which shares the field %s, but has other values too; --with-sharing-versions destroys it as well"
+		holders = append(holders, fmt.Sprintf(format, numberRanges(numbers), fields))
+	}
+	slices.Sort(holders)
+	return holders
 }
 
 func describeCopy(ctx context.Context, c credential.Copy) string {

@@ -151,7 +151,11 @@ func (w *historyWorld) destroy(name string) {
 	number := slices.Sorted(maps.Keys(s.oldKeys))[w.random.IntN(len(s.oldKeys))]
 	key := s.oldKeys[number]
 	delete(s.oldKeys, number)
-	stdout, stderr, code := w.Try(fmt.Sprintf("secret destroy shop/%s %d --yes --format json", name, number), "")
+	command := fmt.Sprintf("secret destroy shop/%s %d --yes --format json", name, number)
+	stdout, stderr, _ := w.Try(command, "")
+	if strings.Contains(stderr, "nothing is changed") { // the version must still be there
+		stdout = w.Warder(command + " --keep-copies --with-sharing-versions")
+	}
 	if stdout == "" {
 		w.Match("destroy", stderr, []string{"KEY_DESTROYED|NOT_FOUND"})
 		return
@@ -170,8 +174,9 @@ func (w *historyWorld) destroy(name string) {
 		return
 	}
 	for _, holder := range w.holdersOf(key) {
-		if code == 0 || !strings.Contains(stderr, "the secret shop/"+holder+",") {
-			w.T.Errorf("after the destruction of %s %d, %s has its key; exit code %d: %s", name, number, holder, code, stderr)
+		named := "the secret shop/" + holder + ","
+		if !strings.Contains(stderr, named) || !strings.Contains(strings.Join(result.Ending.Holders, ""), named) {
+			w.T.Errorf("after the destruction of %s %d, %s has its key; the first attempt said: %s", name, number, holder, stderr)
 		}
 	}
 }
@@ -262,12 +267,15 @@ func TestACommandThatEndsAValueNamesItsCopies(t *testing.T) {
 		}
 		f.Warder("secret update shop/db --generate host")
 		f.Warder("secret update shop/db --generate key")
-		f.WantExit(2, "secret destroy shop/db 2 --yes", "also destroyed +version 1", "backups", "the secret staging/one, in version 1",
-			"warder secret destroy staging/two 1", "!unrelated")
+		f.WantExit(2, "secret destroy shop/db 1 --yes", "the secret staging/one, in version 1", "warder secret destroy staging/two 1",
+			"--keep-copies", "!unrelated")
+		f.Warder("secret destroy shop/db 1 --yes --keep-copies", "also destroyed +version 2", "backups", "still in +the secret staging/one")
 		f.Fails("secret restore shop/db --version 1", "destroyed")
 		f.Fails("secret update staging/one --generate key --grace 0s", "staging/two", "!shop/db")
+		f.Warder("secret update staging/one --generate key --grace 0s --keep-copies")
 		f.Warder("secret delete staging/two --destroy --keep-copies --yes", "still in +the secret staging/three")
 		f.Fails("secret delete staging/three --destroy --yes", "staging/one") // which still has the host
+		f.Warder("secret delete staging/three --destroy --yes --keep-copies")
 		f.Warder("secret delete staging/one --destroy --yes", "!still in")
 
 		f.ConnectAsOperator()
@@ -275,6 +283,55 @@ func TestACommandThatEndsAValueNamesItsCopies(t *testing.T) {
 			`"copiedFrom":{"secret":"shop/db","tag":"AAAAAwAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=="}}`
 		const put = "/warder.v1.CredentialService/PutCredential"
 		f.Node.CheckReason(t, "a copy without a read", f.Node.Operator, put, forged, "INVALID_ARGUMENT")
+	})
+}
+
+func TestADestructionSparesAVersionWithAValueOfItsOwn(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewOperatorFixture(t)
+		f.ConnectAsOperator()
+		for _, name := range []string{"kept", "all", "old-client"} {
+			f.Pipe("info", "secret put shop/"+name+" --field level=- --generate key")
+			f.Pipe("second", "secret update shop/"+name+" --field key=-")
+			f.Pipe("debug", "secret update shop/"+name+" --field level=- --generate key")
+		}
+		f.WantExit(2, "secret destroy shop/kept 1 --yes", "version 2, which shares the field level,", "--keep-copies",
+			"--with-sharing-versions", "!info")
+		f.Warder("secret destroy shop/kept 1 --yes --keep-copies", "still in +version 2", "!also destroyed")
+		f.Warder("secret get shop/kept key --version 2", "second")
+		f.Warder("secret destroy shop/all 1 --yes --with-sharing-versions", "also destroyed +version 2", "!still in")
+
+		request := &warderv1.DestroyCredentialVersionRequest{Namespace: "shop", Name: "old-client", Version: 1}
+		_, err := f.Node.Client.Credentials.DestroyCredentialVersion(t.Context(), request)
+		f.Check(err)
+		f.Warder("secret get shop/old-client key --version 2", "second")
+	})
+}
+
+func TestARefusedEndingChangesNothing(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewOperatorFixture(t)
+		f.Pipe("first", "secret put shop/db --field key=-")
+		f.Warder("secret copy shop/db staging/db")
+		f.Pipe("first", "secret rotate shop/db --field key=- --grace 0s", "ended +no value", "!value is destroyed", "!backups")
+		for range 2 {
+			f.WantExit(2, "secret rotate shop/db --generate key --grace 0s", "nothing is changed", "staging/db")
+			f.WantExit(2, "secret delete shop/db --destroy --yes", "nothing is changed", "staging/db")
+		}
+		f.Warder("secret get shop/db key", "first")
+	})
+}
+
+func TestACopyThatStoresNothingIsKnown(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewOperatorFixture(t)
+		f.Pipe("same", "secret put shop/db --field key=-")
+		for i, flags := range []string{"", " --overwrite", " --field key"} {
+			name := fmt.Sprint("staging/copy-", i)
+			f.Pipe("same", "secret put "+name+" --field key=-")
+			f.Warder("secret copy shop/db "+name+flags, "unchanged +its version 1")
+		}
+		f.WantExit(2, "secret delete shop/db --destroy --yes", "copy-0, in version 1;", "copy-1, in version 1;", "copy-2, in version 1;")
 	})
 }
 

@@ -160,7 +160,9 @@ func TestDestroyingAHeldVersionIsFinal(t *testing.T) {
 		f.Fails("secret destroy shop/app 4 --yes"+bob, "APPROVAL_REQUIRED")
 		f.Fails("secret destroy shop/app 3 --yes"+bob, "APPROVAL_REQUIRED") // the held version has its password
 
-		f.Fails("secret destroy shop/app 4 --yes", "also destroyed +version 2 3", "still in: the running rotation")
+		f.Fails("secret destroy shop/app 4 --yes --with-sharing-versions", "live on in: the running rotation")
+		f.Warder("secret destroy shop/app 4 --yes --with-sharing-versions --keep-copies", "also destroyed +version 2 3",
+			"still in +the running rotation")
 		f.Warder("rotation finish shop/app --yes", "rotation +done")
 		f.expectWorking(f.Warder("secret get shop/app password"))
 	})

@@ -175,7 +175,8 @@ func TestCancelledRotationWaitsForTheWayBack(t *testing.T) {
 		f.expectWorking(firstPassword)
 		f.Warder("credential show shop/app --reveal", "two", firstPassword)
 		f.Fails("rotation start shop/app --timeout 10s", "old, version 1") // its value was never revoked
-		f.Fails("secret destroy shop/app 4 --yes", "version 4 is destroyed", "the running rotation")
+		f.Fails("secret destroy shop/app 4 --yes", "nothing is changed", "the running rotation")
+		f.Warder("secret destroy shop/app 4 --yes --keep-copies", "version 4 is destroyed", "the running rotation")
 		f.Fails("rotation cancel shop/app", "no old value")
 	})
 }

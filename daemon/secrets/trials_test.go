@@ -175,7 +175,7 @@ func TestTrialOutlastsAnAgent(t *testing.T) {
 		f.set("update shop/app", "host", "two", "password", "second")
 		expectFile("one")
 		f.Fails(waitLong, "failed with version 3", "restore shop/app --version 1")
-		f.Warder("secret destroy shop/app 1 --yes")
+		f.Warder("secret destroy shop/app 1 --yes --with-sharing-versions")
 		expectFile("two")
 	})
 }

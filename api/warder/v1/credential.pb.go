@@ -556,7 +556,9 @@ type CopySource struct {
 	// As "namespace/name".
 	Secret string `protobuf:"bytes,1,opt,name=secret,proto3" json:"secret,omitempty"`
 	// RevealCredentialResponse.tag, which proves that the caller has read the version.
-	Tag           []byte `protobuf:"bytes,2,opt,name=tag,proto3" json:"tag,omitempty"`
+	Tag []byte `protobuf:"bytes,2,opt,name=tag,proto3" json:"tag,omitempty"`
+	// If the request's own secret already has the fields: the tag of that version. The request then only records the copy.
+	PresentTag    []byte `protobuf:"bytes,3,opt,name=present_tag,json=presentTag,proto3" json:"present_tag,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -605,13 +607,22 @@ func (x *CopySource) GetTag() []byte {
 	return nil
 }
 
+func (x *CopySource) GetPresentTag() []byte {
+	if x != nil {
+		return x.PresentTag
+	}
+	return nil
+}
+
 // Ending says what has become of the values that a request has destroyed. Backups are not changed.
 type Ending struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The other versions under the same name that had one of the values, and are destroyed too.
 	AlsoDestroyed []uint32 `protobuf:"varint,1,rep,packed,name=also_destroyed,json=alsoDestroyed,proto3" json:"also_destroyed,omitempty"`
 	// For people: what still has one of the values, such as a copy in another secret, and how to end it there.
-	Holders       []string `protobuf:"bytes,2,rep,name=holders,proto3" json:"holders,omitempty"`
+	Holders []string `protobuf:"bytes,2,rep,name=holders,proto3" json:"holders,omitempty"`
+	// No value has ended, for example because the active version has them all.
+	NoValueEnded  bool `protobuf:"varint,3,opt,name=no_value_ended,json=noValueEnded,proto3" json:"no_value_ended,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -658,6 +669,13 @@ func (x *Ending) GetHolders() []string {
 		return x.Holders
 	}
 	return nil
+}
+
+func (x *Ending) GetNoValueEnded() bool {
+	if x != nil {
+		return x.NoValueEnded
+	}
+	return false
 }
 
 type PutCredentialRequest struct {
@@ -1445,10 +1463,14 @@ type RotateCredentialRequest struct {
 	IfRevision *uint64         `protobuf:"varint,10,opt,name=if_revision,json=ifRevision,proto3,oneof" json:"if_revision,omitempty"`
 	Metadata   *SecretMetadata `protobuf:"bytes,11,opt,name=metadata,proto3" json:"metadata,omitempty"`
 	// With this, the field warder.vault gives only the keys and types. The new version keeps the rest of the active one's.
-	IfVault       *VaultCondition `protobuf:"bytes,12,opt,name=if_vault,json=ifVault,proto3" json:"if_vault,omitempty"`
-	CopiedFrom    *CopySource     `protobuf:"bytes,13,opt,name=copied_from,json=copiedFrom,proto3" json:"copied_from,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	IfVault    *VaultCondition `protobuf:"bytes,12,opt,name=if_vault,json=ifVault,proto3" json:"if_vault,omitempty"`
+	CopiedFrom *CopySource     `protobuf:"bytes,13,opt,name=copied_from,json=copiedFrom,proto3" json:"copied_from,omitempty"`
+	// With a grace of 0: see DestroyCredentialVersionRequest.
+	RefuseIfHeld bool `protobuf:"varint,14,opt,name=refuse_if_held,json=refuseIfHeld,proto3" json:"refuse_if_held,omitempty"`
+	// With a grace of 0: see DestroyCredentialVersionRequest.
+	WithSharingVersions bool `protobuf:"varint,15,opt,name=with_sharing_versions,json=withSharingVersions,proto3" json:"with_sharing_versions,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *RotateCredentialRequest) Reset() {
@@ -1570,6 +1592,20 @@ func (x *RotateCredentialRequest) GetCopiedFrom() *CopySource {
 		return x.CopiedFrom
 	}
 	return nil
+}
+
+func (x *RotateCredentialRequest) GetRefuseIfHeld() bool {
+	if x != nil {
+		return x.RefuseIfHeld
+	}
+	return false
+}
+
+func (x *RotateCredentialRequest) GetWithSharingVersions() bool {
+	if x != nil {
+		return x.WithSharingVersions
+	}
+	return false
 }
 
 type RotateCredentialResponse struct {
@@ -2017,9 +2053,13 @@ type DestroyCredentialVersionRequest struct {
 	// Set either this or kept_id.
 	Version uint32 `protobuf:"varint,3,opt,name=version,proto3" json:"version,omitempty"`
 	// See SecretVersion.kept_id.
-	KeptId        string `protobuf:"bytes,4,opt,name=kept_id,json=keptId,proto3" json:"kept_id,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	KeptId string `protobuf:"bytes,4,opt,name=kept_id,json=keptId,proto3" json:"kept_id,omitempty"`
+	// Fail with ILLEGAL_STATE, and change nothing, if something would still have an ended value: see Ending.holders.
+	RefuseIfHeld bool `protobuf:"varint,5,opt,name=refuse_if_held,json=refuseIfHeld,proto3" json:"refuse_if_held,omitempty"`
+	// Also destroy the other versions that have an ended value beside a value of their own. Otherwise they are holders.
+	WithSharingVersions bool `protobuf:"varint,6,opt,name=with_sharing_versions,json=withSharingVersions,proto3" json:"with_sharing_versions,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *DestroyCredentialVersionRequest) Reset() {
@@ -2078,6 +2118,20 @@ func (x *DestroyCredentialVersionRequest) GetKeptId() string {
 		return x.KeptId
 	}
 	return ""
+}
+
+func (x *DestroyCredentialVersionRequest) GetRefuseIfHeld() bool {
+	if x != nil {
+		return x.RefuseIfHeld
+	}
+	return false
+}
+
+func (x *DestroyCredentialVersionRequest) GetWithSharingVersions() bool {
+	if x != nil {
+		return x.WithSharingVersions
+	}
+	return false
 }
 
 type DestroyCredentialVersionResponse struct {
@@ -2148,8 +2202,10 @@ type DeleteCredentialRequest struct {
 	// Keep nothing for the recovery window, and destroy what is kept under this name. The credential may be deleted already.
 	Destroy bool `protobuf:"varint,3,opt,name=destroy,proto3" json:"destroy,omitempty"`
 	// If set, the request fails with CONFLICT if somebody has changed the credential since this revision. 0 means that it must not exist.
-	IfRevision    *uint64         `protobuf:"varint,4,opt,name=if_revision,json=ifRevision,proto3,oneof" json:"if_revision,omitempty"`
-	IfVault       *VaultCondition `protobuf:"bytes,5,opt,name=if_vault,json=ifVault,proto3" json:"if_vault,omitempty"`
+	IfRevision *uint64         `protobuf:"varint,4,opt,name=if_revision,json=ifRevision,proto3,oneof" json:"if_revision,omitempty"`
+	IfVault    *VaultCondition `protobuf:"bytes,5,opt,name=if_vault,json=ifVault,proto3" json:"if_vault,omitempty"`
+	// With destroy: see DestroyCredentialVersionRequest.
+	RefuseIfHeld  bool `protobuf:"varint,6,opt,name=refuse_if_held,json=refuseIfHeld,proto3" json:"refuse_if_held,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2217,6 +2273,13 @@ func (x *DeleteCredentialRequest) GetIfVault() *VaultCondition {
 		return x.IfVault
 	}
 	return nil
+}
+
+func (x *DeleteCredentialRequest) GetRefuseIfHeld() bool {
+	if x != nil {
+		return x.RefuseIfHeld
+	}
+	return false
 }
 
 type DeleteCredentialResponse struct {
@@ -2329,14 +2392,17 @@ const file_warder_v1_credential_proto_rawDesc = "" +
 	"\rnever_expires\x18\x04 \x01(\bH\x00R\fneverExpiresB\b\n" +
 	"\x06expiryB\x0e\n" +
 	"\f_descriptionB\b\n" +
-	"\x06_owner\"H\n" +
+	"\x06_owner\"r\n" +
 	"\n" +
 	"CopySource\x12\x1f\n" +
 	"\x06secret\x18\x01 \x01(\tB\a\xbaH\x04r\x02\x18\x7fR\x06secret\x12\x19\n" +
-	"\x03tag\x18\x02 \x01(\fB\a\xbaH\x04z\x02\x18@R\x03tag\"I\n" +
+	"\x03tag\x18\x02 \x01(\fB\a\xbaH\x04z\x02\x18@R\x03tag\x12(\n" +
+	"\vpresent_tag\x18\x03 \x01(\fB\a\xbaH\x04z\x02\x18@R\n" +
+	"presentTag\"o\n" +
 	"\x06Ending\x12%\n" +
 	"\x0ealso_destroyed\x18\x01 \x03(\rR\ralsoDestroyed\x12\x18\n" +
-	"\aholders\x18\x02 \x03(\tR\aholders\"\xcc\x03\n" +
+	"\aholders\x18\x02 \x03(\tR\aholders\x12$\n" +
+	"\x0eno_value_ended\x18\x03 \x01(\bR\fnoValueEnded\"\xcc\x03\n" +
 	"\x14PutCredentialRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12H\n" +
@@ -2402,7 +2468,7 @@ const file_warder_v1_credential_proto_rawDesc = "" +
 	"\x0eVaultCondition\x12\x1e\n" +
 	"\x04path\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05 \x01(\x80 R\x04path\x12%\n" +
-	"\bversions\x18\x02 \x03(\rB\t\xbaH\x06\x92\x01\x03\x10\xe8\aR\bversions\"\xb9\x05\n" +
+	"\bversions\x18\x02 \x03(\rB\t\xbaH\x06\x92\x01\x03\x10\xe8\aR\bversions\"\x93\x06\n" +
 	"\x17RotateCredentialRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x129\n" +
@@ -2419,7 +2485,9 @@ const file_warder_v1_credential_proto_rawDesc = "" +
 	"\bmetadata\x18\v \x01(\v2\x19.warder.v1.SecretMetadataR\bmetadata\x124\n" +
 	"\bif_vault\x18\f \x01(\v2\x19.warder.v1.VaultConditionR\aifVault\x126\n" +
 	"\vcopied_from\x18\r \x01(\v2\x15.warder.v1.CopySourceR\n" +
-	"copiedFromB\x0e\n" +
+	"copiedFrom\x12$\n" +
+	"\x0erefuse_if_held\x18\x0e \x01(\bR\frefuseIfHeld\x122\n" +
+	"\x15with_sharing_versions\x18\x0f \x01(\bR\x13withSharingVersionsB\x0e\n" +
 	"\f_if_revision\"\xa7\x02\n" +
 	"\x18RotateCredentialResponse\x125\n" +
 	"\n" +
@@ -2455,25 +2523,28 @@ const file_warder_v1_credential_proto_rawDesc = "" +
 	"\x1aSignWithCredentialResponse\x120\n" +
 	"\arequest\x18\x01 \x01(\v2\x16.warder.v1.HttpRequestR\arequest\x12?\n" +
 	"\x0eendpoint_class\x18\x02 \x01(\x0e2\x18.warder.v1.EndpointClassR\rendpointClass\x12\x18\n" +
-	"\aversion\x18\x03 \x01(\rR\aversion\"\xd5\x01\n" +
+	"\aversion\x18\x03 \x01(\rR\aversion\"\xaf\x02\n" +
 	"\x1fDestroyCredentialVersionRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12\x18\n" +
 	"\aversion\x18\x03 \x01(\rR\aversion\x12 \n" +
-	"\akept_id\x18\x04 \x01(\tB\a\xbaH\x04r\x02\x18 R\x06keptId\"\xa0\x01\n" +
+	"\akept_id\x18\x04 \x01(\tB\a\xbaH\x04r\x02\x18 R\x06keptId\x12$\n" +
+	"\x0erefuse_if_held\x18\x05 \x01(\bR\frefuseIfHeld\x122\n" +
+	"\x15with_sharing_versions\x18\x06 \x01(\bR\x13withSharingVersions\"\xa0\x01\n" +
 	" DestroyCredentialVersionResponse\x125\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x15.warder.v1.CredentialR\n" +
 	"credential\x12\x1a\n" +
 	"\bwarnings\x18\x02 \x03(\tR\bwarnings\x12)\n" +
-	"\x06ending\x18\x03 \x01(\v2\x11.warder.v1.EndingR\x06ending\"\x97\x02\n" +
+	"\x06ending\x18\x03 \x01(\v2\x11.warder.v1.EndingR\x06ending\"\xbd\x02\n" +
 	"\x17DeleteCredentialRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12\x18\n" +
 	"\adestroy\x18\x03 \x01(\bR\adestroy\x12$\n" +
 	"\vif_revision\x18\x04 \x01(\x04H\x00R\n" +
 	"ifRevision\x88\x01\x01\x124\n" +
-	"\bif_vault\x18\x05 \x01(\v2\x19.warder.v1.VaultConditionR\aifVaultB\x0e\n" +
+	"\bif_vault\x18\x05 \x01(\v2\x19.warder.v1.VaultConditionR\aifVault\x12$\n" +
+	"\x0erefuse_if_held\x18\x06 \x01(\bR\frefuseIfHeldB\x0e\n" +
 	"\f_if_revision\"\xa8\x01\n" +
 	"\x18DeleteCredentialResponse\x12E\n" +
 	"\x10restorable_until\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x0frestorableUntil\x12\x1a\n" +

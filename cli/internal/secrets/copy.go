@@ -36,8 +36,8 @@ NEW-NAME keeps its own description and owner.
 With --field, the command copies only these fields, as from staging to production. It replaces or adds them in NEW-NAME, which keeps
 all else. NEW-NAME must exist.
 
-If you may reveal NEW-NAME, and it already is such a copy, the command changes nothing and succeeds. So you can repeat it after an unclear
-answer.`,
+If you may reveal NEW-NAME, and it already is such a copy, the command stores no version and succeeds. So you can repeat it after an
+unclear answer.`,
 		Example: "  warder secret copy staging/db shop/db\n  warder secret copy staging/db shop/db --overwrite\n" +
 			"  warder secret copy staging/app shop/app --field API_URL",
 		RunE: sess.Call(func(c *session.Client) error {
@@ -76,7 +76,7 @@ type describedSecret struct {
 }
 
 func readDescribed(c *session.Client, name secretName) (secret describedSecret, err error) {
-	if secret.revealedSecret, err = reveal(c, name); err != nil {
+	if secret.revealedSecret, err = revealForCopy(c, name); err != nil {
 		return secret, err
 	}
 	secret.stored, err = getIfPermitted(c, name)
@@ -193,17 +193,24 @@ func (r secretCopier) run(overwrites bool) (copyResult, error) {
 		return result, err
 	}
 	if present, unread := readDescribed(r.Client, r.to); unread == nil && present.isCopyOf(r.original) {
-		return unchangedCopy(present), nil
+		return r.recordCopy(present, func(source *warderv1.CopySource) error {
+			_, err := r.put(source)
+			return err
+		})
 	}
 	hint := fmt.Sprintf("compare them with warder secret diff %s %s; to replace its values, add --overwrite", r.original.name, r.to)
 	return result, failure.WithHint(err, client.ErrAlreadyExists, hint)
 }
 
-func (r secretCopier) create() (copyResult, error) {
-	reply, err := r.Credentials.PutCredential(r.Context(), &warderv1.PutCredentialRequest{
+func (r secretCopier) put(source *warderv1.CopySource) (*warderv1.PutCredentialResponse, error) {
+	return r.Credentials.PutCredential(r.Context(), &warderv1.PutCredentialRequest{
 		Namespace: r.to.namespace, Name: r.to.name, Profile: staticProfile, Fields: r.original.fields(), Metadata: r.original.metadata(),
-		CopiedFrom: r.original.source,
+		CopiedFrom: source,
 	})
+}
+
+func (r secretCopier) create() (copyResult, error) {
+	reply, err := r.put(r.original.source)
 	addRows := func(t *output.Table) { addCreationRows(t, reply.GetCredential()) }
 	return copyResult{Outcome: "created", Warnings: reply.GetWarnings(), stored: reply.GetCredential(), addRows: addRows}, err
 }
@@ -217,9 +224,9 @@ func (r secretCopier) overwrite() (copyResult, error) {
 		return copyResult{}, failure.Refusal("choose another name", "not done: it is a key of the exchange %s", stored.GetProfile())
 	}
 	// A second version with the same values would take the place of the one that "credential rollback" brings back.
-	revealed, err := reveal(r.Client, r.to)
+	revealed, err := revealForCopy(r.Client, r.to)
 	if present := (describedSecret{revealed, stored}); err == nil && present.hasVersionOf(r.original) {
-		return unchangedCopy(present), nil
+		return r.recordCopy(present, r.recordAsUpdate)
 	}
 	if failure.IsTemporary(err) {
 		return copyResult{}, err
@@ -232,6 +239,23 @@ func (r secretCopier) overwrite() (copyResult, error) {
 	result := copyResult{Outcome: "overwritten", Warnings: reply.GetWarnings(), stored: reply.GetCredential()}
 	result.addRows = func(t *output.Table) { addReplacementRows(t, reply.GetCredential(), reply.GetRestorableUntil()) }
 	return result, err
+}
+
+// recordCopy tells the node that a secret with the same values now is a copy. send needs the right that storing them would have needed.
+func (r secretCopier) recordCopy(present describedSecret, send func(*warderv1.CopySource) error) (copyResult, error) {
+	if r.original.source == nil || present.source == nil {
+		return unchangedCopy(present), nil
+	}
+	from := r.original.source
+	err := send(&warderv1.CopySource{Secret: from.GetSecret(), Tag: from.GetTag(), PresentTag: present.source.GetTag()})
+	return unchangedCopy(present), err
+}
+
+func (r secretCopier) recordAsUpdate(source *warderv1.CopySource) error {
+	_, err := r.Credentials.RotateCredential(r.Context(), &warderv1.RotateCredentialRequest{
+		Namespace: r.to.namespace, Name: r.to.name, Fields: r.original.fields(), KeepOtherFields: true, CopiedFrom: source,
+	})
+	return err
 }
 
 func unchangedCopy(present describedSecret) copyResult {

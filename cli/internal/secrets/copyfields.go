@@ -48,12 +48,12 @@ func (r secretCopier) update() (copyResult, error) {
 	if stored.GetProfile() != staticProfile {
 		return copyResult{}, failure.Refusal("choose another name", "not done: it is a key of the exchange %s", stored.GetProfile())
 	}
-	present, err := reveal(r.Client, r.to)
+	present, err := revealForCopy(r.Client, r.to)
 	if failure.IsTemporary(err) {
 		return copyResult{}, err
 	}
 	if changes := compareFields(present.values, r.original.values); len(changes.Changed)+len(changes.Added) == 0 {
-		return unchangedCopy(describedSecret{present, stored}), nil
+		return r.recordCopy(describedSecret{present, stored}, r.recordAsUpdate)
 	}
 	reply, err := r.Credentials.RotateCredential(r.Context(), &warderv1.RotateCredentialRequest{
 		Namespace: r.to.namespace, Name: r.to.name, Fields: r.original.fields(), KeepOtherFields: true, CopiedFrom: r.original.source,

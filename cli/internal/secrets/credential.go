@@ -280,7 +280,7 @@ func revealCredential(sess *session.Session, text string, version uint32, only, 
 }
 
 func newCredentialDestroyCmd(sess *session.Session) *cobra.Command {
-	var ending endingFlags
+	var keepsCopies, withSharing bool
 	cmd := sess.WithConfirmation(&cobra.Command{
 		Use: "destroy NAME VERSION", Short: "Destroy the secret of one version immediately, even during its grace period",
 		Example: "  warder credential destroy trading/main 1",
@@ -290,23 +290,23 @@ func newCredentialDestroyCmd(sess *session.Session) *cobra.Command {
 				return err
 			}
 			return sess.WithClientAndName(args[0], func(c *session.Client, namespace, name string) error {
-				request := &warderv1.DestroyCredentialVersionRequest{Namespace: namespace, Name: name, Version: version, KeptId: id}
-				reply, err := c.Credentials.DestroyCredentialVersion(c.Context(), request)
-				err = c.ShowResponse(reply, err, func(t *output.Table) {
+				request := &warderv1.DestroyCredentialVersionRequest{
+					Namespace: namespace, Name: name, Version: version, KeptId: id,
+					RefuseIfHeld: !keepsCopies, WithSharingVersions: withSharing,
+				}
+				reply, err := sendEnding(c, c.Credentials.DestroyCredentialVersion, request)
+				return c.ShowResponse(reply, err, func(t *output.Table) {
 					if len(reply.GetCredential().GetVersions()) > 0 {
 						addResultRows(t, reply.GetCredential())
 					}
 					t.Row("undo", "not possible: version "+args[1]+" is destroyed")
 					addEndingRows(t, reply.GetEnding())
 				})
-				if err != nil {
-					return err
-				}
-				return ending.check(reply.GetEnding())
 			})
 		},
 	}, "permanently destroy version %[2]s of credential %[1]s, and the other old versions with its values")
-	ending.add(cmd)
+	addKeepCopiesFlag(cmd, &keepsCopies)
+	cmd.Flags().BoolVar(&withSharing, "with-sharing-versions", false, "also destroy versions that share a value but have others too")
 	return cmd
 }
 

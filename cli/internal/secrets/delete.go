@@ -11,38 +11,34 @@ import (
 )
 
 func newCredentialDeleteCmd(sess *session.Session, of noun) *cobra.Command {
-	var yes bool
-	var ending endingFlags
+	var yes, keepsCopies bool
 	request := &warderv1.DeleteCredentialRequest{}
 	cmd := &cobra.Command{
 		Use: "delete NAME", Short: "Delete a " + string(of) + " with all its versions",
 		Long: `Delete a ` + string(of) + `. Reads fail at once, programs that use it stop, and its name is free.
 
 The cluster keeps a secret for its recovery window, and "warder secret restore" brings it back. API keys of exchanges are not kept.
---destroy permanently removes every version with this name, even of a deleted secret. It then fails if a copy in another secret
-still has one of the values.`,
+--destroy permanently removes every version with this name, even of a deleted secret. It refuses if a copy in another secret
+has one of the values, unless you add --keep-copies.`,
 		Example: "  warder " + string(of) + " delete shop/db",
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
 			request.Namespace, request.Name = namespace, name
 			if err := confirmDeletion(c, of, request, yes); err != nil {
 				return err
 			}
-			reply, err := c.Credentials.DeleteCredential(c.Context(), request)
+			request.RefuseIfHeld = request.GetDestroy() && !keepsCopies
+			reply, err := sendEnding(c, c.Credentials.DeleteCredential, request)
 			c.LogWarnings(reply.GetWarnings())
 			defer noteWhoRestores(c, reply.GetRestorableUntil())
-			err = c.ShowResponse(reply, err, func(t *output.Table) {
+			return c.ShowResponse(reply, err, func(t *output.Table) {
 				t.Row(string(of) + " " + output.FullName(namespace, name) + " is deleted")
-				t.Row("undo: " + undoText(reply.GetRestorableUntil(), output.FullName(namespace, name)))
+				t.Row("undo: " + undoText(reply.GetRestorableUntil(), "every version", output.FullName(namespace, name)))
 				addEndingRows(t, reply.GetEnding())
 			})
-			if err != nil {
-				return err
-			}
-			return ending.check(reply.GetEnding())
 		}),
 	}
 	cmd.Flags().BoolVar(&request.Destroy, "destroy", false, "keep nothing for the recovery window; this cannot be undone")
-	ending.add(cmd)
+	addKeepCopiesFlag(cmd, &keepsCopies)
 	addRevisionFlag(cmd, &request.IfRevision)
 	command.AddYesFlag(cmd, &yes)
 	return cmd

@@ -1,30 +1,48 @@
 package secrets
 
 import (
+	"context"
 	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
-	"warder/cli/internal/failure"
 	"warder/cli/internal/output"
+	"warder/cli/internal/session"
 )
 
-// endingFlags belong to a command that can destroy a value.
-type endingFlags struct{ keepsCopies bool }
-
-func (f *endingFlags) add(cmd *cobra.Command) {
-	cmd.Flags().BoolVar(&f.keepsCopies, "keep-copies", false, "succeed even if another secret still has a destroyed value")
+func addKeepCopiesFlag(cmd *cobra.Command, keepsCopies *bool) {
+	cmd.Flags().BoolVar(keepsCopies, "keep-copies", false, "go on even if the value stays elsewhere, as in a copy in another secret")
 }
 
-// check fails if a destroyed value lives on. The node has destroyed all that it could.
-func (f *endingFlags) check(ending *warderv1.Ending) error {
-	if f.keepsCopies || len(ending.GetHolders()) == 0 {
-		return nil
+// sendEnding sends a request that can destroy a value. A node of release 0.9.0 refuses the fields about the value's holders, and then
+// gets the request without them.
+func sendEnding[Request proto.Message, Reply any](
+	c *session.Client, send func(context.Context, Request) (Reply, error), request Request,
+) (Reply, error) {
+	reply, err := send(c.Context(), request)
+	if !isUnknownField(err) {
+		return reply, err
 	}
-	return failure.Refusal("end it there too; where a copy is meant to stay, use --keep-copies",
-		"the value is destroyed here, but it is still in: %s", output.Safe(strings.Join(ending.GetHolders(), "; and in: ")))
+	message := request.ProtoReflect()
+	for _, name := range []protoreflect.Name{"refuse_if_held", "with_sharing_versions"} {
+		if field := message.Descriptor().Fields().ByName(name); field != nil {
+			message.Clear(field)
+		}
+	}
+	reply, err = send(c.Context(), request)
+	if err == nil {
+		c.Logf("warning: the node has an earlier release, which does not look for the value in other versions and secrets")
+	}
+	return reply, err
+}
+
+func isUnknownField(err error) bool {
+	return client.Reason(err) == warderv1.Reason_REASON_UNKNOWN_FIELD
 }
 
 // addEndingRows shows what has become of destroyed values. ending is nil if the request has destroyed nothing.
@@ -35,6 +53,10 @@ func addEndingRows(t *output.Table, ending *warderv1.Ending) {
 	if numbers := ending.GetAlsoDestroyed(); len(numbers) > 0 {
 		t.Row("also destroyed", "version "+strings.Trim(fmt.Sprint(numbers), "[]"))
 	}
+	if ending.GetNoValueEnded() {
+		t.Row("ended", "no value")
+		return
+	}
 	t.Rows("still in", ending.GetHolders())
-	t.Row("backups", "keep the value until they expire, and restoring one brings it back")
+	t.Row("backups", "keep what is destroyed until they expire, and restoring one brings it back")
 }

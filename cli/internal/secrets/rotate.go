@@ -58,9 +58,8 @@ func withNewVersion(sess *session.Session, of noun, request *warderv1.RotateCred
 	var fields fieldFlags
 	var metadata metadataFlags
 	var path vaultPathOptions
-	var ending endingFlags
 	var grace time.Duration
-	var allowsEmpty, skipsCheck, replaces, yes bool
+	var allowsEmpty, skipsCheck, replaces, keepsCopies, yes bool
 	isUpdate := request.GetKeepOtherFields()
 	cmd.RunE = func(_ *cobra.Command, args []string) (err error) {
 		if fields.isEmpty() && !isUpdate && input.IsTerminal(sess.Stdin) {
@@ -81,6 +80,7 @@ func withNewVersion(sess *session.Session, of noun, request *warderv1.RotateCred
 		}
 		if cmd.Flags().Changed("grace") {
 			request.Grace = durationpb.New(grace)
+			request.RefuseIfHeld, request.WithSharingVersions = grace == 0 && !keepsCopies, grace == 0
 		}
 		return sess.WithClientAndName(args[0], func(c *session.Client, namespace, name string) error {
 			request.Namespace, request.Name, request.CheckKey = namespace, name, !skipsCheck
@@ -93,7 +93,7 @@ func withNewVersion(sess *session.Session, of noun, request *warderv1.RotateCred
 					return err
 				}
 			}
-			reply, err := c.Credentials.RotateCredential(c.Context(), request)
+			reply, err := sendEnding(c, c.Credentials.RotateCredential, request)
 			if why := client.Reason(err); why == warderv1.Reason_REASON_APPROVAL_REQUIRED || why == warderv1.Reason_REASON_SECOND_FACTOR_REQUIRED {
 				for _, e := range c.DryRun(request).GetEffects() { // most rotations do not wait, so say why this one does
 					c.Noticef("this change %s", output.Safe(e.GetText()))
@@ -101,21 +101,17 @@ func withNewVersion(sess *session.Session, of noun, request *warderv1.RotateCred
 			}
 			c.LogWarnings(reply.GetWarnings())
 			defer noteWhoRestores(c, reply.GetRestorableUntil())
-			err = c.ShowResponse(reply, err, func(t *output.Table) {
+			return c.ShowResponse(reply, err, func(t *output.Table) {
 				addReplacementRows(t, reply.GetCredential(), reply.GetRestorableUntil())
 				if !isUpdate {
 					t.RowIfSet("unchanged", strings.Join(otherFields(reply.GetCredential(), request), " "))
 				}
 				addEndingRows(t, reply.GetEnding())
 			})
-			if err != nil {
-				return err
-			}
-			return ending.check(reply.GetEnding())
 		})
 	}
 	fields.add(cmd, of)
-	ending.add(cmd)
+	addKeepCopiesFlag(cmd, &keepsCopies)
 	addRevisionFlag(cmd, &request.IfRevision)
 	command.AddYesFlag(cmd, &yes)
 	if !isUpdate {

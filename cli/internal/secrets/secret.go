@@ -84,8 +84,9 @@ The old version stays readable for its grace period, by default an hour. The clu
 The node copies the other fields, so you need no right to read them. The old version is kept as with "warder secret rotate".`,
 		"  warder secret update shop/app --generate SESSION_KEY --remove OLD_API_KEY"}
 	secretDestroyHelp = help{"Permanently destroy one version, and its values in other versions",
-		`Destroy one earlier version, even if it is kept, and each other version with a value of it that the active version lacks.
-That cannot be undone. If a copy in another secret still has such a value, the command names it and fails.
+		`Destroy one earlier version, even if it is kept, and end its values that the active version lacks. That cannot be undone.
+Other versions with such a value go too, if they lose nothing else. If one also has a value of its own, or another secret has a copy, the
+command names them and changes nothing. --keep-copies leaves them; --with-sharing-versions destroys those versions.
 The active version goes only with "warder secret delete --destroy".
 
 VERSION is a number, or an ID from "warder secret history". Earlier backups keep the value, and so can the next one. To keep the value

@@ -18,10 +18,11 @@ import (
 	"warder/internal/durationtext"
 )
 
-// undoText says whether and how a change can be undone. arguments are those of "warder secret restore".
-func undoText(until *timestamppb.Timestamp, arguments string) string {
+// undoText says whether and how a change can be undone. arguments are those of "warder secret restore". It speaks of
+// versions, because the value of a destroyed one may live on.
+func undoText(until *timestamppb.Timestamp, versions, arguments string) string {
 	if until == nil {
-		return "not possible: the old value is destroyed"
+		return "not possible: " + versions + " is destroyed"
 	}
 	return fmt.Sprintf("until %s, with warder secret restore %s", output.Time(until), arguments)
 }
@@ -59,7 +60,7 @@ func addReplacementRows(t *output.Table, c *warderv1.Credential, restorableUntil
 	} else {
 		// Without the revision, it would also undo what a colleague changes later.
 		arguments := fmt.Sprintf("%s --version %d --if-revision %d", name, replaced.GetNumber(), c.GetRevision())
-		t.Row("undo", undoText(restorableUntil, arguments))
+		t.Row("undo", undoText(restorableUntil, fmt.Sprint("version ", replaced.GetNumber()), arguments))
 	}
 }
 

@@ -65,11 +65,21 @@ func noteCopy(tx *kv.Tx, h Handle, entry keystore.Entry, change Change) error {
 		return nil
 	}
 	active, _ := entry.Active()
-	for _, given := range valuesIn(Version{}, change.Values) {
-		if !slices.ContainsFunc(change.CopiedFrom.values, given.equals) {
+	return change.CopiedFrom.markAll(tx, valuesIn(Version{}, change.Values), h, active.Number)
+}
+
+// RecordCopy marks values that a caller would have copied from one version, if another did not have them already.
+func (s *Store) RecordCopy(ctx context.Context, from, present *Original, fields Values) error {
+	copied := slices.DeleteFunc(valuesIn(Version{}, fields), func(v value) bool { return !slices.ContainsFunc(present.values, v.equals) })
+	return s.db.Update(ctx, func(tx *kv.Tx) error { return from.markAll(tx, copied, present.secret, present.number) })
+}
+
+func (o *Original) markAll(tx *kv.Tx, values []value, to Handle, number uint32) error {
+	for _, given := range values {
+		if !slices.ContainsFunc(o.values, given.equals) {
 			continue
 		}
-		if err := change.CopiedFrom.mark(tx, given, h, active.Number); err != nil {
+		if err := o.mark(tx, given, to, number); err != nil {
 			return err
 		}
 	}
@@ -94,7 +104,7 @@ func (o *Original) mark(tx *kv.Tx, copied value, to Handle, number uint32) error
 			return err
 		}
 	}
-	target.Version = number
+	target.Version = max(target.Version, number)
 	marks = append(marks, target)
 	if source.Version < o.number { // otherwise two copies of one secret would conflict
 		source.Version = o.number

@@ -73,17 +73,12 @@ type Deletion struct {
 // Delete deletes a credential. Its tokens and leases do not work with a later credential of that name. Delete returns until when
 // [Store.Restore] can bring the active version back, or zero.
 func (s *Store) Delete(ctx context.Context, h Handle, how Deletion, now time.Time) (until time.Time, err error) {
-	ending := cmp.Or(how.Ending, &Ending{})
-	defer s.finishEnding(ctx, ending, now)
-	if how.IsFinal {
-		if err := s.endAll(ctx, h, ending, now); err != nil {
-			return until, h.wrapError(err)
-		}
-	}
+	how.Ending = cmp.Or(how.Ending, &Ending{})
+	defer s.finishEnding(ctx, how.Ending, now)
 	for isDone := false; !isDone && err == nil; { // large retired versions need several transactions
 		err = s.withBacklog(ctx, func() error {
 			return s.inTurn(ctx, func(tx *kv.Tx) (err error) {
-				until, isDone, err = s.deleteIn(tx, h, how, now)
+				until, isDone, err = s.deleteIn(ctx, tx, h, how, now)
 				return err
 			})
 		})
@@ -110,7 +105,7 @@ func (s *Store) inTurn(ctx context.Context, deletion func(*kv.Tx) error) (err er
 	return err
 }
 
-func (s *Store) deleteIn(tx *kv.Tx, h Handle, how Deletion, now time.Time) (until time.Time, isDone bool, err error) {
+func (s *Store) deleteIn(ctx context.Context, tx *kv.Tx, h Handle, how Deletion, now time.Time) (until time.Time, isDone bool, err error) {
 	if how.MustBeUndoable {
 		if err := checkUndoable(tx, h, how, now); err != nil {
 			return until, false, err
@@ -118,6 +113,9 @@ func (s *Store) deleteIn(tx *kv.Tx, h Handle, how Deletion, now time.Time) (unti
 	}
 	entry, err := getUnchanged(tx, h, how.IfRevision)
 	if isMissing := errors.Is(err, keystore.ErrNotFound); how.IsFinal && (err == nil || isMissing) {
+		if err := s.endAll(ctx, h, how.Ending, now); err != nil {
+			return until, false, err
+		}
 		if count, err := destroyKept(tx, h); err != nil || isMissing && count > 0 {
 			return until, true, err
 		}

@@ -9,30 +9,65 @@ import (
 	"time"
 
 	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/requests/problem"
 	"warder/keystore"
 	"warder/keystore/kv"
 )
 
+// ErrHeld refuses a destruction that would leave a holder of an ended value. The [Ending] has the holders.
+var ErrHeld = problem.Public(problem.IllegalState, "nothing is changed, because the value would live on",
+	problem.Hint("add --keep-copies to go on and leave it there; then end it where it must not stay"))
+
 // Ending describes a destruction, and gets its results. A destruction ends each value of a version that the active version lacks.
-// It destroys all other versions under the name that have such a value, and finds the copies in other secrets.
+// It also destroys the other versions under the name that have such a value and lose nothing else, and finds the remaining holders.
 type Ending struct {
-	// MayCompare means that the caller may read the secret. Otherwise the result must confirm no guess: see [Ending.isSame].
+	// MayCompare means that the caller may read the secret, perhaps after further steps. Otherwise the result must confirm no guess:
+	// see [Ending.isSame].
 	MayCompare bool
+	// MayReadNow means that the caller needs no such step.
+	MayReadNow bool
 	// Operator is the caller, if that is a person.
 	Operator identity.Principal
+	// RefusesIfHeld makes the destruction fail with [ErrHeld], before any change, if a holder would remain.
+	RefusesIfHeld bool
+	// WithSharing also destroys the versions that would be in Sharing.
+	WithSharing bool
+	// SourceKeeps, if set, reports whether the secret's source keeps a value that matches.
+	SourceKeeps func(view *kv.Tx, matches func(field, text string) bool) bool
 
-	// AlsoDestroyed has the numbers of those other versions, sorted.
+	// AlsoDestroyed has the numbers of the other destroyed versions, sorted.
 	AlsoDestroyed []uint32
+	// Sharing are the versions under the name that keep an ended value, because they also have one of their own. The newest comes first.
+	Sharing []SharingVersion
 	// Copies are the other secrets that still have an ended value.
 	Copies []Copy
+	// IsInSource is the result of SourceKeeps for the ended values.
+	IsInSource bool
 
 	authors map[uint32]author // by version
 	ended   []value
 	marks   []copyMark // those of the ended values under this name
 }
 
-// HasEnded reports whether a field's value is among the ended ones.
-func (e *Ending) HasEnded(field, text string) bool {
+// SharingVersion is a version with some ended values.
+type SharingVersion struct {
+	Number uint32
+	Fields []string // those with an ended value, sorted
+}
+
+// EndsAValue is false if the active version has all values of the destroyed one, as far as the caller may know.
+func (e *Ending) EndsAValue() bool { return len(e.ended) > 0 }
+
+func (e *Ending) checkHolders() error {
+	isHeld := len(e.Sharing) > 0 || len(e.Copies) > 0 || e.IsInSource
+	if isHeld && e.RefusesIfHeld {
+		return ErrHeld
+	}
+	return nil
+}
+
+// hasEnded reports whether a field's value is among the ended ones.
+func (e *Ending) hasEnded(field, text string) bool {
 	return e.isInAny(valuesIn(Version{}, Values{field: keystore.NewSecret([]byte(text))}), value.equals)
 }
 
@@ -55,7 +90,9 @@ func (e *Ending) noteAuthors(history *History) {
 	if e.Operator == (identity.Principal{}) {
 		return
 	}
-	e.authors = map[uint32]author{0: byCaller} // 0 is the version that the request stores
+	if e.authors == nil { // a backlog may have destroyed versions since an earlier call
+		e.authors = map[uint32]author{0: byCaller} // 0 is the version that the request stores
+	}
 	for _, v := range history.All() {
 		e.authors[v.Number] = byOthers
 		if v.By == e.Operator.String() && v.since != nil { // no guess could be tested before release 0.10.0
@@ -77,49 +114,84 @@ func (e *Ending) isSame(a, b value) bool {
 	return a.isRelativeOf(b)
 }
 
+func (e *Ending) isAmong(wanted value, values []value) bool {
+	return slices.ContainsFunc(values, func(other value) bool { return e.isSame(wanted, other) })
+}
+
 // endValues ends the values of a version, but leaves that version to the caller. staying has the values of the version that is active
 // afterwards. It updates history.entry.
 func (s *Store) endValues(ctx context.Context, tx *kv.Tx, history *History, v PastVersion, staying []value, e *Ending) error {
 	e.noteAuthors(history)
-	var settings []string
+	search := holderSearch{Ending: e, history: history, version: v}
 	if format, err := s.formatOfEntry(tx, history.entry); err == nil { // a deleted secret has no format, and no settings
-		settings = format.SettingNames()
+		search.settings = format.SettingNames()
 	}
-	var holders []PastVersion
-	endedFields := map[uint32][]string{} // by the number of a holder that is no whole copy
+	// A refusal stores nothing, so it would be a free test of a guess if it depended on the values that the request gives.
+	known := slices.DeleteFunc(slices.Clone(staying), func(given value) bool { return given.since == 0 && !e.MayReadNow })
 	// One transaction cannot depend on each version that the search reads. It depends on the entry and on the list of kept versions.
 	err := s.db.View(ctx, func(view *kv.Tx) error {
-		e.ended = slices.DeleteFunc(history.valuesOf(view, v), func(own value) bool {
-			stays := slices.ContainsFunc(staying, func(other value) bool { return e.isSame(own, other) })
-			return stays || slices.Contains(settings, own.field)
-		})
-		for _, other := range history.All() {
-			if other.ID == v.ID || other.State == keystore.Active {
-				continue
-			}
-			if other.Original == v.Original {
-				holders = append(holders, other)
-			} else if fields := e.endedFieldsOf(other.values(view, history.Handle)); len(fields) > 0 {
-				holders, endedFields[other.Number] = append(holders, other), fields
-			}
+		if err := search.run(view, known); err != nil {
+			return err
 		}
-		return e.findCopies(view, history.Handle, history.now)
+		if err := e.checkHolders(); err != nil || len(known) == len(staying) {
+			return err
+		}
+		return search.run(view, staying)
 	})
 	if err != nil {
 		return err
 	}
-	if err := history.markEnded(tx, append(holders, v), endedFields); err != nil {
+	if err := history.markEnded(tx, append(search.doomed, v), search.endedFields); err != nil {
 		return err
 	}
-	return history.destroyHolders(tx, holders, e)
+	return history.destroyHolders(tx, search.doomed, e)
+}
+
+// holderSearch finds what has the values that end with a version.
+type holderSearch struct {
+	*Ending
+	history  *History
+	version  PastVersion
+	settings []string // the fields that are no secrets
+
+	doomed      []PastVersion       // the other versions that are destroyed too
+	endedFields map[uint32][]string // by the number of such a version that is no whole copy
+}
+
+func (s *holderSearch) run(view *kv.Tx, staying []value) error {
+	own := s.history.valuesOf(view, s.version)
+	s.ended = slices.DeleteFunc(slices.Clone(own), func(v value) bool {
+		return s.isAmong(v, staying) || slices.Contains(s.settings, v.field)
+	})
+	s.doomed, s.endedFields, s.Sharing = nil, map[uint32][]string{}, nil
+	isLost := func(v value) bool { return !s.isAmong(v, own) && !s.isAmong(v, staying) }
+	for _, other := range s.history.All() {
+		if other.ID == s.version.ID || other.State == keystore.Active {
+			continue
+		}
+		values := other.values(view, s.history.Handle)
+		fields, losesMore := s.endedFieldsOf(values), slices.ContainsFunc(values, isLost)
+		switch {
+		case other.Original == s.version.Original && !losesMore:
+			s.doomed = append(s.doomed, other)
+		case len(fields) == 0:
+		case losesMore && !s.WithSharing:
+			s.Sharing = append(s.Sharing, SharingVersion{other.Number, fields})
+		default:
+			s.doomed, s.endedFields[other.Number] = append(s.doomed, other), fields
+		}
+	}
+	s.IsInSource = s.SourceKeeps != nil && s.SourceKeeps(view, s.hasEnded)
+	return s.findCopies(view, s.history.Handle, s.history.now)
 }
 
 func (e *Ending) endedFieldsOf(values []value) (fields []string) {
 	for _, v := range values {
-		if e.isInAny([]value{v}, e.isSame) {
+		if e.isAmong(v, e.ended) {
 			fields = append(fields, v.field)
 		}
 	}
+	slices.Sort(fields)
 	return fields
 }
 
@@ -191,8 +263,14 @@ func (s *Store) endAll(ctx context.Context, h Handle, e *Ending, now time.Time) 
 				oldest[v.digest] = v
 			}
 		}
+		for _, v := range e.ended { // a backlog has destroyed the oldest versions since an earlier call
+			oldest[v.digest] = v
+		}
 		e.ended = slices.Collect(maps.Values(oldest))
-		return e.findCopies(view, h, now)
+		if err := e.findCopies(view, h, now); err != nil {
+			return err
+		}
+		return e.checkHolders()
 	})
 }
 

@@ -2,6 +2,7 @@ package credential_test
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -31,7 +32,7 @@ func (f *secretFixture) write(text string, change credential.Change) {
 
 func (f *secretFixture) destroy(number uint32, mayCompare bool) *credential.Ending {
 	f.t.Helper()
-	ending := &credential.Ending{MayCompare: mayCompare}
+	ending := &credential.Ending{MayCompare: mayCompare, WithSharing: true}
 	f.check(f.Destroy(f.t.Context(), f.name, credential.Selector{Number: number}, ending, f.now))
 	return ending
 }
@@ -63,6 +64,47 @@ func TestWhichVersionsADestructionReaches(t *testing.T) {
 			}
 			f.wantStored(2 - len(want))
 		}
+	}
+}
+
+func TestOnlyVersionsThatLoseNothingElseGoUnasked(t *testing.T) {
+	for versions, want := range map[string]string{
+		"key=leak host=a, + host=b, + key=new":                   "[2] []",
+		"key=leak host=a, + key=leak, + key=new host=b":          "[2] []",
+		"key=leak host=a, + key=own, + key=new":                  "[] []",
+		"key=leak host=a, + key=own, + key=new host=b":           "[] [{2 [host]}]",
+		"key=leak host=a, + host=b, + host=c, + key=new":         "[3] [{2 [key]}]",
+		"key=leak host=a, + token=own, key=new host=b token=new": "[] [{2 [host key]}]",
+	} {
+		f := openSecret(t)
+		for text := range strings.SplitSeq(versions, ", ") {
+			f.write(text, credential.Change{})
+		}
+		ending := &credential.Ending{MayCompare: true}
+		f.check(f.Destroy(t.Context(), f.name, credential.Selector{Number: 1}, ending, f.now))
+		if got := fmt.Sprint(ending.AlsoDestroyed, ending.Sharing); got != want {
+			t.Errorf("%s: destroyed and left are %s, want %s", versions, got, want)
+		}
+	}
+}
+
+func TestARefusalTestsNoGuess(t *testing.T) {
+	f := openSecret(t)
+	f.write("key=right", credential.Change{By: ann})
+	f.other("shop/copy").copyFrom(f, "key=right")
+	for _, ending := range []credential.Ending{{}, {Operator: ann}, {MayCompare: true}} {
+		for _, guess := range []string{"wrong", "right"} {
+			ending.RefusesIfHeld = true
+			change := credential.Change{Values: values("key", guess), Ending: new(ending)}
+			if _, err := f.AddVersion(t.Context(), f.name, change, f.now); !errors.Is(err, credential.ErrHeld) {
+				t.Errorf("%+v with the %s guess: %v", ending, guess, err)
+			}
+		}
+	}
+	ending := &credential.Ending{MayCompare: true}
+	f.write("key=right", credential.Change{Ending: ending})
+	if ending.EndsAValue() {
+		t.Error("a value that stays has ended")
 	}
 }
 
@@ -98,7 +140,7 @@ func TestAnOperatorWhoMayNotReadTestsNoGuess(t *testing.T) {
 		}
 		f.write("+ host=c", credential.Change{By: bob}) // the key stays its author's
 		f.write("key=new host=c", credential.Change{By: ann})
-		ending := &credential.Ending{Operator: ann}
+		ending := &credential.Ending{Operator: ann, WithSharing: true}
 		f.check(f.Destroy(t.Context(), f.name, credential.Selector{Number: 3}, ending, f.now))
 		if len(ending.AlsoDestroyed) != c.reached {
 			t.Errorf("%+v: it reaches %v", c, ending.AlsoDestroyed)
@@ -127,7 +169,7 @@ func TestAnEndingReachesMoreThanFitsOneTransaction(t *testing.T) {
 	f := openSecret(t)
 	f.write("key=leak a=1", credential.Change{})
 	f.flood(240)
-	revision, ending := f.get().Revision, &credential.Ending{}
+	revision, ending := f.get().Revision, &credential.Ending{WithSharing: true}
 	f.write("+ key=new", credential.Change{Ending: ending, IfRevision: &revision})
 	if len(ending.AlsoDestroyed) != 240 {
 		t.Errorf("it reports %d further versions", len(ending.AlsoDestroyed))
