@@ -106,3 +106,15 @@ func (s credentialService) explainTakenName(ctx context.Context, wanted vaultori
 	return fmt.Errorf("%w: %s is another secret, with %s, so others may read any value under this name; %s",
 		credential.ErrNameTaken, taken, text, advice)
 }
+
+// inheritedPathWarnings names the path that a new value has got without asking for it, if policies choose readers by paths.
+// Warder cannot know whether the caller means that path's readers to get the value.
+func (s credentialService) inheritedPathWarnings(ctx context.Context, given credential.Values) []string {
+	if !s.policies.Current().ReadsVaultPath() {
+		return nil
+	}
+	if path, text, _ := s.describePath(ctx); path != "" && path != given.Origin().FullPath() {
+		return []string{"the secret keeps " + text + ", and whoever may read that path gets the new value"}
+	}
+	return nil
+}
