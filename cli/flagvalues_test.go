@@ -176,11 +176,12 @@ func TestHelpCorrectsAMisspeltPage(t *testing.T) {
 }
 
 func TestSetupIgnoresNoFlagInSilence(t *testing.T) {
-	for _, flag := range []string{"--context=a", "--endpoint=https://a", "--timeout=1s", "--wait-for-approval", "--namespace=a", "--ca=a"} {
+	for _, flag := range []string{"--context=a", "--endpoint=https://a", "--ca=a"} {
 		name, _, _ := strings.Cut(flag, "=")
-		wantRefusal(t, "setup "+flag, name+" has no effect")
+		wantRefusal(t, "setup "+flag, name+" needs --cluster")
 	}
-	wantRefusal(t, "hsm check --module /a --label a --kms-endpoint https://a", "--kms-endpoint has no effect")
+	wantRefusal(t, "setup --namespace=a", "--namespace has no effect")
+	wantRefusal(t, "hsm check --module /a --label a --kms-endpoint https://a", "--kms-endpoint needs --kms-region")
 	wantRefusal(t, "setup --trust-domain Staging!", "--trust-domain is not valid")
 	wantRefusal(t, "setup --backup-destination /mnt", "--backup-destination is not a bucket")
 	wantRefusal(t, "setup --backup-credentials-file /a", "needs --backup-destination")

@@ -160,7 +160,7 @@ func TestIndirectUseOfADecoyRaisesAnAlert(t *testing.T) {
 		u.run("identity create workload:trading/job --out DIR/job")
 		u.refuse("credential show trading/bait --reveal --context DIR/job/context.yaml", "cannot get a token")
 		u.run("alert ack " + awaitAlert(t, f.operator, "decoy").GetId())
-		u.run("notify add bait --type slack")
+		u.refuse("notify add bait --type slack", "it would get nothing")
 		u.run("alert ack " + awaitAlert(t, f.operator, "decoy").GetId())
 		u.run("alert list --all", "workload:trading/job asked for credential.reveal", "operator:system/admin asked for credential.reveal")
 	})

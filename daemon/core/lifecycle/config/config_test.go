@@ -86,7 +86,7 @@ func TestErrorMessages(t *testing.T) {
 		"tag":                   {"node: !!str n1\ntrust_domain: e.org\ndev: true\n", "line 1: node: tags (!...) are not supported"},
 		"two documents":         {minimal + "---\nnode: n2\n", "more than one YAML document"},
 		"not YAML":              {"node: \"n1\n", "invalid YAML"},
-		"tab":                   {"log:\n\tlevel: info\n", "line 2: invalid YAML"},
+		"tab":                   {"log:\n\tlevel: info\n", "line 2: YAML allows no tab"},
 		"empty":                 {" \n", "the file is empty"},
 		"comment only":          {"# nothing\n", "the file has no keys"},
 		"node name":             {"node: N_1\ntrust_domain: e.org\ndev: true\n", "line 1: node: must have 1 to 63"},
