@@ -54,7 +54,7 @@ func NewKeyService(keys *signingkey.Keys, encrypting *encryption.Service) *rpc.S
 		"SignWithKey": {Action: policy.KeySign, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: s.signingTarget},
 		"DestroyKeyVersion": {
 			Action: policy.KeyDestroy, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName(policy.Key),
-			Judge: access.Destroys("destroys a version, which can then neither sign nor decrypt"), JudgedFields: 3,
+			Judge: s.judgeDestruction, JudgedFields: 3,
 		},
 	}).WithFastPaths(rpc.NewFastPath("SignWithKey", s.SignWithKey))
 }

@@ -32,6 +32,11 @@ func TestKeysRetireOnEvidence(t *testing.T) {
 		time.Sleep(11 * time.Second) // the node stores the uses
 		f.Says("key show signer", `last signed .* by operator:`)
 		f.Fails("key min-version cards 3", "last decrypted")
+		f.Fails("key destroy signer 1 --yes", "last signed", "--stop-programs")
+		f.Warder("key rotate signer")
+		f.Warder("key destroy signer 1 --yes")
+		f.Pipe("a", "key sign signer -")
+		f.Warder("key destroy signer 2 --yes --stop-programs")
 
 		f.WriteFile("transit", []byte(transitKey))
 		f.WriteFile("sample", []byte(transitCiphertext))

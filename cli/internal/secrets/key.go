@@ -187,7 +187,7 @@ asks for confirmation. Those versions still sign with --key-version.`,
 }
 
 func newKeyDestroyCmd(sess *session.Session) *cobra.Command {
-	var yes bool
+	var yes, stopsPrograms bool
 	cmd := &cobra.Command{
 		Use: "destroy NAME VERSION", Short: "Permanently destroy the private key of one version",
 		Long: `Permanently destroy the private key of one version. For a firmware key, the command first says what the version has signed.
@@ -202,6 +202,11 @@ So first raise the minimum above the version with "warder key min-version", whic
 				return err
 			}
 			return sess.WithClientAndName(args[0], func(c *session.Client, namespace, name string) error {
+				request := &warderv1.DestroyKeyVersionRequest{Namespace: namespace, Name: name, Version: version}
+				const hint = "first run warder key rotate; if you mean to stop its signers, add --stop-programs"
+				if err := c.CheckProgramsGoOn(request, stopsPrograms, hint); err != nil {
+					return err
+				}
 				switch key := c.ReadableKey(namespace, name); {
 				case key == nil:
 					c.LogWarnings([]string{"if this key encrypts, " + dataIsLost(version)})
@@ -216,12 +221,13 @@ So first raise the minimum above the version with "warder key min-version", whic
 				if err := c.ConfirmChange(yes, "permanently destroy version %s of key %s", args[1], args[0]); err != nil {
 					return err
 				}
-				reply, err := c.Keys.DestroyKeyVersion(c.Context(), &warderv1.DestroyKeyVersionRequest{Namespace: namespace, Name: name, Version: version})
+				reply, err := c.Keys.DestroyKeyVersion(c.Context(), request)
 				return c.ShowResponse(reply, err, func(t *output.Table) { addKeyRows(t, reply.GetKey()) })
 			})
 		},
 	}
 	command.AddYesFlag(cmd, &yes)
+	cmd.Flags().BoolVar(&stopsPrograms, "stop-programs", false, "destroy the active version even if it has signed within 30 days")
 	return cmd
 }
 

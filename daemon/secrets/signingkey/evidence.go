@@ -23,8 +23,17 @@ type Evidence struct {
 }
 
 // HasDecrypted reports whether a record shows a decryption within the [QuietPeriod].
-func (e Evidence) HasDecrypted(now time.Time) bool {
-	return now.Sub(e.LastDecryption.Time) < QuietPeriod+useResolution
+func (e Evidence) HasDecrypted(now time.Time) bool { return e.LastDecryption.isRecent(now) }
+
+func (u Use) isRecent(now time.Time) bool { return now.Sub(u.Time) < QuietPeriod+useResolution }
+
+// RecentSignature returns a version's last signature within the [QuietPeriod], or the zero value.
+func (k *Keys) RecentSignature(tx *kv.Tx, key Key, version uint32) (Use, error) {
+	last, err := k.LastUse(tx, UseRef{key.Namespace, key.Name, version, SignedOrEncrypted})
+	if !last.isRecent(k.clock()) {
+		return Use{}, err
+	}
+	return last, err
 }
 
 // LacksRecords reports whether the records do not cover the whole [QuietPeriod].
