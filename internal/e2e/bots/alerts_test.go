@@ -14,8 +14,10 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
+	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubexchange/engine"
 	"warder/internal/testkit/testcluster"
+	"warder/internal/testkit/testnode"
 )
 
 // awaitAlert returns the only open alert of a kind, once its response has an outcome.
@@ -168,7 +170,11 @@ func TestIndirectUseOfADecoyRaisesAnAlert(t *testing.T) {
 
 //suite:slow
 func TestAReceiverNeedsTheRightToRevealItsCredential(t *testing.T) {
-	withNode(t, func(t *testing.T, f *fixture) {
+	t.Parallel()
+	memnet.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		f.prepare = func(n *testnode.Node) { n.Config.Notify.PrivateNetworks = []string{"127.0.0.0/8"} }
+		f.startNode(t)
 		u := f.newUserAt(t, "binance")
 		u.env["url"] = "http://" + f.proxy + "/" + u.env["secret"]
 		u.run("credential put desk --profile static --field url=env:url")
@@ -182,8 +188,8 @@ func TestAReceiverNeedsTheRightToRevealItsCredential(t *testing.T) {
 		u.refuse("notify add desk --type slack --events halts", "there is no event")
 		u.refuse("notify add desk --type slack --events halt,", "empty value")
 		u.run("notify add desk --type slack --events halt,alert", "alert, halt")
-		u.refuse("notify test desk", "notify.private_networks")
-		u.run("notify list", "trading/desk", "notify.private_networks", "!"+f.proxy)
+		u.refuse("notify test desk", "was not delivered")
+		u.run("notify list", "trading/desk", "!"+f.proxy)
 		u.env["url"] += "/another-channel"
 		u.run("credential update desk --field url=env:url --context DIR/clerk/context.yaml")
 		u.run("status", "another server, recipient, bot or authority")
