@@ -105,7 +105,7 @@ func (s encryptionService) Encrypt(ctx context.Context, request *warderv1.Encryp
 	if err != nil {
 		return nil, err
 	}
-	s.noteUse(ctx, signingkey.SignedOrEncrypted, ciphertext.Version)
+	s.keys.NoteUse(useOf(ctx, signingkey.SignedOrEncrypted, ciphertext.Version), rpc.CallerOf(ctx).Principal)
 	return &warderv1.EncryptResponse{Ciphertext: ciphertext.String(), KeyVersion: ciphertext.Version}, nil
 }
 
@@ -116,7 +116,7 @@ func (s encryptionService) GenerateDataKey(ctx context.Context, request *warderv
 	if err != nil {
 		return nil, err
 	}
-	s.noteUse(ctx, signingkey.SignedOrEncrypted, ciphertext.Version)
+	s.keys.NoteUse(useOf(ctx, signingkey.SignedOrEncrypted, ciphertext.Version), rpc.CallerOf(ctx).Principal)
 	return &warderv1.GenerateDataKeyResponse{Plaintext: dataKey, Ciphertext: ciphertext.String(), KeyVersion: ciphertext.Version}, nil
 }
 
@@ -137,7 +137,7 @@ func (s encryptionService) Decrypt(ctx context.Context, request *warderv1.Decryp
 	if err != nil {
 		return nil, err
 	}
-	s.noteUse(ctx, signingkey.Decrypted, ciphertext.Version)
+	s.keys.NoteDecryption(ctx, useOf(ctx, signingkey.Decrypted, ciphertext.Version), rpc.CallerOf(ctx).Principal)
 	return &warderv1.DecryptResponse{Plaintext: plaintext, KeyVersion: ciphertext.Version}, nil
 }
 

@@ -13,10 +13,10 @@ import (
 	"warder/keystore/kv"
 )
 
-// noteUse notes that the caller has used a version of the request's key.
-func (s encryptionService) noteUse(ctx context.Context, kind signingkey.UseKind, version uint32) {
+// useOf names a use of a version of the request's key.
+func useOf(ctx context.Context, kind signingkey.UseKind, version uint32) signingkey.UseRef {
 	at := rpc.AuthorizedResource(ctx)
-	s.keys.NoteUse(signingkey.UseRef{Namespace: at.Namespace, Name: at.Name, Version: version, Kind: kind}, rpc.CallerOf(ctx).Principal)
+	return signingkey.UseRef{Namespace: at.Namespace, Name: at.Name, Version: version, Kind: kind}
 }
 
 // addUses adds who last used each version to the message of a key.

@@ -45,10 +45,12 @@ func TestKeysRetireOnEvidence(t *testing.T) {
 
 		f.Warder("key create idle --purpose encryption")
 		f.Warder("key rotate idle")
+		f.Pipe(f.Pipe("a", "key encrypt idle"), "key decrypt idle") // no job runs between this and the backup
 		backup := f.BackUp("", "full")
 		f.LoseDisk()
 		f.Warder("backup restore --original-is-gone " + backup + " --socket $SOCKET --from $DIR/backups --yes")
 		f.AwaitOutput("key show cards", `last decrypted .* by operator:`)
+		f.Says("key show idle", `last decrypted .* by operator:`)
 		f.Fails("key min-version idle 2", "version 1, which may be in use")
 		f.ClockOffset.Store(int64(30*24*time.Hour + 10*time.Minute))
 		f.Retry("operator certificate admin --socket $SOCKET --out $DIR/later")

@@ -22,6 +22,9 @@ const (
 	// fleet in which each device signs with a key of its own.
 	useResolution = 10 * time.Minute
 	usesPerBatch  = 100
+
+	longPause       = time.Hour   // see [Keys.NoteDecryption]
+	firstUseTimeout = time.Second // the most that a decryption waits for the leader
 )
 
 // UseKind says what a caller has done with a version. A rewrap is no use.
@@ -66,13 +69,36 @@ type pendingUses struct {
 
 // NoteUse remembers a use until [Keys.StoreUses] stores it.
 func (k *Keys) NoteUse(ref UseRef, caller identity.Principal) {
+	k.note(ref, Use{Identity: caller, Time: k.clock().UTC()})
+}
+
+// NoteDecryption is [Keys.NoteUse] for a decryption. It stores the first one after a pause at once, because a restart would otherwise
+// lose the only evidence of a rare reader. If that fails, the decryption goes on, and StoreUses tries again.
+func (k *Keys) NoteDecryption(ctx context.Context, ref UseRef, caller identity.Principal) {
 	use := Use{Identity: caller, Time: k.clock().UTC()}
+	if wasPending := k.note(ref, use); wasPending {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, firstUseTimeout)
+	defer cancel()
+	stored, err := kvread.View(ctx, k.db, func(tx *kv.Tx) (Use, error) { return kvjson.Get[Use](tx, ref.key()) })
+	if err == nil && use.Time.Sub(stored.Time) < longPause {
+		return
+	}
+	if isRecording, _ := k.ensureRecording(ctx); isRecording {
+		_ = k.db.Update(ctx, func(tx *kv.Tx) error { return storeUse(tx, ref, use) })
+	}
+}
+
+func (k *Keys) note(ref UseRef, use Use) (wasPending bool) {
 	k.pending.mu.Lock()
 	defer k.pending.mu.Unlock()
 	if k.pending.uses == nil {
 		k.pending.uses = map[UseRef]Use{}
 	}
+	_, wasPending = k.pending.uses[ref]
 	k.pending.uses[ref] = use
+	return wasPending
 }
 
 // StoreUses stores the uses at this node. Each node must call it regularly. It drops them while the cluster may have nodes that record none.
