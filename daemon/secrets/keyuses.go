@@ -77,7 +77,8 @@ func stopsDecryption(versions []signingkey.Evidence, now time.Time) (_ effect.Ef
 	return effect.Effect{}, false
 }
 
-// judgeDestruction reports that programs stop if the version is the active one, and has signed lately. A key that encrypts keeps that version.
+// judgeDestruction reports that programs stop if the version is the active one, and has signed lately.
+// A key that encrypts keeps that version.
 func (s keyService) judgeDestruction(_ context.Context, tx *kv.Tx, change *access.Change) error {
 	change.Add(effect.Interrupts("destroys a version, which can then neither sign nor decrypt").Destroy())
 	key, _ := s.keys.Read(tx, change.Target.Resource.Namespace, change.Target.Resource.Name) // a damaged key can be destroyed too

@@ -7,8 +7,8 @@ import (
 	"unicode/utf8"
 )
 
-// CheckYAMLSpaces names the first indenting tab, or the first character that looks like a space or like nothing, where YAML needs a real space:
-// in a line's indentation or key, or after the key's colon. Web pages and word processors insert those. They are valid inside
+// CheckYAMLSpaces names the first indenting tab, or the first character that looks like a space or like nothing, where YAML needs
+// a real space: in a line's indentation or key, or after the key's colon. Web pages and word processors insert those. They are valid inside
 // a text of several lines, so call it only to explain a file that is refused anyway.
 func CheckYAMLSpaces(text []byte) error {
 	number := 0

@@ -15,7 +15,8 @@ func TestFolderAsPeopleKeepIt(t *testing.T) {
 	if err := os.MkdirAll(workloads, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	const names = "web.yaml db.yml web.yml db.json web.yaml~ #web.yaml# .web.yaml.swp web.yaml.bak web.yaml.orig Thumbs.db Desktop.ini README.md"
+	const names = "web.yaml db.yml web.yml db.json web.yaml~ #web.yaml# .web.yaml.swp web.yaml.bak web.yaml.orig " +
+		"Thumbs.db Desktop.ini README.md"
 	for name := range strings.FieldsSeq(names) {
 		if err := os.WriteFile(filepath.Join(workloads, name), nil, 0o600); err != nil {
 			t.Fatal(err)

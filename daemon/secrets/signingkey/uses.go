@@ -101,7 +101,8 @@ func (k *Keys) note(ref UseRef, use Use) (wasPending bool) {
 	return wasPending
 }
 
-// StoreUses stores the uses at this node. Each node must call it regularly. It drops them while the cluster may have nodes that record none.
+// StoreUses stores the uses at this node. Each node must call it regularly.
+// It drops them while the cluster may have nodes that record none.
 func (k *Keys) StoreUses(ctx context.Context) error {
 	k.pending.mu.Lock()
 	uses := maps.Clone(k.pending.uses)
