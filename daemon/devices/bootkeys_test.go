@@ -97,7 +97,8 @@ func TestBootKeySignsWithEachVersionUntilItIsDestroyed(t *testing.T) {
 
 		runAtTerminal(f, "no", "key destroy boot 1", 1, "(?s)version 1 has signed 3 images .* and 2 digests.*never take another update.*Type yes")
 		f.Fails("key destroy boot 1", "has signed 3 images", "add --yes")
-		f.Warder("key destroy boot 4 --yes")
+		f.Fails("key destroy boot 4 --yes", "last signed")
+		f.Warder("key destroy boot 4 --yes --stop-programs")
 		f.Fails(sign(" --key-version 4"), "KEY_DESTROYED")
 		runAtTerminal(f, "1", sign(""), 0, "Type one of 1 2 3:")
 		wantBoots(true)
