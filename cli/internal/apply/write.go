@@ -12,6 +12,7 @@ import (
 	"warder/api/warder/v1/warderv1connect"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/output"
+	"warder/internal/slicesx"
 )
 
 const repeatHint = "run the command again to see the new difference"
@@ -35,7 +36,17 @@ func (c *cluster) write(ctx context.Context, p *plan) error {
 				"%s: the node has stored other settings:\n%s", ch.ref, difference(ch.ref, ch.file, withoutDerived(now, ch.file)))
 		}
 	}
-	return nil
+	return failure.Unreached(p.unreachedNodes())
+}
+
+// unreachedNodes names the nodes that lack a disabling. A node warns of nothing else in that step.
+func (p *plan) unreachedNodes() (nodes []string) {
+	for _, ch := range p.Changes {
+		if ch.Action == disable {
+			nodes = slicesx.AppendNew(nodes, ch.Warnings...)
+		}
+	}
+	return nodes
 }
 
 // writeAfterApprovals is [cluster.write] for a run that waits for approvals. When it has one, it reads the objects again, because a
