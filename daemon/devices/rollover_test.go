@@ -431,7 +431,7 @@ func TestWarningsAYearBeforeAChainEnds(t *testing.T) {
 		}
 		f.Warder("key rotate --yes releases")
 		f.Warder("status", "chain of a firmware key")
-		f.Warder("key destroy releases 1 --yes")
+		f.Warder("key destroy releases 1 --yes --stop-programs")
 		f.Warder("status", "!chain of a firmware key")
 		f.Node.Config.Notify.PrivateNetworks = []string{"127.0.0.0/8"}
 		f.Restart(0)

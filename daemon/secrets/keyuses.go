@@ -77,19 +77,15 @@ func stopsDecryption(versions []signingkey.Evidence, now time.Time) (_ effect.Ef
 	return effect.Effect{}, false
 }
 
-// judgeDestruction reports that programs stop if the version is the active one, and has signed lately.
-// A key that encrypts keeps that version.
+// judgeDestruction reports that programs stop if the version can sign, and has signed lately.
 func (s keyService) judgeDestruction(_ context.Context, tx *kv.Tx, change *access.Change) error {
 	change.Add(effect.Interrupts("destroys a version, which can then neither sign nor decrypt").Destroy())
 	key, _ := s.keys.Read(tx, change.Target.Resource.Namespace, change.Target.Resource.Name) // a damaged key can be destroyed too
-	active, _ := key.Active()
-	if key.CheckEncrypts() == nil || active.Number != change.Message.(*warderv1.DestroyKeyVersionRequest).GetVersion() {
-		return nil
-	}
-	last, err := s.keys.RecentSignature(tx, key, active.Number)
+	key.Chosen = change.Message.(*warderv1.DestroyKeyVersionRequest).GetVersion()
+	last, err := s.keys.RecentSignature(tx, key)
 	if !last.Time.IsZero() {
-		const text = "stops the active version, with which %s last signed at %s"
-		change.AddQuoting(policy.KeyRead, effect.Interrupts(text, last.Identity, last.Time.Format(time.RFC3339)).StopPrograms())
+		const text = "stops version %d, with which %s last signed at %s"
+		change.AddQuoting(policy.KeyRead, effect.Interrupts(text, key.Chosen, last.Identity, last.Time.Format(time.RFC3339)).StopPrograms())
 	}
 	return err
 }

@@ -37,7 +37,7 @@ func TestMLDSAKeysRotateAndOutlastARestore(t *testing.T) {
 		f.Retry("key show boot")
 		signAll(" --key-version 2", "2")
 		signAll(" --key-version 1", "1")
-		f.Warder("key destroy boot 1 --yes")
+		f.Warder("key destroy boot 1 --yes --stop-programs")
 		f.Fails("key sign boot $DIR/large --algorithm ml-dsa-65 --key-version 1", "destroyed")
 		f.Pipe(`forbid (principal, action == Action::"key.sign", resource) when { context.algorithm == "ml-dsa-65" };`, "policy put system/classic -")
 		f.Warder("audit search --action key.sign", "mu [0-9a-f]{128}")

@@ -116,7 +116,7 @@ func TestVaultsClientsSignOnlyAsKeySignDoes(t *testing.T) {
 		call(`PUT transit/sign/releases {"input":"YQ=="}`, `"vault:v2:`)
 		call(`PUT transit/sign/releases {"input":"YQ==","key_version":1}`, signed)
 		call(verify, `"valid":true`)
-		f.Warder("key destroy shop/releases 1 --yes")
+		f.Warder("key destroy shop/releases 1 --yes --stop-programs")
 		call(verify, "^400 .*destroyed")
 	})
 }

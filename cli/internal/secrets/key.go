@@ -203,7 +203,7 @@ So first raise the minimum above the version with "warder key min-version", whic
 			}
 			return sess.WithClientAndName(args[0], func(c *session.Client, namespace, name string) error {
 				request := &warderv1.DestroyKeyVersionRequest{Namespace: namespace, Name: name, Version: version}
-				const hint = "first run warder key rotate; if you mean to stop its signers, add --stop-programs"
+				const hint = "rotate the key, and let its signers use the new version; if you mean to stop them, add --stop-programs"
 				if err := c.CheckProgramsGoOn(request, stopsPrograms, hint); err != nil {
 					return err
 				}
@@ -227,7 +227,7 @@ So first raise the minimum above the version with "warder key min-version", whic
 		},
 	}
 	command.AddYesFlag(cmd, &yes)
-	cmd.Flags().BoolVar(&stopsPrograms, "stop-programs", false, "destroy the active version even if it has signed within 30 days")
+	cmd.Flags().BoolVar(&stopsPrograms, "stop-programs", false, "destroy the version even if it can sign, and has signed within 30 days")
 	return cmd
 }
 

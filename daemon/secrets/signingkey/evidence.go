@@ -27,10 +27,12 @@ func (e Evidence) HasDecrypted(now time.Time) bool { return e.LastDecryption.isR
 
 func (u Use) isRecent(now time.Time) bool { return now.Sub(u.Time) < QuietPeriod+useResolution }
 
-// RecentSignature returns a version's last signature within the [QuietPeriod], or the zero value.
-func (k *Keys) RecentSignature(tx *kv.Tx, key Key, version uint32) (Use, error) {
-	last, err := k.LastUse(tx, UseRef{key.Namespace, key.Name, version, SignedOrEncrypted})
-	if !last.isRecent(k.clock()) {
+// RecentSignature returns the last signature of the version [Key.Chosen] within the [QuietPeriod]. It returns the zero value if there is
+// none, or if that version can no longer sign.
+func (k *Keys) RecentSignature(tx *kv.Tx, key Key) (Use, error) {
+	_, cannotSign := key.Signing()
+	last, err := k.LastUse(tx, UseRef{key.Namespace, key.Name, key.Chosen, SignedOrEncrypted})
+	if cannotSign != nil || !last.isRecent(k.clock()) {
 		return Use{}, err
 	}
 	return last, err
