@@ -52,12 +52,10 @@ func TestRevocationFailsForARenewalThatARestoreMayHaveForgotten(t *testing.T) {
 		f.Check(device.renewOverEST(""))
 		f.restoreKeeping(backup)
 
-		f.WantExit(3, "device delete plant/spare --yes", "brokers may admit it")
-		f.Warder("device profile put plant/meters --issuer devices --lifetime 1m --group meters --yes")
-		time.Sleep(2 * time.Minute)
 		const revoke = "device revoke plant/meter --yes"
 		f.WantExit(3, revoke, "brokers may admit it", "warder backup acknowledge")
 		f.wantRevoked(known)
+		f.WantExit(3, "device delete plant/spare --yes", "brokers may admit it")
 		f.Warder("backup acknowledge --yes", "lost until")
 		f.Warder(revoke)
 

@@ -300,11 +300,7 @@ func ForgottenCertificateEnd(tx *kv.Tx, device Status, now time.Time) (time.Time
 	if errors.Is(err, ca.ErrNoProfile) { // only a revoked device outlasts its profile
 		return time.Time{}, nil
 	}
-	end := period.Until.Add(profile.Lifetime)
-	if device.NotAfter.After(end) { // the profile's lifetime may have been longer then
-		end = device.NotAfter
-	}
-	if err == nil && end.After(now) {
+	if end := period.Until.Add(profile.Lifetime); err == nil && end.After(now) {
 		return end, nil
 	}
 	return time.Time{}, err
