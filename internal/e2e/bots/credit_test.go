@@ -102,7 +102,9 @@ func TestCloseLeavesTheExitOfCoinsOnCredit(t *testing.T) {
 
 		operator := &fixture{contextFile: writeContext(t, s.node.Node, s.node.Operator.Certificate, namespace)}
 		u := operator.newUser(t, s.key)
-		assign := func(qty float64) string { return fmt.Sprintf("limit assign bot --identity workload:bot %s=%.8f", s.Symbols[0], qty) }
+		assign := func(qty float64) string {
+			return fmt.Sprintf("limit assign bot --identity workload:bot %s=%.8f", s.Symbols[0], qty)
+		}
 		u.refuse(assign(2*half), "nothing was assigned", "--orders")
 		u.refuse(assign(1.9*half)+" --orders all", "assign at least")
 		u.run("status", "limit assign")

@@ -28,7 +28,7 @@ const (
 	codeNoUser            = 1396
 	codeNoEvent           = 1539
 	codeDeniedByPlugin    = 1698 // MariaDB may pretend that an unknown user logs in by unix_socket
-	codeWeakPassword = 1819
+	codeWeakPassword      = 1819
 	codeLocked            = 3118
 	codeIsDefiner         = 4006 // only in MySQL
 	codeLockedInMariaDB   = 4151
