@@ -30,9 +30,11 @@ func (u Use) isRecent(now time.Time) bool { return now.Sub(u.Time) < QuietPeriod
 // RecentSignature returns the last signature of the version [Key.Chosen] within the [QuietPeriod]. It returns the zero value if there is
 // none, or if that version can no longer sign.
 func (k *Keys) RecentSignature(tx *kv.Tx, key Key) (Use, error) {
-	_, cannotSign := key.Signing()
+	if _, err := key.Signing(); err != nil {
+		return Use{}, nil //nolint:nilerr // no signer needs such a version
+	}
 	last, err := k.LastUse(tx, UseRef{key.Namespace, key.Name, key.Chosen, SignedOrEncrypted})
-	if cannotSign != nil || !last.isRecent(k.clock()) {
+	if !last.isRecent(k.clock()) {
 		return Use{}, err
 	}
 	return last, err
