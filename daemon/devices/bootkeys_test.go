@@ -95,7 +95,8 @@ func TestBootKeySignsWithEachVersionUntilItIsDestroyed(t *testing.T) {
 		f.Warder("firmware list boot", ` 1 +grant `)
 		f.Warder("audit search --action key.sign", "allow.*version 1.*level grant")
 
-		runAtTerminal(f, "no", "key destroy boot 1 --stop-programs", 1, "(?s)version 1 has signed 3 images .* and 2 digests.*never take another update.*Type yes")
+		runAtTerminal(f, "no", "key destroy boot 1 --stop-programs", 1,
+			"(?s)version 1 has signed 3 images .* and 2 digests.*never take another update.*Type yes")
 		f.Fails("key destroy boot 1 --yes", "stops version 1")
 		f.Fails("key destroy boot 1 --stop-programs", "has signed 3 images", "add --yes")
 		f.Fails("key destroy boot 4 --yes", "last signed")

@@ -279,7 +279,9 @@ func (s credentialService) SetCredentialEnvironment(ctx context.Context, request
 	return &warderv1.SetCredentialEnvironmentResponse{Credential: s.fromCredential(ctx, stored)}, err
 }
 
-func (s credentialService) DestroyCredentialVersion(ctx context.Context, request *warderv1.DestroyCredentialVersionRequest) (*warderv1.DestroyCredentialVersionResponse, error) {
+func (s credentialService) DestroyCredentialVersion(
+	ctx context.Context, request *warderv1.DestroyCredentialVersionRequest,
+) (*warderv1.DestroyCredentialVersionResponse, error) {
 	ending := s.newEnding(ctx, request)
 	ending.WithSharing = request.GetWithSharingVersions()
 	stored, err := s.credentials.Destroy(rpc.Rejudging(ctx), AuthorizedCredential(ctx), selectorOf(request), ending, s.clock())

@@ -82,7 +82,9 @@ program that uses the bot.`,
 			if err := checkReceiverResets(c, namespace, name); err != nil {
 				return err
 			}
-			reply, err := notificationsOf(c).PutReceiver(c.Context(), &warderv1.PutReceiverRequest{Namespace: namespace, Name: name, Type: kind, Credential: credential, Events: events})
+			reply, err := notificationsOf(c).PutReceiver(c.Context(), &warderv1.PutReceiverRequest{
+				Namespace: namespace, Name: name, Type: kind, Credential: credential, Events: events,
+			})
 			return c.ShowResponse(reply, err, func(t *output.Table) {
 				of := "only the namespace " + namespace
 				if namespace == "system" {

@@ -161,7 +161,8 @@ the orders of that symbol.`,
 			})
 		},
 	}
-	cmd.Flags().StringSliceVar(&orders, "orders", nil, "the open spot `ORDERS` in the bot's symbols that it gets: all, none, or symbols and IDs")
+	cmd.Flags().StringSliceVar(&orders, "orders", nil,
+		"the open spot `ORDERS` in the bot's symbols that it gets: all, none, or symbols and IDs")
 	cmd.Flags().StringArrayVar(&identities, "identity", nil, "the bot that owns the coins, for example workload:trading/bot")
 	_ = cmd.MarkFlagRequired("identity") // the flag exists
 	return cmd

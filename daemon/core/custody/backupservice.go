@@ -129,7 +129,9 @@ func (s backupService) SearchBackupAudit(
 	})
 }
 
-func (s backupService) SetBackupSchedule(ctx context.Context, request *warderv1.SetBackupScheduleRequest) (*warderv1.SetBackupScheduleResponse, error) {
+func (s backupService) SetBackupSchedule(
+	ctx context.Context, request *warderv1.SetBackupScheduleRequest,
+) (*warderv1.SetBackupScheduleResponse, error) {
 	schedule := backup.Schedule{Every: request.GetSchedule().GetEvery().AsDuration(), Keep: request.GetSchedule().GetKeep().AsDuration()}
 	return &warderv1.SetBackupScheduleResponse{}, s.backups.SetSchedule(ctx, schedule)
 }
@@ -139,7 +141,10 @@ func (s backupService) GetBackupStatus(ctx context.Context, _ *warderv1.GetBacku
 	if err != nil {
 		return nil, err
 	}
-	answer := &warderv1.GetBackupStatusResponse{VerifiedId: status.Verified.ID, VerifiedTime: rpc.Timestamp(status.Verified.Time), Warnings: rpc.ConvertAll(s.backups.Warnings(ctx), attention.Condition.Warning)}
+	answer := &warderv1.GetBackupStatusResponse{
+		VerifiedId: status.Verified.ID, VerifiedTime: rpc.Timestamp(status.Verified.Time),
+		Warnings: rpc.ConvertAll(s.backups.Warnings(ctx), attention.Condition.Warning),
+	}
 	answer.Rehearsal = s.backups.IsRehearsal()
 	if schedule := status.Schedule; schedule.Every != 0 {
 		answer.Schedule = &warderv1.BackupSchedule{Every: durationpb.New(schedule.Every), Keep: durationpb.New(schedule.Keep)}

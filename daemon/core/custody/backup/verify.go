@@ -17,7 +17,9 @@ import (
 )
 
 // VerifyWithShares restores a backup into a temporary folder. It needs neither a cluster nor an HSM.
-func VerifyWithShares(ctx context.Context, store storage.Store, m *archive.Manifest, key recovery.Key, report func(*warderv1.Progress)) (*warderv1.VerifiedBackup, error) {
+func VerifyWithShares(
+	ctx context.Context, store storage.Store, m *archive.Manifest, key recovery.Key, report func(*warderv1.Progress),
+) (*warderv1.VerifiedBackup, error) {
 	keys, err := keysFromShares(key)
 	if err != nil {
 		return nil, err
@@ -82,7 +84,9 @@ func (s *Service) needsRestore(ctx context.Context, m *archive.Manifest) (bool, 
 }
 
 // verifyBackup restores a backup into a sandbox in dir, reads everything in it, and deletes the sandbox.
-func verifyBackup(ctx context.Context, j *job, dir string, store storage.Store, m *archive.Manifest, keys keys) (_ *warderv1.VerifiedBackup, err error) {
+func verifyBackup(
+	ctx context.Context, j *job, dir string, store storage.Store, m *archive.Manifest, keys keys,
+) (_ *warderv1.VerifiedBackup, err error) {
 	defer func() { err = errors.Join(err, j.removeAll(ctx, dir)) }()
 	from := source{store: store, backup: m, keys: keys}
 	b, err := from.restoreInto(ctx, j, dir)
@@ -125,7 +129,7 @@ func (s source) readChanges(ctx context.Context, j *job) error {
 func (s source) readAuditLogs(ctx context.Context, j *job) error {
 	m := s.backup
 	for _, log := range m.AuditLogs {
-		j.begin("reading the audit log of node "+log.Node, int(log.End-log.First), recordsUnit)
+		j.begin("reading the audit log of node "+log.Node, int(log.End-log.First), recordsUnit) //nolint:gosec // it only shows progress
 		for _, err := range m.AuditRecords(ctx, s.store, s.keys.backup, log) {
 			if err := errors.Join(err, j.advance(ctx, 1)); err != nil {
 				return err
