@@ -1,6 +1,7 @@
 package cli_test
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"strings"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"warder/cli"
 	"warder/cli/internal/command"
 )
 
@@ -24,7 +26,28 @@ func TestANameThatIsRegisteredTwiceStopsTheProgram(t *testing.T) {
 					t.Errorf("Root stopped with %q, want %q", got, want)
 				}
 			}()
-			command.Root(io.Discard, "", command.NewGroup("First", "", leaf("debug", "dbg")), command.NewGroup("Second", "", second))
+			command.Root(io.Discard, "", groupOf(leaf("debug", "dbg")), groupOf(second))
 		})
+	}
+}
+
+func groupOf(cmd *cobra.Command) command.Group {
+	return command.NewGroup(cmd.Name(), "", command.Named(cmd.Name(), func(c *cobra.Command) *cobra.Command { return c }, cmd))
+}
+
+func TestACommandThatIsBuiltAloneHasItsHelpFromTheWholeTree(t *testing.T) {
+	help := func(args ...string) string {
+		var out strings.Builder
+		env := cli.Env{Args: args, Stdout: &out, Stderr: &out, Getenv: func(string) string { return "" }}
+		env.Server = func(context.Context, []string) int { return 0 }
+		if code := cli.Run(t.Context(), env); code != 0 {
+			t.Errorf("%v exits with %d: %s", args, code, &out)
+		}
+		return out.String()
+	}
+	for _, cmd := range cli.Commands(cli.Env{Getenv: func(string) string { return "" }}).Commands() {
+		if alone, whole := help(cmd.Name(), "--help"), help("--format=table", cmd.Name(), "--help"); alone != whole {
+			t.Errorf("built alone, %s has the help\n%s\nwant\n%s", cmd.Name(), alone, whole)
+		}
 	}
 }

@@ -42,7 +42,7 @@ func Run(ctx context.Context, env Env) int {
 		return env.HSMChild(ctx)
 	}
 	sess := session.New(env)
-	root := newRootCmd(sess)
+	root := newRootCmd(sess, env.Args)
 	root.SetIn(env.Stdin)
 	root.SetErr(env.Stderr)
 	defer sess.ExitIfStuck(ctx)()
@@ -51,10 +51,11 @@ func Run(ctx context.Context, env Env) int {
 }
 
 // Commands returns the root command with all subcommands, hidden ones included, for programs that document or compare them.
-func Commands(env Env) *cobra.Command { return newRootCmd(session.New(env)) }
+func Commands(env Env) *cobra.Command { return newRootCmd(session.New(env), nil) }
 
-func newRootCmd(sess *session.Session) *cobra.Command {
-	root := command.Root(sess.Stdout, "Store secrets and signing keys, and let others use them without seeing them",
+// newRootCmd returns the root command with the subcommands that the arguments need.
+func newRootCmd(sess *session.Session, args []string) *cobra.Command {
+	groups := command.NeededFor(args,
 		secrets.Group(sess),
 		agent.Group(sess),
 		access.Group(sess),
@@ -66,6 +67,7 @@ func newRootCmd(sess *session.Session) *cobra.Command {
 		backup.Group(sess),
 		program.Group(sess),
 	)
+	root := command.Root(sess.Stdout, "Store secrets and signing keys, and let others use them without seeing them", groups...)
 	root.Long = "Warder is a zero-trust secrets and key management daemon for services, trading bots and devices."
 	root.Example = `  warder server --dev                                 # try Warder; then paste its "export" line
   sudo warder setup                                   # set up a real node

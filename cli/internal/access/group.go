@@ -10,15 +10,15 @@ import (
 // Group returns the commands of this package.
 func Group(sess *session.Session) command.Group {
 	return command.NewGroup("Access", "sign in, and decide who may do what",
-		command.Uses(session.AnonymousFlags+" namespace", newLoginCmd(sess)),
-		command.Uses(session.AnonymousFlags, newLogoutCmd(sess)),
-		command.Uses(session.CertificateFlags+" sign-in proof namespace", newWhoamiCmd(sess)),
-		newIdentityCmd(sess),
-		newPolicyCmd(sess),
-		command.Uses(session.ClusterFlags, newApprovalCmd(sess)),
-		newFactorCmd(sess),
-		newIssuerCmd(sess),
-		command.Uses(session.ClusterFlags, apply.NewApplyCmd(sess)),
-		apply.NewExportCmd(sess),
+		command.Named("login", newLoginCmd, sess).Uses(session.AnonymousFlags+" namespace"),
+		command.Named("logout", newLogoutCmd, sess).Uses(session.AnonymousFlags),
+		command.Named("whoami", newWhoamiCmd, sess).Uses(session.CertificateFlags+" sign-in proof namespace"),
+		command.Named("identity", newIdentityCmd, sess),
+		command.Named("policy", newPolicyCmd, sess),
+		command.Named("approval", newApprovalCmd, sess).Uses(session.ClusterFlags),
+		command.Named("factor", newFactorCmd, sess),
+		command.Named("issuer", newIssuerCmd, sess),
+		command.Named("apply", apply.NewApplyCmd, sess).Uses(session.ClusterFlags),
+		command.Named("export", apply.NewExportCmd, sess),
 	)
 }

@@ -29,8 +29,8 @@ import (
 // Group returns the commands of this package.
 func Group(sess *session.Session) command.Group {
 	return command.NewGroup("Agent", "hand secrets to programs, and pass on a bot's requests",
-		command.Uses(session.CertificateFlags+" sign-in proof", newAgentCmd(sess)),
-		command.Uses(secretFlags, newExecCmd(sess)),
+		command.Named("agent", newAgentCmd, sess).Uses(session.CertificateFlags+" sign-in proof"),
+		command.Named("exec", newExecCmd, sess).Uses(secretFlags),
 	)
 }
 

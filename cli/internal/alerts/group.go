@@ -10,8 +10,8 @@ import (
 // Group returns the commands of this package.
 func Group(sess *session.Session) command.Group {
 	return command.NewGroup("Watching", "see what the cluster has noticed, and get told about it",
-		newAlertCmd(sess),
-		newNotifyCmd(sess),
-		console.NewCmd(sess),
+		command.Named("alert", newAlertCmd, sess),
+		command.Named("notify", newNotifyCmd, sess),
+		command.Named("console", console.NewCmd, sess),
 	)
 }

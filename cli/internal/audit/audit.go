@@ -22,7 +22,9 @@ import (
 
 // Group returns the commands of this package.
 func Group(sess *session.Session) command.Group {
-	return command.NewGroup("Audit", "find out who did what, and verify the logs", command.Uses(session.ClusterFlags, newAuditCmd(sess)))
+	return command.NewGroup("Audit", "find out who did what, and verify the logs",
+		command.Named("audit", newAuditCmd, sess).Uses(session.ClusterFlags),
+	)
 }
 
 func newAuditCmd(sess *session.Session) *cobra.Command {

@@ -9,7 +9,7 @@ import (
 // Group returns the commands of this package.
 func Group(sess *session.Session) command.Group {
 	return command.NewGroup("Backup", "back up the cluster, and bring it back",
-		command.Uses(session.ClusterFlags, newBackupCmd(sess)),
-		command.Uses(session.ClusterFlags, newRecoveryCmd(sess)),
+		command.Named("backup", newBackupCmd, sess).Uses(session.ClusterFlags),
+		command.Named("recovery", newRecoveryCmd, sess).Uses(session.ClusterFlags),
 	)
 }

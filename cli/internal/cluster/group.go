@@ -2,6 +2,8 @@
 package cluster
 
 import (
+	"github.com/spf13/cobra"
+
 	"warder/cli/internal/clustersetup"
 	"warder/cli/internal/command"
 	"warder/cli/internal/session"
@@ -11,14 +13,18 @@ import (
 // Group returns the commands of this package.
 func Group(sess *session.Session) command.Group {
 	return command.NewGroup("Cluster", "run, set up, upgrade and examine the nodes",
-		clustersetup.AddTo(sess, setup.NewCmd(sess)),
-		command.Uses("", newServerCmd(sess)),
-		command.Uses(session.ClusterFlags, newStatusCmd(sess)),
-		command.Uses(session.ClusterFlags, newOperatorCmd(sess)),
-		command.Uses(session.ClusterFlags, newUpgradeCmd(sess)),
-		command.Uses(session.ClusterFlags, newDiagnoseCmd(sess)),
-		command.Uses(session.ClusterFlags, newDebugCmd(sess)),
-		newHSMCmd(sess),
-		newBenchCmd(sess),
+		command.Named("setup", newSetupCmd, sess),
+		command.Named("server", newServerCmd, sess).Uses(""),
+		command.Named("status", newStatusCmd, sess).Uses(session.ClusterFlags),
+		command.Named("operator", newOperatorCmd, sess).Uses(session.ClusterFlags),
+		command.Named("upgrade", newUpgradeCmd, sess).Uses(session.ClusterFlags),
+		command.Named("diagnose", newDiagnoseCmd, sess).Uses(session.ClusterFlags),
+		command.Named("debug", newDebugCmd, sess).Uses(session.ClusterFlags),
+		command.Named("hsm", newHSMCmd, sess),
+		command.Named("bench", newBenchCmd, sess),
 	)
+}
+
+func newSetupCmd(sess *session.Session) *cobra.Command {
+	return clustersetup.AddTo(sess, setup.NewCmd(sess))
 }

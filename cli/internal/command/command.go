@@ -14,17 +14,6 @@ import (
 	"warder/cli/internal/output"
 )
 
-// Group is the commands of one package.
-type Group struct {
-	title, summary string
-	commands       []*cobra.Command
-}
-
-// NewGroup returns a group for [Root]. The program's help shows its title, its summary, and the names of its commands.
-func NewGroup(title, summary string, commands ...*cobra.Command) Group {
-	return Group{title, summary, commands}
-}
-
 // Root returns the command "warder", which contains the commands of all groups and prints its help to stdout. Root panics if two
 // commands with the same parent have the same name or alias.
 func Root(stdout io.Writer, short string, groups ...Group) *cobra.Command {
@@ -35,7 +24,8 @@ func Root(stdout io.Writer, short string, groups ...Group) *cobra.Command {
 	root.SetHelpFunc(printHelp)
 	for _, group := range groups {
 		root.AddGroup(&cobra.Group{ID: group.title, Title: group.summary})
-		for _, cmd := range group.commands {
+		for _, entry := range group.entries {
+			cmd := entry.build()
 			cmd.GroupID = group.title
 			root.AddCommand(cmd)
 		}

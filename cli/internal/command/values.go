@@ -37,7 +37,7 @@ func stateEmptyMeanings(root *cobra.Command) {
 	for call, meaning := range emptyMeanings {
 		path, name, _ := strings.Cut(call, " --")
 		cmd, _, _ := root.Find(strings.Fields(path))
-		if f := cmd.Flags().Lookup(name); f != nil { // a test's tree has only some commands
+		if f := cmd.Flags().Lookup(name); f != nil { // the tree may have only one top-level command
 			f.Usage += "; '' " + meaning
 		}
 	}

@@ -11,9 +11,9 @@ import (
 // Group returns the commands of this package.
 func Group(sess *session.Session) command.Group {
 	return command.NewGroup("Devices", "enrol devices, verify their readings, and sign their firmware",
-		newDeviceCmd(sess),
-		newFeedCmd(sess),
-		newFirmwareCmd(sess),
+		command.Named("device", newDeviceCmd, sess),
+		command.Named("feed", newFeedCmd, sess),
+		command.Named("firmware", newFirmwareCmd, sess),
 	)
 }
 

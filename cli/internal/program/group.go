@@ -12,8 +12,8 @@ import (
 // Group returns the commands of this package.
 func Group(sess *session.Session) command.Group {
 	return command.NewGroup("Program", "show the version, and complete commands in your shell",
-		command.Uses("format", newVersionCmd(sess)),
-		newFlagsTopic(),
+		command.Named("version", newVersionCmd, sess).Uses("format"),
+		command.Named("flags", newFlagsTopic, sess),
 	)
 }
 
@@ -27,7 +27,7 @@ func newVersionCmd(sess *session.Session) *cobra.Command {
 	}
 }
 
-func newFlagsTopic() *cobra.Command {
+func newFlagsTopic(*session.Session) *cobra.Command {
 	return &cobra.Command{
 		Use: "flags", Short: "How commands find a cluster, the flags that they share, and their exit codes",
 		Long: `"warder server" runs a node of a cluster. Most other commands are clients of a cluster.

@@ -9,14 +9,14 @@ import (
 // Group returns the commands of this package.
 func Group(sess *session.Session) command.Group {
 	return command.NewGroup("Secrets and keys", "store credentials and signing keys, and lend their use",
-		newSecretCmd(sess),
-		newCredentialCmd(sess),
-		newKeyCmd(sess),
-		newDatabaseCmd(sess),
-		newRotationCmd(sess),
-		newLeaseCmd(sess),
-		newTokenCmd(sess),
-		newSSHCmd(sess),
-		newSignerCmd(sess),
+		command.Named("secret", newSecretCmd, sess),
+		command.Named("credential", newCredentialCmd, sess),
+		command.Named("key", newKeyCmd, sess),
+		command.Named("database", newDatabaseCmd, sess),
+		command.Named("rotation", newRotationCmd, sess),
+		command.Named("lease", newLeaseCmd, sess),
+		command.Named("token", newTokenCmd, sess),
+		command.Named("ssh", newSSHCmd, sess),
+		command.Named("signer", newSignerCmd, sess),
 	)
 }

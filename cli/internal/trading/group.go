@@ -9,12 +9,12 @@ import (
 // Group returns the commands of this package.
 func Group(sess *session.Session) command.Group {
 	return command.NewGroup("Trading", "let bots trade at exchanges within limits, watch their orders, and stop them",
-		newBotCmd(sess),
-		command.Uses(session.ClusterFlags, newExchangeCmd(sess)),
-		newLimitCmd(sess),
-		newOrdersCmd(sess),
-		newHaltCmd(sess),
-		newCloseCmd(sess),
-		newResumeCmd(sess),
+		command.Named("bot", newBotCmd, sess),
+		command.Named("exchange", newExchangeCmd, sess).Uses(session.ClusterFlags),
+		command.Named("limit", newLimitCmd, sess),
+		command.Named("orders", newOrdersCmd, sess),
+		command.Named("halt", newHaltCmd, sess),
+		command.Named("close", newCloseCmd, sess),
+		command.Named("resume", newResumeCmd, sess),
 	)
 }
