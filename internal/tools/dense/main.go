@@ -6,6 +6,8 @@
 package main
 
 import (
+	"archive/zip"
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -75,7 +77,15 @@ func findInCommit(root, base string) ([]finding, error) {
 	if err != nil {
 		return nil, err
 	}
-	return findInFiles(files, func(file string) ([]byte, error) { return git(root, "cat-file", "blob", base+":"+file) })
+	archive, err := git(root, "archive", "--format=zip", "-0", base, "--", "*.go") // a process for each file would take seconds
+	if err != nil {
+		return nil, err
+	}
+	commit, err := zip.NewReader(bytes.NewReader(archive), int64(len(archive)))
+	if err != nil {
+		return nil, err
+	}
+	return findInFiles(files, commit)
 }
 
 // findInWorkingTree searches each file that has been changed or added since the commit, also if Git does not track it yet.
@@ -90,15 +100,13 @@ func findInWorkingTree(root, base string) ([]finding, error) {
 	}
 	files := slices.Concat(changed, untracked)
 	slices.Sort(files)
-	return findInFiles(slices.Compact(files), func(file string) ([]byte, error) {
-		return fs.ReadFile(os.DirFS(root), file)
-	})
+	return findInFiles(slices.Compact(files), os.DirFS(root))
 }
 
-func findInFiles(files []string, read func(file string) ([]byte, error)) ([]finding, error) {
+func findInFiles(files []string, tree fs.FS) ([]finding, error) {
 	var all []finding
 	for _, file := range files {
-		source, err := read(file)
+		source, err := fs.ReadFile(tree, file)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
