@@ -85,7 +85,7 @@ func TestKeysThatEncrypt(t *testing.T) {
 		f.Fails("key show moved", "NOT_FOUND")
 		f.Says("key import moved $DIR/transit --purpose encryption --accept-losses --verify $DIR/sample", `active version +3`,
 			`version 2 +retired, imported`, "!while Vault still runs")
-		f.Says("key import moved $DIR/transit --purpose encryption --accept-losses", `active version +3`, "while Vault still runs")
+		f.Says("key import moved $DIR/transit --purpose encryption", `active version +3`, "while Vault still runs")
 		f.Pipe(transitCiphertext, "key decrypt moved", `^a$`)
 		f.Pipe(transitCiphertext+"\n\n"+transitCiphertext+"\n", "key rewrap moved", `^vault:v3:\S+\n\nvault:v3:\S+\n$`)
 		f.WriteFile("lines", []byte(transitCiphertext+"\n"+testnode.CanarySecret))

@@ -12,6 +12,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/failure"
@@ -51,7 +52,7 @@ func importTransitKey(c *session.Client, namespace, name, path, samplePath strin
 			return err
 		}
 	}
-	if len(losses) > 0 && !acceptsLosses {
+	if len(losses) > 0 && !acceptsLosses && !keyExists(c, namespace, name) {
 		return failure.New("change that in Vault, and export the key again; or add --accept-losses",
 			"nothing was stored, because the import would lose something: %s", strings.Join(losses, "; and "))
 	}
@@ -63,6 +64,18 @@ func importTransitKey(c *session.Client, namespace, name, path, samplePath strin
 	}
 	c.Noticef("once nothing uses Vault, run: warder key rotate %s/%s", namespace, name)
 	return nil
+}
+
+// keyExists reports whether an import is a repeated one. Such an import loses nothing: the node keeps the versions that it has, and
+// refuses a gap between them and the new ones. For a caller who may not read the key, the import counts as the first.
+func keyExists(issuer *session.Client, namespace, name string) bool {
+	c, err := issuer.DialWithGrant(session.NewGrant("key.read", "key", namespace, name), time.Minute)
+	if err != nil {
+		return false
+	}
+	defer c.Close()
+	_, err = c.Keys.GetKey(c.Context(), &warderv1.GetKeyRequest{Namespace: namespace, Name: name})
+	return err == nil
 }
 
 var transitCiphertext = lazy.Regexp(`^\s*vault:v([0-9]{1,10}):(\S+)\s*$`)
