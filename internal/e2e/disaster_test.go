@@ -286,8 +286,9 @@ func TestDeletedBackupsOfABucketWithVersions(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if out := d.Run(t, "backup", "verify", "--from", d.s3.Location); !strings.Contains(out, newest) || !strings.Contains(out, "somebody has deleted") {
-			t.Errorf("want the backup %s and a warning in:\n%s", newest, out)
+		out, err := d.TryRun("backup", "verify", "--from", d.s3.Location)
+		if said := fmt.Sprint(out, err); err == nil || !strings.Contains(said, newest) || !strings.Contains(said, "somebody has deleted") {
+			t.Errorf("want the backup %s and a failure in:\n%s", newest, said)
 		}
 	}
 }

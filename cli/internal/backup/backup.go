@@ -12,7 +12,6 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"warder/api/archive"
-	"warder/api/archive/storage"
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/command"
@@ -146,7 +145,7 @@ func newBackupListCmd(sess *session.Session) *cobra.Command {
 		Example: "  warder backup list --from s3://backups/prod --limit 5",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if from != "" {
-				return withBackups(cmd.Context(), sess, from, func(store storage.Store) error {
+				return withBackups(cmd.Context(), sess, from, func(store location) error {
 					reply, err := archive.List(cmd.Context(), store, int(limit))
 					return showBackupList(sess, reply, err)
 				})

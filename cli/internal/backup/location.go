@@ -29,8 +29,15 @@ func addFromFlag(cmd *cobra.Command, from *string) {
 	cmd.Flags().StringVar(from, "from", "", "`location` of the backups, or a tar file, or - for a tar file on stdin")
 }
 
+// location has the backups that --from names.
+type location struct {
+	storage.Store
+	deletedFiles int      // of a bucket's backups that had not expired; Store reads their last versions
+	unchecked    []string // why Store may lack backups
+}
+
 // withBackups calls fn with the backups that --from names. It unpacks a tar file into a temporary folder.
-func withBackups(ctx context.Context, sess *session.Session, from string, fn func(storage.Store) error) (err error) {
+func withBackups(ctx context.Context, sess *session.Session, from string, fn func(location) error) (err error) {
 	defer func() { err = withBackupHint(err) }()
 	if from == "-" {
 		return withUnpacked(ctx, sess, sess.Stdin, fn)
@@ -48,27 +55,26 @@ func withBackups(ctx context.Context, sess *session.Session, from string, fn fun
 	}
 	defer file.Close()
 	if info, err := file.Stat(); err == nil && info.IsDir() {
-		return fn(store)
+		return fn(location{Store: store})
 	}
 	return withUnpacked(ctx, sess, file, fn)
 }
 
 // withDeleted calls fn with a bucket's backups, also those that a delete marker hides. Otherwise a restore could silently take an older one.
-func withDeleted(ctx context.Context, sess *session.Session, bucket storage.Store, fn func(storage.Store) error) error {
+func withDeleted(ctx context.Context, sess *session.Session, bucket storage.Store, fn func(location) error) error {
 	whole, found, err := archive.WithDeleted(ctx, bucket)
-	switch {
-	case errors.Is(err, fs.ErrPermission):
-		sess.Logf("warning: cannot look for deleted backups, so newer ones may be hidden; allow s3:ListBucketVersions and s3:GetObjectVersion")
-		return fn(bucket)
-	case err != nil:
-		return err
-	case found > 0:
-		sess.Logf("warning: somebody has deleted %d files of backups that had not expired; Warder reads their last versions in %s", found, bucket)
+	if errors.Is(err, fs.ErrPermission) {
+		const doubt = "cannot look for deleted backups, so newer ones may be hidden"
+		sess.Logf("warning: %s; allow s3:ListBucketVersions and s3:GetObjectVersion", doubt)
+		return fn(location{Store: bucket, unchecked: []string{doubt}})
 	}
-	return fn(whole)
+	if err != nil {
+		return err
+	}
+	return fn(location{Store: whole, deletedFiles: found})
 }
 
-func withUnpacked(ctx context.Context, sess *session.Session, tarFile io.Reader, fn func(storage.Store) error) (err error) {
+func withUnpacked(ctx context.Context, sess *session.Session, tarFile io.Reader, fn func(location) error) (err error) {
 	dir, err := os.MkdirTemp("", "warder-backup-")
 	if err != nil {
 		return err
@@ -78,7 +84,7 @@ func withUnpacked(ctx context.Context, sess *session.Session, tarFile io.Reader,
 	if err := sess.WithProgress(func(report output.ReportFunc) error { return unpack(ctx, tar.NewReader(tarFile), folder, report) }); err != nil {
 		return err
 	}
-	return fn(folder)
+	return fn(location{Store: folder})
 }
 
 func unpack(ctx context.Context, files *tar.Reader, to storage.Folder, report output.ReportFunc) error {

@@ -27,7 +27,8 @@ const restoreHelp = `Run the command as root on a running node with an empty dat
 add others with "warder operator join". Callers keep their certificates, unless the plan says otherwise.
 
 The command asks whether the original cluster is gone. If it still runs, or will run again, choose a rehearsal: that copy
-connects to no database, exchange, issuer or receiver, and stores no backups. It stays a rehearsal for good.
+connects to no database, exchange, issuer or receiver, stores no backups, and signs nothing for other systems. It stays a rehearsal
+for good.
 
 The command restores the newest backup, or BACKUP, or the state at the time --at. It first shows a plan. If the command is interrupted,
 run it again.
@@ -78,8 +79,8 @@ func newRestoreCmd(sess *session.Session, shares *shareFlags, cmd *cobra.Command
 	r := &restore{shares: shares}
 	var from string
 	cmd.RunE = session.Run(sess.DialLocalNodeOnly, func(c *session.Client) error {
-		return withBackups(c.Context(), sess, from, func(store storage.Store) error {
-			r.Client, r.store = c, store
+		return withBackups(c.Context(), sess, from, func(store location) error {
+			r.Client, r.store, r.unchecked = c, store, store.unchecked
 			return r.run(c.Context(), strings.Join(c.Args, ""))
 		})
 	})

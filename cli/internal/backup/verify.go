@@ -38,9 +38,12 @@ func newBackupVerifyCmd(sess *session.Session) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			id := strings.Join(args, "")
 			if from != "" {
-				return withBackups(cmd.Context(), sess, from, func(store storage.Store) error {
+				return withBackups(cmd.Context(), sess, from, func(store location) error {
 					reply, err := verifyOffline(cmd.Context(), sess, store, id, shares)
-					return showBackup(sess, reply, err)
+					if err := showBackup(sess, reply, err); err != nil {
+						return err
+					}
+					return checkNoneDeleted(store)
 				})
 			}
 			if len(shares.shares) > 0 {
@@ -55,6 +58,15 @@ func newBackupVerifyCmd(sess *session.Session) *cobra.Command {
 	addFromFlag(cmd, &from)
 	shares.addFlags(cmd)
 	return cmd
+}
+
+// checkNoneDeleted fails for backups that exist only as old versions: the nodes do not see them, and a lifecycle rule may remove them.
+func checkNoneDeleted(store location) error {
+	if store.deletedFiles == 0 {
+		return nil
+	}
+	return failure.Refusal("find out who did that, and remove the delete markers; meanwhile, a restore reads the files' last versions",
+		"somebody has deleted %d files of backups that had not expired", store.deletedFiles)
 }
 
 var errSharesNeedFrom = failure.New("add --from, or leave out --share", "--share works only with --from: the shares are never sent to a running cluster")
@@ -128,7 +140,7 @@ match the node's signed checkpoints. With --from, it needs the recovery shares i
 					})
 				})
 			}
-			return withBackups(cmd.Context(), sess, from, func(store storage.Store) error {
+			return withBackups(cmd.Context(), sess, from, func(store location) error {
 				key, err := offlineKey(sess, shares)
 				if err != nil {
 					return err
