@@ -289,7 +289,8 @@ func (f *fake) RotateCredential(_ context.Context, r *warderv1.RotateCredentialR
 	old := &warderv1.CredentialVersion{
 		Number: 1, State: warderv1.VersionState_VERSION_STATE_RETIRED, DestroyAt: timestamppb.New(time.Now().Add(r.GetGrace().AsDuration())),
 	}
-	return &warderv1.RotateCredentialResponse{Credential: &warderv1.Credential{Versions: []*warderv1.CredentialVersion{old}}}, nil
+	stored := &warderv1.Credential{Versions: []*warderv1.CredentialVersion{old}}
+	return &warderv1.RotateCredentialResponse{Credential: stored, Ending: &warderv1.Ending{}}, nil
 }
 
 func (f *fake) DestroyCredentialVersion(_ context.Context, r *warderv1.DestroyCredentialVersionRequest) (*warderv1.DestroyCredentialVersionResponse, error) {
@@ -300,7 +301,7 @@ func (f *fake) DestroyCredentialVersion(_ context.Context, r *warderv1.DestroyCr
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	c.facts.Versions[r.GetVersion()-1].State = warderv1.VersionState_VERSION_STATE_DESTROYED
-	return &warderv1.DestroyCredentialVersionResponse{Credential: c.facts}, nil
+	return &warderv1.DestroyCredentialVersionResponse{Credential: c.facts, Ending: &warderv1.Ending{}}, nil
 }
 
 func (f *fake) SignWithCredential(ctx context.Context, r *warderv1.SignWithCredentialRequest) (*warderv1.SignWithCredentialResponse, error) {

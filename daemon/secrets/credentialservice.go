@@ -225,7 +225,7 @@ func (s credentialService) RotateCredential(ctx context.Context, request *warder
 	}
 	if destroysReplaced(request) {
 		change.Ending = s.newEnding(ctx, request)
-		change.Ending.WithSharing = request.GetWithSharingVersions()
+		change.Ending.WithSharing, change.Ending.MustEndAValue = request.GetWithSharingVersions(), request.GetRefuseIfHeld()
 	}
 	change.InUse, _ = s.consumers.InUse(ctx, AuthorizedCredential(ctx)) // a damaged report must not stop a write
 	change.CopiedFrom, err = s.readOriginal(ctx, request.GetCopiedFrom())

@@ -71,7 +71,7 @@ func (s credentialService) newEnding(ctx context.Context, request endingRequest)
 
 // describeEnding says what a request has destroyed, and what still has the values.
 func describeEnding(ctx context.Context, ending *credential.Ending) *warderv1.Ending {
-	return &warderv1.Ending{AlsoDestroyed: ending.AlsoDestroyed, Holders: describeHolders(ctx, ending), NoValueEnded: !ending.EndsAValue()}
+	return &warderv1.Ending{AlsoDestroyed: ending.AlsoDestroyed, Holders: describeHolders(ctx, ending), NoValueEnded: ending.KeepsAllValues}
 }
 
 // explainRefusal adds the holders to [credential.ErrHeld].
@@ -113,7 +113,8 @@ func describeCopy(ctx context.Context, c credential.Copy) string {
 		return "another secret, which you may not see; ask an administrator"
 	}
 	newest := c.Versions[0]
-	next := fmt.Sprintf("run warder secret destroy %s %d", c.Secret, newest.Number)
+	// Without the flag, that command would refuse in turn, because this secret or a third one still has the value.
+	next := fmt.Sprintf("run warder secret destroy %s %d --keep-copies", c.Secret, newest.Number)
 	if newest.State == keystore.Active {
 		next = "store a new value there, and then " + next
 	}

@@ -157,7 +157,7 @@ func (w *historyWorld) destroy(name string) {
 		stdout = w.Warder(command + " --keep-copies --with-sharing-versions")
 	}
 	if stdout == "" {
-		w.Match("destroy", stderr, []string{"KEY_DESTROYED|NOT_FOUND"})
+		w.Match("destroy", stderr, []string{"KEY_DESTROYED|NOT_FOUND|was destroyed with another"})
 		return
 	}
 	var result struct {
@@ -301,6 +301,11 @@ func TestADestructionSparesAVersionWithAValueOfItsOwn(t *testing.T) {
 		f.Warder("secret get shop/kept key --version 2", "second")
 		f.Warder("secret destroy shop/all 1 --yes --with-sharing-versions", "also destroyed +version 2", "!still in")
 
+		const rotate = "secret rotate shop/old-client --generate level --grace 0s"
+		f.Warder("secret update shop/old-client --generate key")
+		f.WantExit(2, rotate, "nothing is changed", "version 3, which shares the field level,")
+		f.Warder(rotate+" --with-sharing-versions", "also destroyed +version 3")
+
 		request := &warderv1.DestroyCredentialVersionRequest{Namespace: "shop", Name: "old-client", Version: 1}
 		_, err := f.Node.Client.Credentials.DestroyCredentialVersion(t.Context(), request)
 		f.Check(err)
@@ -313,12 +318,23 @@ func TestARefusedEndingChangesNothing(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
 		f.Pipe("first", "secret put shop/db --field key=-")
 		f.Warder("secret copy shop/db staging/db")
-		f.Pipe("first", "secret rotate shop/db --field key=- --grace 0s", "ended +no value", "!value is destroyed", "!backups")
+		f.WriteFile("same", []byte("first"))
 		for range 2 {
+			f.WantExit(2, "secret rotate shop/db --field key=@$DIR/same --grace 0s", "nothing is changed", "keep all old values")
+			f.WantExit(2, "secret update shop/db --generate kye --grace 0s", "nothing is changed", "keep all old values")
 			f.WantExit(2, "secret rotate shop/db --generate key --grace 0s", "nothing is changed", "staging/db")
 			f.WantExit(2, "secret delete shop/db --destroy --yes", "nothing is changed", "staging/db")
 		}
-		f.Warder("secret get shop/db key", "first")
+		f.Warder("secret get shop/db", "first", "!kye")
+		f.WantExit(2, "secret update shop/db --generate kye --grace 0s --keep-copies", "ended +no value", "is stored, but", "!backups")
+
+		t.Log("The advice of a refusal works, although each secret is a copy of the other.")
+		f.Warder("secret update staging/db --generate key")
+		_, refusal, _ := f.Try("secret delete shop/db --destroy --yes", "")
+		_, advice, _ := strings.Cut(refusal, "run warder ")
+		advice, _, _ = strings.Cut(advice, "\n")
+		f.Warder(advice + " --yes")
+		f.Warder("secret delete shop/db --destroy --yes")
 	})
 }
 

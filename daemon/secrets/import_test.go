@@ -103,6 +103,8 @@ func TestLargeCredentials(t *testing.T) {
 		f.WriteFile("large", value)
 		f.Warder("credential put shop/keystore --profile static --field jks=@$DIR/large")
 		f.Fails("credential update shop/keystore --field more=env:KEY", "1048579 bytes in total; at most 1048576")
+		value[0]++
+		f.WriteFile("large", value)
 		f.Warder("credential update shop/keystore --field jks=@$DIR/large --grace 0s")
 		f.Warder("operator rotate data --yes")
 		f.Check(f.Run.End())

@@ -369,10 +369,10 @@ func TestRemovedFieldDoesNotKeepADestroyedPassword(t *testing.T) {
 		f := newRolloutFixture(testnode.NewOperatorFixture(t))
 		servers := append(f.startServers(1, underExec), f.startServers(1, "exec --restart --env host=app:host --env password=app:password")...)
 		f.Warder("credential update shop/app --remove host --grace 5s")
-		f.set("update shop/app --grace 0s", "note", "no value of version 1 ends with version 2")
+		f.WantExit(2, "secret update shop/app --generate note --grace 0s --keep-copies", "ended +no value") // nor one of version 1
 		time.Sleep(40 * time.Second)
 		expectHosts(t, servers, "one", "one")
-		f.set("update shop/app --grace 0s", "password", "second")
+		f.set("update shop/app --grace 0s --with-sharing-versions", "password", "second")
 		f.Warder(waitLong)
 		expectHosts(t, servers, "one ", "one ")
 	})

@@ -74,7 +74,7 @@ func TestTrialIgnoresUnusedFields(t *testing.T) {
 		servers := f.startServers(3, withFields+withReady+"--spread 5s")
 		f.tryHost(servers, "sick")
 		for _, note := range []string{"during the trial", "after it"} {
-			f.set("update shop/app --grace 0s", "note", note)
+			f.set("update shop/app --grace 0s --with-sharing-versions", "note", note)
 			time.Sleep(35 * time.Second)
 			f.Fails(waitLong, "restore shop/app --version 2")
 			expectHosts(t, servers, "one", "one", "one sick one")

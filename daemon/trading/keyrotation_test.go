@@ -111,7 +111,7 @@ func TestRequiredCheckNeedsAnExchangeThatAccepts(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f, _ := testnode.NewRotationFixture(t)
 		for _, profile := range []string{"bybit", "luno", "static"} {
-			f.Warder("credential put " + profile + " --profile " + profile + " --field api_key=@$DIR/key --field secret=@$DIR/secret")
+			f.Warder("credential put " + profile + " --profile " + profile + " --field api_key=@$DIR/key --field secret=@$DIR/wrong")
 		}
 		update := " --field secret=@$DIR/secret --format json"
 		f.Warder("credential update bybit --require-check --grace 0s"+update, `!"keyUnproven": true`, "DESTROYED")

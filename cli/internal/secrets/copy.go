@@ -37,7 +37,8 @@ With --field, the command copies only these fields, as from staging to productio
 all else. NEW-NAME must exist.
 
 If you may reveal NEW-NAME, and it already is such a copy, the command stores no version and succeeds. So you can repeat it after an
-unclear answer.`,
+unclear answer. That also tells Warder of a copy that was made by hand or before release 0.10.0, so that "warder secret destroy"
+names it.`,
 		Example: "  warder secret copy staging/db shop/db\n  warder secret copy staging/db shop/db --overwrite\n" +
 			"  warder secret copy staging/app shop/app --field API_URL",
 		RunE: sess.Call(func(c *session.Client) error {
@@ -243,9 +244,6 @@ func (r secretCopier) overwrite() (copyResult, error) {
 
 // recordCopy tells the node that a secret with the same values now is a copy. send needs the right that storing them would have needed.
 func (r secretCopier) recordCopy(present describedSecret, send func(*warderv1.CopySource) error) (copyResult, error) {
-	if r.original.source == nil || present.source == nil {
-		return unchangedCopy(present), nil
-	}
 	from := r.original.source
 	err := send(&warderv1.CopySource{Secret: from.GetSecret(), Tag: from.GetTag(), PresentTag: present.source.GetTag()})
 	return unchangedCopy(present), err

@@ -294,19 +294,18 @@ func newCredentialDestroyCmd(sess *session.Session) *cobra.Command {
 					Namespace: namespace, Name: name, Version: version, KeptId: id,
 					RefuseIfHeld: !keepsCopies, WithSharingVersions: withSharing,
 				}
-				reply, err := sendEnding(c, c.Credentials.DestroyCredentialVersion, request)
-				return c.ShowResponse(reply, err, func(t *output.Table) {
+				reply, err := c.Credentials.DestroyCredentialVersion(c.Context(), request)
+				return showEnding(c, reply, err, func(t *output.Table) {
 					if len(reply.GetCredential().GetVersions()) > 0 {
 						addResultRows(t, reply.GetCredential())
 					}
 					t.Row("undo", "not possible: version "+args[1]+" is destroyed")
-					addEndingRows(t, reply.GetEnding())
 				})
 			})
 		},
 	}, "permanently destroy version %[2]s of credential %[1]s, and the other old versions with its values")
 	addKeepCopiesFlag(cmd, &keepsCopies)
-	cmd.Flags().BoolVar(&withSharing, "with-sharing-versions", false, "also destroy versions that share a value but have others too")
+	addWithSharingFlag(cmd, &withSharing)
 	return cmd
 }
 

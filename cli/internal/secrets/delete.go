@@ -19,7 +19,9 @@ func newCredentialDeleteCmd(sess *session.Session, of noun) *cobra.Command {
 
 The cluster keeps a secret for its recovery window, and "warder secret restore" brings it back. API keys of exchanges are not kept.
 --destroy permanently removes every version with this name, even of a deleted secret. It refuses if a copy in another secret
-has one of the values, unless you add --keep-copies.`,
+has one of the values, unless you add --keep-copies.
+
+` + knownCopiesHelp,
 		Example: "  warder " + string(of) + " delete shop/db",
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
 			request.Namespace, request.Name = namespace, name
@@ -27,14 +29,17 @@ has one of the values, unless you add --keep-copies.`,
 				return err
 			}
 			request.RefuseIfHeld = request.GetDestroy() && !keepsCopies
-			reply, err := sendEnding(c, c.Credentials.DeleteCredential, request)
+			reply, err := c.Credentials.DeleteCredential(c.Context(), request)
 			c.LogWarnings(reply.GetWarnings())
 			defer noteWhoRestores(c, reply.GetRestorableUntil())
-			return c.ShowResponse(reply, err, func(t *output.Table) {
+			addRows := func(t *output.Table) {
 				t.Row(string(of) + " " + output.FullName(namespace, name) + " is deleted")
 				t.Row("undo: " + undoText(reply.GetRestorableUntil(), "every version", output.FullName(namespace, name)))
-				addEndingRows(t, reply.GetEnding())
-			})
+			}
+			if request.GetDestroy() {
+				return showEnding(c, reply, err, addRows)
+			}
+			return c.ShowResponse(reply, err, addRows)
 		}),
 	}
 	cmd.Flags().BoolVar(&request.Destroy, "destroy", false, "keep nothing for the recovery window; this cannot be undone")

@@ -1,16 +1,14 @@
 package secrets
 
 import (
-	"context"
 	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
+	"warder/cli/internal/failure"
 	"warder/cli/internal/output"
 	"warder/cli/internal/session"
 )
@@ -19,33 +17,34 @@ func addKeepCopiesFlag(cmd *cobra.Command, keepsCopies *bool) {
 	cmd.Flags().BoolVar(keepsCopies, "keep-copies", false, "go on even if the value stays elsewhere, as in a copy in another secret")
 }
 
-// sendEnding sends a request that can destroy a value. A node of release 0.9.0 refuses the fields about the value's holders, and then
-// gets the request without them.
-func sendEnding[Request proto.Message, Reply any](
-	c *session.Client, send func(context.Context, Request) (Reply, error), request Request,
-) (Reply, error) {
-	reply, err := send(c.Context(), request)
-	if !isUnknownField(err) {
-		return reply, err
-	}
-	message := request.ProtoReflect()
-	for _, name := range []protoreflect.Name{"refuse_if_held", "with_sharing_versions"} {
-		if field := message.Descriptor().Fields().ByName(name); field != nil {
-			message.Clear(field)
-		}
-	}
-	reply, err = send(c.Context(), request)
-	if err == nil {
-		c.Logf("warning: the node has an earlier release, which does not look for the value in other versions and secrets")
-	}
-	return reply, err
+func addWithSharingFlag(cmd *cobra.Command, withSharing *bool) {
+	cmd.Flags().BoolVar(withSharing, "with-sharing-versions", false, "also destroy versions that share a value but have others too")
 }
 
-func isUnknownField(err error) bool {
-	return client.Reason(err) == warderv1.Reason_REASON_UNKNOWN_FIELD
+// knownCopiesHelp says how far the commands that end a value can see.
+const knownCopiesHelp = `Warder knows only the copies that "warder secret copy" has made since release 0.10.0. It does not find a value that somebody has
+copied by hand, or with an earlier release.`
+
+type endingResponse interface {
+	proto.Message
+	GetEnding() *warderv1.Ending
 }
 
-// addEndingRows shows what has become of destroyed values. ending is nil if the request has destroyed nothing.
+// showEnding prints the response to a request that has destroyed a version. It fails if the node has not looked for the values elsewhere.
+// A node of release 0.9.0 does not: it refuses the request, unless --keep-copies leaves out the fields that it does not know.
+func showEnding(c *session.Client, reply endingResponse, err error, addRows func(*output.Table)) error {
+	err = c.ShowResponse(reply, err, func(t *output.Table) {
+		addRows(t)
+		addEndingRows(t, reply.GetEnding())
+	})
+	if err != nil || reply.GetEnding() != nil {
+		return err
+	}
+	return failure.Refusal("when the nodes are upgraded, check warder secret history and your copies, and destroy what has the value",
+		"the change is stored, but the node has an earlier release, which leaves the value in other versions and secrets")
+}
+
+// addEndingRows shows what has become of destroyed values. ending may be nil.
 func addEndingRows(t *output.Table, ending *warderv1.Ending) {
 	if ending == nil {
 		return

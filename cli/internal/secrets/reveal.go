@@ -30,7 +30,7 @@ type revealedSecret struct {
 	version uint32
 	values  map[string]string // by field, without the field that records a path in Vault
 	origin  vaultorigin.Origin
-	source  *warderv1.CopySource // set only by [revealForCopy], and not at a node of release 0.9.0
+	source  *warderv1.CopySource // set only by [revealForCopy]
 }
 
 func reveal(c *session.Client, name secretName) (revealedSecret, error) {
@@ -51,9 +51,6 @@ func revealForCopy(issuer *session.Client, name secretName) (revealedSecret, err
 	defer c.Close()
 	request := &warderv1.RevealCredentialRequest{Namespace: name.namespace, Name: name.name, ForCopy: true}
 	reply, err := c.Credentials.RevealCredential(client.Linearizable(c.Context()), request)
-	if isUnknownField(err) {
-		return reveal(issuer, name)
-	}
 	if err != nil {
 		return revealedSecret{}, fmt.Errorf("read %s: %w", name, err)
 	}

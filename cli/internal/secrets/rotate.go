@@ -29,7 +29,8 @@ A node first tries an exchange's new key with a harmless request. Unless the exc
 stays active. If the old key has leaked and the exchange does not answer, add --no-check.
 
 The old version is destroyed when its grace period ends. Later rotations do not change that time. With --grace 0s, the old
-version is destroyed immediately. To destroy a version before its grace period ends, use "warder credential destroy".
+version is destroyed immediately, and the command fails if it replaces no value. To destroy a version before its grace period ends,
+use "warder credential destroy".
 For the profile "static", see "warder secret rotate --help": it keeps its other fields, and a copy of the old version.`,
 		Example: "  warder credential rotate orders-db --field password=- --grace 1h",
 	}))
@@ -59,7 +60,7 @@ func withNewVersion(sess *session.Session, of noun, request *warderv1.RotateCred
 	var metadata metadataFlags
 	var path vaultPathOptions
 	var grace time.Duration
-	var allowsEmpty, skipsCheck, replaces, keepsCopies, yes bool
+	var allowsEmpty, skipsCheck, replaces, keepsCopies, withSharing, yes bool
 	isUpdate := request.GetKeepOtherFields()
 	cmd.RunE = func(_ *cobra.Command, args []string) (err error) {
 		if fields.isEmpty() && !isUpdate && input.IsTerminal(sess.Stdin) {
@@ -80,7 +81,10 @@ func withNewVersion(sess *session.Session, of noun, request *warderv1.RotateCred
 		}
 		if cmd.Flags().Changed("grace") {
 			request.Grace = durationpb.New(grace)
-			request.RefuseIfHeld, request.WithSharingVersions = grace == 0 && !keepsCopies, grace == 0
+		}
+		isEnding := request.GetGrace() != nil && grace == 0
+		if isEnding {
+			request.RefuseIfHeld, request.WithSharingVersions = !keepsCopies, withSharing
 		}
 		return sess.WithClientAndName(args[0], func(c *session.Client, namespace, name string) error {
 			request.Namespace, request.Name, request.CheckKey = namespace, name, !skipsCheck
@@ -93,7 +97,7 @@ func withNewVersion(sess *session.Session, of noun, request *warderv1.RotateCred
 					return err
 				}
 			}
-			reply, err := sendEnding(c, c.Credentials.RotateCredential, request)
+			reply, err := c.Credentials.RotateCredential(c.Context(), request)
 			if why := client.Reason(err); why == warderv1.Reason_REASON_APPROVAL_REQUIRED || why == warderv1.Reason_REASON_SECOND_FACTOR_REQUIRED {
 				for _, e := range c.DryRun(request).GetEffects() { // most rotations do not wait, so say why this one does
 					c.Noticef("this change %s", output.Safe(e.GetText()))
@@ -101,17 +105,24 @@ func withNewVersion(sess *session.Session, of noun, request *warderv1.RotateCred
 			}
 			c.LogWarnings(reply.GetWarnings())
 			defer noteWhoRestores(c, reply.GetRestorableUntil())
-			return c.ShowResponse(reply, err, func(t *output.Table) {
+			addRows := func(t *output.Table) {
 				addReplacementRows(t, reply.GetCredential(), reply.GetRestorableUntil())
 				if !isUpdate {
 					t.RowIfSet("unchanged", strings.Join(otherFields(reply.GetCredential(), request), " "))
 				}
-				addEndingRows(t, reply.GetEnding())
-			})
+			}
+			if !isEnding {
+				return c.ShowResponse(reply, err, addRows)
+			}
+			if err := showEnding(c, reply, err, addRows); err != nil {
+				return err
+			}
+			return checkEndedAValue(reply.GetEnding())
 		})
 	}
 	fields.add(cmd, of)
 	addKeepCopiesFlag(cmd, &keepsCopies)
+	addWithSharingFlag(cmd, &withSharing)
 	addRevisionFlag(cmd, &request.IfRevision)
 	command.AddYesFlag(cmd, &yes)
 	if !isUpdate {
@@ -130,6 +141,15 @@ func withNewVersion(sess *session.Session, of noun, request *warderv1.RotateCred
 	cmd.Flags().BoolVar(&request.RequireCheck, "require-check", false, "also fail if Warder has no check for the new key")
 	cmd.MarkFlagsMutuallyExclusive("no-check", "require-check")
 	return cmd
+}
+
+// checkEndedAValue covers what the node cannot refuse: with --keep-copies, or where its refusal would be a free test of a guess.
+func checkEndedAValue(ending *warderv1.Ending) error {
+	if !ending.GetNoValueEnded() {
+		return nil
+	}
+	return failure.Refusal("check the names and values of the fields; if no value must end, leave out --grace 0s",
+		"the new version is stored, but it has all values of the old one, so none has ended")
 }
 
 // typedFields returns a value of --field for each field of a credential's active version, which makes the command ask for it.

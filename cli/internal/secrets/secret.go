@@ -76,7 +76,10 @@ data byte for byte. A secret with a PEM certificate expires with that certificat
 accepts the secret learns nothing of it. To create a value there and revoke the old one, use "warder rotation start".
 
 The old version stays readable for its grace period, by default an hour. The cluster then keeps it for the recovery window, and
-"warder secret restore" brings it back. With --grace 0s, it is destroyed at once, and that cannot be undone.`,
+"warder secret restore" brings it back. With --grace 0s, it is destroyed at once as by "warder secret destroy", and that cannot
+be undone. The command then fails if it replaces no value.
+
+` + knownCopiesHelp,
 		`  warder secret rotate shop/db --generate password
   warder secret rotate shop/db --field password=- --if-revision 42`}
 	secretUpdateHelp = help{"Change, add or remove fields, and keep the others", `Store a new version with the fields that you give.
@@ -88,6 +91,8 @@ The node copies the other fields, so you need no right to read them. The old ver
 Other versions with such a value go too, if they lose nothing else. If one also has a value of its own, or another secret has a copy, the
 command names them and changes nothing. --keep-copies leaves them; --with-sharing-versions destroys those versions.
 The active version goes only with "warder secret delete --destroy".
+
+` + knownCopiesHelp + `
 
 VERSION is a number, or an ID from "warder secret history". Earlier backups keep the value, and so can the next one. To keep the value
 out of the next one, see --skip-backup of "warder operator rotate data".`,

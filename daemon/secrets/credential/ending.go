@@ -10,6 +10,7 @@ import (
 
 	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/requests/problem"
+	"warder/internal/vaultorigin"
 	"warder/keystore"
 	"warder/keystore/kv"
 )
@@ -17,6 +18,13 @@ import (
 // ErrHeld refuses a destruction that would leave a holder of an ended value. The [Ending] has the holders.
 var ErrHeld = problem.Public(problem.IllegalState, "nothing is changed, because the value would live on",
 	problem.Hint("add --keep-copies to go on and leave it there; then end it where it must not stay"))
+
+var errKeepsAllValues = problem.Public(problem.IllegalState, "nothing is changed, because the new version would keep all old values",
+	problem.Hint("check the names and values of the fields; if no value must end, leave out --grace 0s"))
+
+var errForgotten = problem.Public(problem.IllegalState,
+	"the version was destroyed with another, and Warder no longer knows all its values, so it cannot look for them elsewhere",
+	problem.Hint("destroy a version that still has the value, also in each copy; or add --keep-copies to end the values that Warder knows"))
 
 // Ending describes a destruction, and gets its results. A destruction ends each value of a version that the active version lacks.
 // It also destroys the other versions under the name that have such a value and lose nothing else, and finds the remaining holders.
@@ -30,6 +38,8 @@ type Ending struct {
 	Operator identity.Principal
 	// RefusesIfHeld makes the destruction fail with [ErrHeld], before any change, if a holder would remain.
 	RefusesIfHeld bool
+	// MustEndAValue makes the destruction fail, before any change, if KeepsAllValues would be true.
+	MustEndAValue bool
 	// WithSharing also destroys the versions that would be in Sharing.
 	WithSharing bool
 	// SourceKeeps, if set, reports whether the secret's source keeps a value that matches.
@@ -43,6 +53,8 @@ type Ending struct {
 	Copies []Copy
 	// IsInSource is the result of SourceKeeps for the ended values.
 	IsInSource bool
+	// KeepsAllValues means that the destroyed version had values, and that the active one has them all, as far as the caller may know.
+	KeepsAllValues bool
 
 	authors map[uint32]author // by version
 	ended   []value
@@ -55,10 +67,10 @@ type SharingVersion struct {
 	Fields []string // those with an ended value, sorted
 }
 
-// EndsAValue is false if the active version has all values of the destroyed one, as far as the caller may know.
-func (e *Ending) EndsAValue() bool { return len(e.ended) > 0 }
-
 func (e *Ending) checkHolders() error {
+	if e.KeepsAllValues && e.MustEndAValue {
+		return errKeepsAllValues
+	}
 	isHeld := len(e.Sharing) > 0 || len(e.Copies) > 0 || e.IsInSource
 	if isHeld && e.RefusesIfHeld {
 		return ErrHeld
@@ -133,6 +145,9 @@ func (s *Store) endValues(ctx context.Context, tx *kv.Tx, history *History, v Pa
 		if err := search.run(view, known); err != nil {
 			return err
 		}
+		if e.RefusesIfHeld && search.lacksAValue {
+			return errForgotten
+		}
 		if err := e.checkHolders(); err != nil || len(known) == len(staying) {
 			return err
 		}
@@ -154,6 +169,7 @@ type holderSearch struct {
 	version  PastVersion
 	settings []string // the fields that are no secrets
 
+	lacksAValue bool                // the version went with another, and had a value that has not ended and that no relative has
 	doomed      []PastVersion       // the other versions that are destroyed too
 	endedFields map[uint32][]string // by the number of such a version that is no whole copy
 }
@@ -163,6 +179,8 @@ func (s *holderSearch) run(view *kv.Tx, staying []value) error {
 	s.ended = slices.DeleteFunc(slices.Clone(own), func(v value) bool {
 		return s.isAmong(v, staying) || slices.Contains(s.settings, v.field)
 	})
+	s.lacksAValue = s.version.wentWithAnother() && s.hasUnknownField(own)
+	s.KeepsAllValues = len(own) > 0 && len(s.ended) == 0
 	s.doomed, s.endedFields, s.Sharing = nil, map[uint32][]string{}, nil
 	isLost := func(v value) bool { return !s.isAmong(v, own) && !s.isAmong(v, staying) }
 	for _, other := range s.history.All() {
@@ -183,6 +201,17 @@ func (s *holderSearch) run(view *kv.Tx, staying []value) error {
 	}
 	s.IsInSource = s.SourceKeeps != nil && s.SourceKeeps(view, s.hasEnded)
 	return s.findCopies(view, s.history.Handle, s.history.now)
+}
+
+// hasUnknownField reports whether the version has a secret field that has not ended, and whose value is not among some.
+func (s *holderSearch) hasUnknownField(values []value) bool {
+	known := slices.Concat(s.settings, []string{vaultorigin.Field})
+	for _, v := range values {
+		known = append(known, v.field)
+	}
+	return slices.ContainsFunc(s.version.Fields, func(field string) bool {
+		return !slices.Contains(known, field) && !s.version.hasEndedField(func(ended string) bool { return ended == field })
+	})
 }
 
 func (e *Ending) endedFieldsOf(values []value) (fields []string) {

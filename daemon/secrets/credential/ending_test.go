@@ -103,21 +103,56 @@ func TestARefusalTestsNoGuess(t *testing.T) {
 	}
 	ending := &credential.Ending{MayCompare: true}
 	f.write("key=right", credential.Change{Ending: ending})
-	if ending.EndsAValue() {
+	if !ending.KeepsAllValues {
 		t.Error("a value that stays has ended")
 	}
 }
 
 func TestAVersionThatWentWithAnotherCanStillBeDestroyed(t *testing.T) {
 	f := openSecret(t)
-	for _, text := range []string{"key=leak", "+ token=leak", "+ key=new", "+ token=new"} {
+	for _, text := range []string{"key=leak", "+ token=leak", "+ key=new"} {
 		f.write(text, credential.Change{})
 	}
-	first, second := f.destroy(1, false).AlsoDestroyed, f.destroy(2, false).AlsoDestroyed
-	if !slices.Equal(first, []uint32{2}) || !slices.Equal(second, []uint32{3}) {
+	first := f.destroy(1, false).AlsoDestroyed
+	f.write("+ token=new", credential.Change{})
+	ending := &credential.Ending{RefusesIfHeld: true, WithSharing: true}
+	f.check(f.Destroy(t.Context(), f.name, credential.Selector{Number: 2}, ending, f.now))
+	if second := ending.AlsoDestroyed; !slices.Equal(first, []uint32{2}) || !slices.Equal(second, []uint32{3}) {
 		t.Errorf("the first destruction reaches %v, and the second %v", first, second)
 	}
 	f.wantStored(1)
+}
+
+func TestNoSuccessForAVersionWhoseValuesAreForgotten(t *testing.T) {
+	f := openSecret(t)
+	f.write("key=old host=a", credential.Change{})
+	f.write("+ key=leak", credential.Change{})
+	f.other("shop/copy").copyFrom(f, "key=leak")
+	f.write("key=new host=b", credential.Change{})
+	f.destroy(1, true) // version 2 goes too, because of the host
+	_, err := f.Destroy(t.Context(), f.name, credential.Selector{Number: 2}, &credential.Ending{RefusesIfHeld: true}, f.now)
+	if !strings.Contains(fmt.Sprint(err), "no longer knows") {
+		t.Errorf("the copy has the key of version 2, whose destruction returns %v", err)
+	}
+	f.destroy(2, true) // without RefusesIfHeld
+}
+
+func TestWhenANewVersionMustEndAValue(t *testing.T) {
+	for _, c := range []struct {
+		field, text        string
+		mayRead, isRefused bool
+	}{{"kye", "new", false, true}, {"key", "leak", true, true}, {"key", "leak", false, false}, {"key", "new", true, false}} {
+		f := openSecret(t)
+		f.write("key=leak", credential.Change{})
+		ending := &credential.Ending{MustEndAValue: true, MayCompare: true, MayReadNow: c.mayRead}
+		_, err := f.AddVersion(t.Context(), f.name, credential.Change{Values: values(c.field, c.text), Keep: true, Ending: ending}, f.now)
+		if endsTheKey := c.field == "key" && c.text == "new"; (err != nil) != c.isRefused || ending.KeepsAllValues == endsTheKey {
+			t.Errorf("%+v: got %v, and it keeps all values: %t", c, err, ending.KeepsAllValues)
+		}
+	}
+	f := openSecret(t)
+	f.check(f.CreateIn(t.Context(), f.name, credential.Static, "", credential.Change{Values: values("key", "")}, f.now))
+	f.write("key=first", credential.Change{Ending: &credential.Ending{MustEndAValue: true}}) // it had no value to keep
 }
 
 func TestAnOperatorWhoMayNotReadTestsNoGuess(t *testing.T) {
