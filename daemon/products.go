@@ -10,6 +10,7 @@ import (
 	"warder/daemon/alerts"
 	"warder/daemon/core"
 	"warder/daemon/core/authorization/approval"
+	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/identity/registry"
 	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/authorization/token"
@@ -98,7 +99,7 @@ func (m *member) wire(self seal.NodeIdentity) error {
 		Config: m.featureConfig(self), Settings: m.settings, Self: feature.Self{Node: self.Node, TrustDomain: self.TrustDomain},
 		Version: m.program.Version, URL: m.apiURL(), Clock: clock, Logger: m.logger, Observe: m.metrics.observe, LeaderEndpoint: m.leaderEndpoint,
 		Network: m.featureNetwork(self), Cluster: m.raft, DB: db, Derive: m.holder.Derive, Audit: m.audit,
-		Anchors:   audit.NewAnchorStore(db),
+		Anchors: audit.NewAnchorStore(db), Withhold: featureWithhold(self),
 		Authority: authority, Identities: identities, Tokens: tokens, Policies: policies, Resources: m.resources, SteadyClock: m.steady.Now,
 		Approvals: approval.New(approval.Config{DB: db, Registry: identities, Policies: policies, Clock: clock, Logger: m.logger}),
 		Access: access.New(access.Config{
@@ -118,7 +119,8 @@ func (m *member) wire(self seal.NodeIdentity) error {
 		return fmt.Errorf("the built-in profiles of exchanges: %w", err)
 	}
 	exchangeKeys := exchangekey.New(db, builtin, rotation.Manager{})
-	stores := secrets.Stores{Credentials: exchangeKeys.Store, Keys: signingkey.NewKeys(db, seal.NewCustody(m.keeper.Token, custodyID), clock)}
+	keys := signingkey.NewKeys(db, seal.NewCustody(m.keeper.Token, custodyID), clock).Withholding(n.Withhold)
+	stores := secrets.Stores{Credentials: exchangeKeys.Store, Keys: keys}
 	enrolled := devices.New(n, stores.Keys)
 	certificates := mtls.New(mtls.Config{TrustDomain: self.TrustDomain, Roots: m.identity.roots.Load, Registry: identities, Sessions: sessions, Devices: enrolled.Fleet, Clock: clock})
 	trade, err := trading.New(n, exchangeKeys, certificates, observer)
@@ -127,6 +129,9 @@ func (m *member) wire(self seal.NodeIdentity) error {
 	}
 	coreParts, err := core.New(trusted, core.Config{
 		Member: m, WarnOfUnreached: trade.Risk.Reports.WarnOfUnreached, Upgrades: upgrades,
+		WarnOfGaps: func(ctx context.Context, who identity.Principal) []string {
+			return append(trade.Risk.Reports.WarnOfUnreached(ctx), enrolled.Fleet.WarnOfForgotten(ctx, who)...)
+		},
 		EndSession: sessions.End, InspectEnrolment: enrolled.Tokens.Admits,
 		PolicyReviewer: rules.StoredReviewer(identities, exchangeKeys), WrapDestination: m.program.WrapDestination,
 		ProductUses: lifecycle.ProductUses{product.Trading: credential.ExchangeKeys, product.Devices: devices.Uses(clock)},
@@ -135,7 +140,7 @@ func (m *member) wire(self seal.NodeIdentity) error {
 	if err != nil {
 		return err
 	}
-	secretParts, secretKeys := secrets.New(n, stores, trade.Exchanges)
+	secretParts, secretKeys := secrets.New(n, stores, featureExchanges(self, trade.Exchanges))
 	m.keyKinds = custody.Inventory(n)
 	for _, kinds := range []inventory.Kinds{signin.Inventory, enrolled.Inventory, trading.Inventory, secretKeys, alerts.Inventory} {
 		maps.Copy(m.keyKinds, kinds)

@@ -246,7 +246,7 @@ func (r *clusterRestore) replaceMembers(ctx context.Context) error {
 		now := r.program.Clock()
 		r.identity.Evicted, err = seal.ReplaceMembers(tx, r.restored.Keyring, r.newMemberRecord(r.keys))
 		return errors.Join(err, token.ReplaceKeys(tx, now), brokerlogin.EndFragileLogins(tx), watch.NoteRestore(tx, now),
-			signingkey.NoteRestore(tx, now), backup.NoteLostPeriod(tx, now),
+			backup.NoteRestore(tx, now),
 			ledger.NoteRestore(tx, now), ca.RaiseListNumbers(tx, now), signer.NoteRestore(tx), closing.NoteRestore(tx), consumer.NoteRestore(tx))
 	})
 	if err == nil {

@@ -284,7 +284,7 @@ components:
       properties:
         lostUntil:
           title: lost_until
-          description: When the lost period ended. Absent if the cluster has never lost changes.
+          description: When the lost period ended. If the cluster has never lost changes, the request fails with ILLEGAL_STATE.
           $ref: '#/components/schemas/google.protobuf.Timestamp'
       title: AcknowledgeRestoreResponse
       additionalProperties: false
@@ -2969,6 +2969,12 @@ components:
             type: string
           title: kept_groups
           description: The groups from the device's earlier life that the token passes on, although neither the request nor the profile names them.
+        warnings:
+          type: array
+          items:
+            type: string
+          title: warnings
+          description: 'With re_enrol: as in SetDeviceStateResponse.'
       title: CreateEnrolmentTokenResponse
       additionalProperties: false
     warder.v1.CreateIdentityRequest:
@@ -3830,10 +3836,12 @@ components:
     warder.v1.DeleteDeviceResponse:
       type: object
       properties:
-        missedCertificateExpiresAt:
-          title: missed_certificate_expires_at
+        warnings:
+          type: array
+          items:
+            type: string
+          title: warnings
           description: As in SetDeviceStateResponse.
-          $ref: '#/components/schemas/google.protobuf.Timestamp'
       title: DeleteDeviceResponse
       additionalProperties: false
     warder.v1.DeleteExchangeProfileRequest:
@@ -4408,7 +4416,9 @@ components:
           items:
             type: string
           title: warnings
-          description: Names each node that may go on passing the exits of bots, because it lacks this change.
+          description: |-
+            Names each node that may go on passing the exits of bots, because it lacks this change. For a device, also as in
+             SetDeviceStateResponse.
         samePerson:
           type: array
           items:
@@ -4622,7 +4632,7 @@ components:
         noValueEnded:
           type: boolean
           title: no_value_ended
-          description: No value has ended, for example because the active version has them all.
+          description: No value has ended, because the active version has them all.
       title: Ending
       additionalProperties: false
       description: Ending says what has become of the values that a request has destroyed. Backups are not changed.
@@ -12420,7 +12430,9 @@ components:
           items:
             type: string
           title: warnings
-          description: Names each node that may go on passing the exits of bots, because it lacks this change.
+          description: |-
+            Names each node that may go on passing the exits of bots, because it lacks this change. For a device, also as in
+             SetDeviceStateResponse.
         samePerson:
           type: array
           items:
@@ -12507,6 +12519,12 @@ components:
           type: string
           title: only_within
           description: If set, the owner is unknown, and the token is revoked only if it belongs to this namespace or identity.
+        warnings:
+          type: array
+          items:
+            type: string
+          title: warnings
+          description: As in RevokeLeaseResponse, because the ID may be that of a lease.
       title: RevokeTokenResponse
       additionalProperties: false
     warder.v1.RewrapRequest:
@@ -12641,7 +12659,9 @@ components:
         refuseIfHeld:
           type: boolean
           title: refuse_if_held
-          description: 'With a grace of 0: see DestroyCredentialVersionRequest.'
+          description: |-
+            With a grace of 0: see DestroyCredentialVersionRequest. It also fails if the new version would keep all values, as far as the
+             caller may know that.
         withSharingVersions:
           type: boolean
           title: with_sharing_versions
@@ -13561,16 +13581,8 @@ components:
           type: array
           items:
             type: string
-            deprecated: true
           title: warnings
-          description: Always empty.
-          deprecated: true
-        missedCertificateExpiresAt:
-          title: missed_certificate_expires_at
-          description: |-
-            Set if a restore may have forgotten an enrolment or a renewal of the device, until BackupService.AcknowledgeRestore.
-             No CRL has such a certificate, which expires by this time.
-          $ref: '#/components/schemas/google.protobuf.Timestamp'
+          description: Set if a restore may have forgotten a certificate of the device, which no CRL then has, until BackupService.AcknowledgeRestore.
       title: SetDeviceStateResponse
       additionalProperties: false
     warder.v1.SetIdentityGroupsRequest:

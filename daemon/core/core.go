@@ -56,6 +56,7 @@ type Config struct {
 	Upgrades         *upgrade.Manager
 	EndSession       authorization.EndSessionFunc
 	WarnOfUnreached  authorization.UnreachedFunc
+	WarnOfGaps       authorization.GapsFunc
 	InspectEnrolment admission.InspectFunc
 	PolicyReviewer   authorization.ReviewerFunc
 	ProductUses      lifecycle.ProductUses
@@ -94,8 +95,8 @@ func New(n *Node, cfg Config) ([]feature.Parts, error) {
 			},
 			Authenticators: []access.Authenticator{socket.NewAuthenticator(), admission.New(cfg.InspectEnrolment, n.Keeper, n.DB)},
 		},
-		authorization.IdentityParts(n.Node, cfg.EndSession, cfg.WarnOfUnreached),
-		authorization.TokenParts(n.Node),
+		authorization.IdentityParts(n.Node, cfg.EndSession, cfg.WarnOfGaps),
+		authorization.TokenParts(n.Node, cfg.WarnOfUnreached),
 		authorization.PolicyParts(n.Node, cfg.PolicyReviewer, cfg.Features),
 		custody.RecoveryParts(n.Node, n.Keeper),
 		backupParts,

@@ -201,7 +201,7 @@ func TestRevocationEndsTokensThatNoBackupHas(t *testing.T) {
 		f.Fails("device replace plant/first --yes", "may have signed readings")
 		f.Pipe("name\nadded\n", "device import - -n plant --profile meters")
 		f.Fails("device delete plant/added --yes", "may have forgotten", "device revoke")
-		f.WantExit(3, "device suspend plant/added", "brokers may admit it", "no CRL has a certificate")
+		f.WantExit(3, "device suspend plant/added", "brokers may admit", "no CRL has a certificate")
 		f.Warder("backup acknowledge --yes")
 		f.wantReadings(added, 0, "after its suspension, although no backup has its enrolment")
 		f.Warder("device resume plant/added")

@@ -57,10 +57,14 @@ func (s deviceService) CreateEnrolmentToken(ctx context.Context, request *warder
 	lacksProfile := token.Profile.IsZero() && s.fleet.HasProfiles(ctx, token.Device.Namespace)
 	text, expires, err := s.fleet.Invite(rpc.Rejudging(ctx), rpc.CallerAsTokenCreator(ctx), token,
 		request.GetTtl().AsDuration(), invited.options)
-	return &warderv1.CreateEnrolmentTokenResponse{
+	response := &warderv1.CreateEnrolmentTokenResponse{
 		Token: text, ExpiresAt: rpc.Timestamp(expires), LacksProfile: lacksProfile,
 		KeptGroups: rpc.ConvertAll(invited.keptGroups, identity.Name.String),
-	}, err
+	}
+	if request.GetReEnrol() { // the use of the token revokes the device's certificates
+		response.Warnings = s.fleet.WarnOfForgotten(ctx, token.Device)
+	}
+	return response, err
 }
 
 // tokensTarget resolves a revocation of enrolment tokens. Policies see the same context as for a token with the inventory's profile.

@@ -139,6 +139,9 @@ func (d documents) publicKeys(ctx context.Context, rest string) (_ string, text 
 }
 
 func (d documents) trust(ctx context.Context, rest string) (string, []byte, error) {
+	if d.node.Withhold != nil { // verifiers would take the file for newer than the original's, and forget its revocations
+		return "", nil, d.node.Withhold
+	}
 	namespace, err := identity.ParseName(rest)
 	if err != nil {
 		return "", nil, err

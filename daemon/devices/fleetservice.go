@@ -2,7 +2,6 @@ package devices
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -13,7 +12,6 @@ import (
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/core/requests/rpc"
-	"warder/daemon/core/storage/kvread"
 	"warder/daemon/devices/delegation"
 	"warder/daemon/devices/fleet"
 	"warder/keystore/kv"
@@ -152,11 +150,8 @@ func (s fleetService) SetDeviceState(ctx context.Context, request *warderv1.SetD
 	if state == fleet.Active {
 		return response, nil
 	}
-	err = s.db.View(ctx, func(tx *kv.Tx) error {
-		end, err := fleet.ForgottenCertificateEnd(tx, found, s.clock())
-		response.MissedCertificateExpiresAt = rpc.Timestamp(end)
-		return errors.Join(err, s.describeTokens(tx, transition, response))
-	})
+	response.Warnings = s.devices.WarnOfForgotten(ctx, device)
+	err = s.db.View(ctx, func(tx *kv.Tx) error { return s.describeTokens(tx, transition, response) })
 	return response, kv.WrapPostCommitReadError(err)
 }
 
@@ -182,10 +177,8 @@ func (s fleetService) deletionTarget(ctx context.Context, caller access.Caller, 
 func (s fleetService) DeleteDevice(ctx context.Context, _ *warderv1.DeleteDeviceRequest) (*warderv1.DeleteDeviceResponse, error) {
 	at := rpc.AuthorizedResource(ctx)
 	device := fleet.Principal(at.Namespace, at.Name)
-	found, _ := s.devices.Get(ctx, device) // Delete reports a missing device
 	if err := s.devices.Delete(rpc.Rejudging(ctx), device, needsResume(ctx)); err != nil {
 		return nil, err
 	}
-	end, err := kvread.View(ctx, s.db, func(tx *kv.Tx) (time.Time, error) { return fleet.ForgottenCertificateEnd(tx, found, s.clock()) })
-	return &warderv1.DeleteDeviceResponse{MissedCertificateExpiresAt: rpc.Timestamp(end)}, kv.WrapPostCommitReadError(err)
+	return &warderv1.DeleteDeviceResponse{Warnings: s.devices.WarnOfForgotten(ctx, device)}, nil
 }

@@ -50,19 +50,27 @@ func TestRevocationFailsForARenewalThatARestoreMayHaveForgotten(t *testing.T) {
 		f.Pipe("name\nspare\n", "device import - -n plant --profile meters")
 		backup := f.BackUp("", "full")
 		f.Check(device.renewOverEST(""))
+		f.Fails("backup acknowledge --yes", "nothing to acknowledge")
 		f.restoreKeeping(backup)
 
+		f.Warder("device profile put plant/meters --issuer devices --lifetime 1m --group meters --yes")
+		time.Sleep(2 * time.Minute)
+		f.WantExit(2, "identity disable device:plant/meter --yes", "brokers may admit")
+		f.Warder("identity enable device:plant/meter")
+		f.WantExit(3, "device token plant/meter --re-enrol", "brokers may admit")
+		f.WantExit(2, "identity revoke device:plant/meter --yes", "brokers may admit")
+		for _, other := range []string{"workload:plant/web", "device:without-ca/meter"} {
+			f.Warder("identity create " + other)
+			f.Warder("identity revoke --yes " + other)
+		}
 		const revoke = "device revoke plant/meter --yes"
-		f.WantExit(3, revoke, "brokers may admit it", "warder backup acknowledge")
+		f.WantExit(3, revoke, "brokers may admit", "warder backup acknowledge")
 		f.wantRevoked(known)
-		f.WantExit(3, "device delete plant/spare --yes", "brokers may admit it")
+		f.WantExit(3, "device delete plant/spare --yes", "brokers may admit")
 		f.Warder("backup acknowledge --yes", "lost until")
 		f.Warder(revoke)
 
 		f.restoreKeeping(f.BackUp("--full", "full"))
-		passTime(f.Fixture, 10*24*time.Hour-time.Hour)
 		f.WantExit(3, revoke)
-		passTime(f.Fixture, 10*24*time.Hour+time.Hour)
-		f.Warder(revoke)
 	})
 }

@@ -169,6 +169,7 @@ func (w *restoreWorld) restore() {
 	w.Restore(w.backups[at] + " --undo-revocations")
 	w.revoked = nil
 	w.Retry("identity renew --context $DIR/bystander/context.yaml")
+	w.Warder("backup acknowledge --yes")
 	w.wantRefused(w.savedRevoked, "a restore")
 	for _, who := range worldIdentities {
 		w.disabled[who] = strings.Contains(w.Warder("identity show "+who), "disabled")

@@ -292,6 +292,7 @@ func TestRenewalThatARestoreHasLostMustBeTwoMinutesNewer(t *testing.T) {
 		f.Warder("feed token --out $DIR/feed" + asPatient)
 		f.Warder("identity renew" + asPatient)
 		f.Fails("identity renew"+asHasty, "CERTIFICATE_WRONG_KEY")
+		f.Warder("backup acknowledge --yes")
 		f.Pipe(f.Warder("device token plant/hasty --re-enrol --keep-readings"), "device enrol --enrolment-token - --out $DIR/again")
 		f.Warder("identity renew --context $DIR/again/context.yaml")
 	})

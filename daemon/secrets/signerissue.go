@@ -45,8 +45,11 @@ func (s signerService) issuanceTarget(ctx context.Context, message any, i *issua
 	if err := s.store.DB.Barrier(ctx); err != nil { // a node that lags would sign with a dropped key
 		return access.Target{}, err
 	}
-	var unusable error
-	if i.signer, unusable = s.store.Get(ctx, signerID(resource)); unusable == nil {
+	unusable := s.withhold
+	if unusable == nil {
+		i.signer, unusable = s.store.Get(ctx, signerID(resource))
+	}
+	if unusable == nil {
 		notes[access.NoteSignerKey], unusable = i.signer.Active().ID, i.signer.CheckSigns(i.ssh != nil)
 	}
 	return access.Target{Resource: resource, Object: i, Notes: notes, Check: func(access.Caller) error { return unusable }}, nil

@@ -50,7 +50,7 @@ func declareSigning(name policy.Action, doc string, facts ...policy.ContextAttri
 
 // signerParts issues OIDC tokens and SSH certificates.
 func signerParts(n *feature.Node) feature.Parts {
-	s := signerService{signer.Store{DB: n.DB, Clock: n.Clock}, n.Self.TrustDomain}
+	s := signerService{signer.Store{DB: n.DB, Clock: n.Clock}, n.Self.TrustDomain, n.Withhold}
 	return feature.Parts{
 		Name:      "signers",
 		Services:  []*rpc.Service{newSignerService(s)},

@@ -21,6 +21,7 @@ import (
 type signerService struct {
 	store       signer.Store
 	trustDomain string
+	withhold    error // see feature.Node.Withhold
 }
 
 func newSignerService(s signerService) *rpc.Service {

@@ -58,7 +58,7 @@ func newServer(t testing.TB) *testServer {
 	}
 	follower := trading.Leadership{IsLeader: func() bool { return false }, LeaderEndpoint: func(context.Context) string { return "" }}
 	s.Server = rpctest.New(t, p,
-		authorization.NewTokenService(p.Tokens, p.Registry),
+		authorization.NewTokenService(p.Tokens, p.Registry, func(context.Context, ...string) []string { return nil }),
 		authorization.NewPolicyService(p.Policies, p.Registry, rules.StoredReviewer(p.Registry, s.Credentials), nil),
 		secrets.NewCredentialService(s.Credentials.Store,
 			trading.Exchanges{Store: s.Credentials, Risk: s.Risk, Policies: p.Policies, Clock: time.Now},

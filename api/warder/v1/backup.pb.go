@@ -1225,7 +1225,7 @@ func (*AcknowledgeRestoreRequest) Descriptor() ([]byte, []int) {
 
 type AcknowledgeRestoreResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// When the lost period ended. Absent if the cluster has never lost changes.
+	// When the lost period ended. If the cluster has never lost changes, the request fails with ILLEGAL_STATE.
 	LostUntil     *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=lost_until,json=lostUntil,proto3" json:"lost_until,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -621,7 +621,7 @@ type Ending struct {
 	AlsoDestroyed []uint32 `protobuf:"varint,1,rep,packed,name=also_destroyed,json=alsoDestroyed,proto3" json:"also_destroyed,omitempty"`
 	// For people: what still has one of the values, such as a copy in another secret, and how to end it there.
 	Holders []string `protobuf:"bytes,2,rep,name=holders,proto3" json:"holders,omitempty"`
-	// No value has ended, for example because the active version has them all.
+	// No value has ended, because the active version has them all.
 	NoValueEnded  bool `protobuf:"varint,3,opt,name=no_value_ended,json=noValueEnded,proto3" json:"no_value_ended,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1465,7 +1465,8 @@ type RotateCredentialRequest struct {
 	// With this, the field warder.vault gives only the keys and types. The new version keeps the rest of the active one's.
 	IfVault    *VaultCondition `protobuf:"bytes,12,opt,name=if_vault,json=ifVault,proto3" json:"if_vault,omitempty"`
 	CopiedFrom *CopySource     `protobuf:"bytes,13,opt,name=copied_from,json=copiedFrom,proto3" json:"copied_from,omitempty"`
-	// With a grace of 0: see DestroyCredentialVersionRequest.
+	// With a grace of 0: see DestroyCredentialVersionRequest. It also fails if the new version would keep all values, as far as the
+	// caller may know that.
 	RefuseIfHeld bool `protobuf:"varint,14,opt,name=refuse_if_held,json=refuseIfHeld,proto3" json:"refuse_if_held,omitempty"`
 	// With a grace of 0: see DestroyCredentialVersionRequest.
 	WithSharingVersions bool `protobuf:"varint,15,opt,name=with_sharing_versions,json=withSharingVersions,proto3" json:"with_sharing_versions,omitempty"`

@@ -146,7 +146,9 @@ type CreateEnrolmentTokenResponse struct {
 	// The token has no profile, although its namespace has some. The cluster's own CA will issue the certificate.
 	LacksProfile bool `protobuf:"varint,3,opt,name=lacks_profile,json=lacksProfile,proto3" json:"lacks_profile,omitempty"`
 	// The groups from the device's earlier life that the token passes on, although neither the request nor the profile names them.
-	KeptGroups    []string `protobuf:"bytes,4,rep,name=kept_groups,json=keptGroups,proto3" json:"kept_groups,omitempty"`
+	KeptGroups []string `protobuf:"bytes,4,rep,name=kept_groups,json=keptGroups,proto3" json:"kept_groups,omitempty"`
+	// With re_enrol: as in SetDeviceStateResponse.
+	Warnings      []string `protobuf:"bytes,5,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -205,6 +207,13 @@ func (x *CreateEnrolmentTokenResponse) GetLacksProfile() bool {
 func (x *CreateEnrolmentTokenResponse) GetKeptGroups() []string {
 	if x != nil {
 		return x.KeptGroups
+	}
+	return nil
+}
+
+func (x *CreateEnrolmentTokenResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
 	}
 	return nil
 }
@@ -596,14 +605,15 @@ const file_warder_v1_device_proto_rawDesc = "" +
 	"\x0erevoke_earlier\x18\a \x01(\bR\rrevokeEarlier\x12#\n" +
 	"\rkeep_readings\x18\b \x01(\bR\fkeepReadings\x12\x1f\n" +
 	"\vdrop_groups\x18\t \x01(\bR\n" +
-	"dropGroups\"\xba\x01\n" +
+	"dropGroups\"\xd6\x01\n" +
 	"\x1cCreateEnrolmentTokenResponse\x12\x19\n" +
 	"\x05token\x18\x01 \x01(\tB\x03\x80\x01\x01R\x05token\x129\n" +
 	"\n" +
 	"expires_at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\texpiresAt\x12#\n" +
 	"\rlacks_profile\x18\x03 \x01(\bR\flacksProfile\x12\x1f\n" +
 	"\vkept_groups\x18\x04 \x03(\tR\n" +
-	"keptGroups\"\x96\x01\n" +
+	"keptGroups\x12\x1a\n" +
+	"\bwarnings\x18\x05 \x03(\tR\bwarnings\"\x96\x01\n" +
 	"\x1cRevokeEnrolmentTokensRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\"\x1f\n" +

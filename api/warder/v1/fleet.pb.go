@@ -903,15 +903,10 @@ type SetDeviceStateResponse struct {
 	// Set if the change may have missed a delegated token that release 0.8.0 or an earlier one issued, and that a restore has forgotten.
 	// Such a token expires by this time.
 	MissedTokensExpireAt *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=missed_tokens_expire_at,json=missedTokensExpireAt,proto3" json:"missed_tokens_expire_at,omitempty"`
-	// Always empty.
-	//
-	// Deprecated: Marked as deprecated in warder/v1/fleet.proto.
-	Warnings []string `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
-	// Set if a restore may have forgotten an enrolment or a renewal of the device, until BackupService.AcknowledgeRestore.
-	// No CRL has such a certificate, which expires by this time.
-	MissedCertificateExpiresAt *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=missed_certificate_expires_at,json=missedCertificateExpiresAt,proto3" json:"missed_certificate_expires_at,omitempty"`
-	unknownFields              protoimpl.UnknownFields
-	sizeCache                  protoimpl.SizeCache
+	// Set if a restore may have forgotten a certificate of the device, which no CRL then has, until BackupService.AcknowledgeRestore.
+	Warnings      []string `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SetDeviceStateResponse) Reset() {
@@ -958,17 +953,9 @@ func (x *SetDeviceStateResponse) GetMissedTokensExpireAt() *timestamppb.Timestam
 	return nil
 }
 
-// Deprecated: Marked as deprecated in warder/v1/fleet.proto.
 func (x *SetDeviceStateResponse) GetWarnings() []string {
 	if x != nil {
 		return x.Warnings
-	}
-	return nil
-}
-
-func (x *SetDeviceStateResponse) GetMissedCertificateExpiresAt() *timestamppb.Timestamp {
-	if x != nil {
-		return x.MissedCertificateExpiresAt
 	}
 	return nil
 }
@@ -1028,9 +1015,9 @@ func (x *DeleteDeviceRequest) GetName() string {
 type DeleteDeviceResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// As in SetDeviceStateResponse.
-	MissedCertificateExpiresAt *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=missed_certificate_expires_at,json=missedCertificateExpiresAt,proto3" json:"missed_certificate_expires_at,omitempty"`
-	unknownFields              protoimpl.UnknownFields
-	sizeCache                  protoimpl.SizeCache
+	Warnings      []string `protobuf:"bytes,1,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DeleteDeviceResponse) Reset() {
@@ -1063,9 +1050,9 @@ func (*DeleteDeviceResponse) Descriptor() ([]byte, []int) {
 	return file_warder_v1_fleet_proto_rawDescGZIP(), []int{12}
 }
 
-func (x *DeleteDeviceResponse) GetMissedCertificateExpiresAt() *timestamppb.Timestamp {
+func (x *DeleteDeviceResponse) GetWarnings() []string {
 	if x != nil {
-		return x.MissedCertificateExpiresAt
+		return x.Warnings
 	}
 	return nil
 }
@@ -1135,17 +1122,16 @@ const file_warder_v1_fleet_proto_rawDesc = "" +
 	"\x05state\x18\x03 \x01(\x0e2\x16.warder.v1.DeviceStateB\n" +
 	"\xbaH\a\x82\x01\x04\x10\x01 \x00R\x05state\x12\x18\n" +
 	"\x02id\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x80\bR\x02id\x12#\n" +
-	"\rkeep_readings\x18\x05 \x01(\bR\fkeepReadings\"\x95\x02\n" +
+	"\rkeep_readings\x18\x05 \x01(\bR\fkeepReadings\"\xb2\x01\n" +
 	"\x16SetDeviceStateResponse\x12)\n" +
 	"\x06device\x18\x01 \x01(\v2\x11.warder.v1.DeviceR\x06device\x12Q\n" +
-	"\x17missed_tokens_expire_at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x14missedTokensExpireAt\x12\x1e\n" +
-	"\bwarnings\x18\x03 \x03(\tB\x02\x18\x01R\bwarnings\x12]\n" +
-	"\x1dmissed_certificate_expires_at\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x1amissedCertificateExpiresAt\"\x8d\x01\n" +
+	"\x17missed_tokens_expire_at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x14missedTokensExpireAt\x12\x1a\n" +
+	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"\x8d\x01\n" +
 	"\x13DeleteDeviceRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
-	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\"u\n" +
-	"\x14DeleteDeviceResponse\x12]\n" +
-	"\x1dmissed_certificate_expires_at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x1amissedCertificateExpiresAt*\xae\x01\n" +
+	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\"2\n" +
+	"\x14DeleteDeviceResponse\x12\x1a\n" +
+	"\bwarnings\x18\x01 \x03(\tR\bwarnings*\xae\x01\n" +
 	"\vDeviceState\x12\x1c\n" +
 	"\x18DEVICE_STATE_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14DEVICE_STATE_PENDING\x10\x01\x12\x17\n" +
@@ -1211,23 +1197,21 @@ var file_warder_v1_fleet_proto_depIdxs = []int32{
 	0,  // 9: warder.v1.SetDeviceStateRequest.state:type_name -> warder.v1.DeviceState
 	2,  // 10: warder.v1.SetDeviceStateResponse.device:type_name -> warder.v1.Device
 	15, // 11: warder.v1.SetDeviceStateResponse.missed_tokens_expire_at:type_name -> google.protobuf.Timestamp
-	15, // 12: warder.v1.SetDeviceStateResponse.missed_certificate_expires_at:type_name -> google.protobuf.Timestamp
-	15, // 13: warder.v1.DeleteDeviceResponse.missed_certificate_expires_at:type_name -> google.protobuf.Timestamp
-	4,  // 14: warder.v1.FleetService.ImportDevices:input_type -> warder.v1.ImportDevicesRequest
-	7,  // 15: warder.v1.FleetService.GetDevice:input_type -> warder.v1.GetDeviceRequest
-	9,  // 16: warder.v1.FleetService.ListDevices:input_type -> warder.v1.ListDevicesRequest
-	11, // 17: warder.v1.FleetService.SetDeviceState:input_type -> warder.v1.SetDeviceStateRequest
-	13, // 18: warder.v1.FleetService.DeleteDevice:input_type -> warder.v1.DeleteDeviceRequest
-	6,  // 19: warder.v1.FleetService.ImportDevices:output_type -> warder.v1.ImportDevicesResponse
-	8,  // 20: warder.v1.FleetService.GetDevice:output_type -> warder.v1.GetDeviceResponse
-	10, // 21: warder.v1.FleetService.ListDevices:output_type -> warder.v1.ListDevicesResponse
-	12, // 22: warder.v1.FleetService.SetDeviceState:output_type -> warder.v1.SetDeviceStateResponse
-	14, // 23: warder.v1.FleetService.DeleteDevice:output_type -> warder.v1.DeleteDeviceResponse
-	19, // [19:24] is the sub-list for method output_type
-	14, // [14:19] is the sub-list for method input_type
-	14, // [14:14] is the sub-list for extension type_name
-	14, // [14:14] is the sub-list for extension extendee
-	0,  // [0:14] is the sub-list for field type_name
+	4,  // 12: warder.v1.FleetService.ImportDevices:input_type -> warder.v1.ImportDevicesRequest
+	7,  // 13: warder.v1.FleetService.GetDevice:input_type -> warder.v1.GetDeviceRequest
+	9,  // 14: warder.v1.FleetService.ListDevices:input_type -> warder.v1.ListDevicesRequest
+	11, // 15: warder.v1.FleetService.SetDeviceState:input_type -> warder.v1.SetDeviceStateRequest
+	13, // 16: warder.v1.FleetService.DeleteDevice:input_type -> warder.v1.DeleteDeviceRequest
+	6,  // 17: warder.v1.FleetService.ImportDevices:output_type -> warder.v1.ImportDevicesResponse
+	8,  // 18: warder.v1.FleetService.GetDevice:output_type -> warder.v1.GetDeviceResponse
+	10, // 19: warder.v1.FleetService.ListDevices:output_type -> warder.v1.ListDevicesResponse
+	12, // 20: warder.v1.FleetService.SetDeviceState:output_type -> warder.v1.SetDeviceStateResponse
+	14, // 21: warder.v1.FleetService.DeleteDevice:output_type -> warder.v1.DeleteDeviceResponse
+	17, // [17:22] is the sub-list for method output_type
+	12, // [12:17] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_fleet_proto_init() }

@@ -1099,7 +1099,8 @@ func (x *DisableIdentityRequest) GetPrune() bool {
 type DisableIdentityResponse struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Identity *Identity              `protobuf:"bytes,1,opt,name=identity,proto3" json:"identity,omitempty"`
-	// Names each node that may go on passing the exits of bots, because it lacks this change.
+	// Names each node that may go on passing the exits of bots, because it lacks this change. For a device, also as in
+	// SetDeviceStateResponse.
 	Warnings []string `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	// The further identities that have the same account, and are disabled too.
 	SamePerson    []*Principal `protobuf:"bytes,3,rep,name=same_person,json=samePerson,proto3" json:"same_person,omitempty"`
@@ -1293,7 +1294,8 @@ func (x *RevokeIdentityRequest) GetPrincipal() *Principal {
 type RevokeIdentityResponse struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Identity *Identity              `protobuf:"bytes,1,opt,name=identity,proto3" json:"identity,omitempty"`
-	// Names each node that may go on passing the exits of bots, because it lacks this change.
+	// Names each node that may go on passing the exits of bots, because it lacks this change. For a device, also as in
+	// SetDeviceStateResponse.
 	Warnings []string `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	// The further identities that have the same account, and are revoked too.
 	SamePerson    []*Principal `protobuf:"bytes,3,rep,name=same_person,json=samePerson,proto3" json:"same_person,omitempty"`

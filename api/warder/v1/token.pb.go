@@ -416,7 +416,9 @@ type RevokeTokenResponse struct {
 	// issued the token.
 	Owner string `protobuf:"bytes,1,opt,name=owner,proto3" json:"owner,omitempty"`
 	// If set, the owner is unknown, and the token is revoked only if it belongs to this namespace or identity.
-	OnlyWithin    string `protobuf:"bytes,2,opt,name=only_within,json=onlyWithin,proto3" json:"only_within,omitempty"`
+	OnlyWithin string `protobuf:"bytes,2,opt,name=only_within,json=onlyWithin,proto3" json:"only_within,omitempty"`
+	// As in RevokeLeaseResponse, because the ID may be that of a lease.
+	Warnings      []string `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -465,6 +467,13 @@ func (x *RevokeTokenResponse) GetOnlyWithin() string {
 	return ""
 }
 
+func (x *RevokeTokenResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
 var File_warder_v1_token_proto protoreflect.FileDescriptor
 
 const file_warder_v1_token_proto_rawDesc = "" +
@@ -500,11 +509,12 @@ const file_warder_v1_token_proto_rawDesc = "" +
 	" \x01(\x0e2\x11.warder.v1.ReasonR\x0einactiveReason\"S\n" +
 	"\x12RevokeTokenRequest\x12+\n" +
 	"\x02id\x18\x01 \x01(\tB\x1b\xbaH\x18r\x16\x10\b\x18@2\x10^[A-Za-z0-9_-]+$R\x02idJ\x04\b\x02\x10\x03R\n" +
-	"expires_at\"L\n" +
+	"expires_at\"h\n" +
 	"\x13RevokeTokenResponse\x12\x14\n" +
 	"\x05owner\x18\x01 \x01(\tR\x05owner\x12\x1f\n" +
 	"\vonly_within\x18\x02 \x01(\tR\n" +
-	"onlyWithin2\x87\x02\n" +
+	"onlyWithin\x12\x1a\n" +
+	"\bwarnings\x18\x03 \x03(\tR\bwarnings2\x87\x02\n" +
 	"\fTokenService\x12N\n" +
 	"\n" +
 	"IssueToken\x12\x1c.warder.v1.IssueTokenRequest\x1a\x1d.warder.v1.IssueTokenResponse\"\x03\x90\x02\x02\x12T\n" +

@@ -36,17 +36,17 @@ func (c *cluster) write(ctx context.Context, p *plan) error {
 				"%s: the node has stored other settings:\n%s", ch.ref, difference(ch.ref, ch.file, withoutDerived(now, ch.file)))
 		}
 	}
-	return failure.Unreached(p.unreachedNodes())
+	return failure.Unreached(p.unreached())
 }
 
-// unreachedNodes names the nodes that lack a disabling. A node warns of nothing else in that step.
-func (p *plan) unreachedNodes() (nodes []string) {
+// unreached names the places that a disabling has not reached. A node warns of nothing else in that step.
+func (p *plan) unreached() (places []string) {
 	for _, ch := range p.Changes {
 		if ch.Action == disable {
-			nodes = slicesx.AppendNew(nodes, ch.Warnings...)
+			places = slicesx.AppendNew(places, ch.Warnings...)
 		}
 	}
-	return nodes
+	return places
 }
 
 // writeAfterApprovals is [cluster.write] for a run that waits for approvals. When it has one, it reads the objects again, because a

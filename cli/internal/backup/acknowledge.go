@@ -14,9 +14,9 @@ func newBackupAcknowledgeCmd(sess *session.Session) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "acknowledge",
 		Short: "Accept that no CRL lists the certificates that a restore has forgotten",
-		Long: `A restore or a quorum recovery forgets the certificates that devices got shortly before it. So "warder device revoke"
-revokes what it knows, and then fails, until those certificates have expired. Run this command if no device has enrolled or renewed
-in that period, or if your MQTT servers can bar a device by its name.`,
+		Long: `A restore or a quorum recovery forgets the certificates that devices got shortly before it. So each command that ends a
+device's access revokes what it knows, and then fails, until you run this command. Run it if no device has enrolled or renewed in that
+period, if those certificates have expired, or if your MQTT servers can bar a device by its name.`,
 		Example: "  warder backup acknowledge",
 		RunE: sess.Call(func(c *session.Client) error {
 			if err := c.ConfirmChange(yes, "let revocations of devices succeed although they may miss a certificate"); err != nil {
@@ -25,7 +25,7 @@ in that period, or if your MQTT servers can bar a device by its name.`,
 			reply, err := c.Backups.AcknowledgeRestore(c.Context(), &warderv1.AcknowledgeRestoreRequest{})
 			return c.ShowResponse(reply, err, func(t *output.Table) {
 				t.Row("acknowledged", "yes")
-				t.RowIfSet("lost until", output.Time(reply.GetLostUntil()))
+				t.Row("lost until", output.Time(reply.GetLostUntil()))
 			})
 		}),
 	}

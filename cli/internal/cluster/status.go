@@ -346,7 +346,8 @@ func addCalmRows(t *output.Table, s *warderv1.GetStatusResponse) {
 // operators that got a certificate over a node's local socket.
 func addNoticeRows(t *output.Table, s *warderv1.GetStatusResponse) {
 	if s.GetRehearsal() {
-		t.Row("rehearsal", "this cluster is only a copy: it reaches no database, exchange, issuer or receiver, and stores no backups")
+		t.Row("rehearsal", "this cluster is only a copy: it reaches no database, exchange, issuer or receiver, stores no backups, "+
+			"and signs nothing for other systems")
 	}
 	addBotRows(t, s, true)
 	for _, one := range s.GetHalts() {

@@ -126,8 +126,8 @@ type result struct {
 	KeptGroups []string `json:"keptGroups,omitempty"`
 	Error      string   `json:"error,omitempty"`
 
-	missedTokensExpire       *timestamppb.Timestamp // see [checkNoTokenMissed]
-	missedCertificateExpires *timestamppb.Timestamp // see [checkNoCertificateMissed]
+	missedTokensExpire *timestamppb.Timestamp // see [checkNoTokenMissed]
+	missedCertificates []string               // see [checkNoCertificateMissed]
 }
 
 // parallelRequests lets the cluster commit several changes at once.
@@ -182,5 +182,10 @@ func (b batch) run(c *session.Client, do func(*warderv1.Device, *result) error) 
 	if err := checkNoTokenMissed(results); err != nil {
 		return err
 	}
-	return checkNoCertificateMissed(results)
+	for _, r := range results {
+		if err := checkNoCertificateMissed(r.missedCertificates); err != nil {
+			return err
+		}
+	}
+	return nil
 }

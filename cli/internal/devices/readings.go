@@ -69,14 +69,10 @@ func checkNoTokenMissed(results []result) error {
 	return failure.WithExitCode(err, exitUnfinished)
 }
 
-// checkNoCertificateMissed returns an error if a change cannot have put all certificates of its devices on the CRL.
-func checkNoCertificateMissed(results []result) error {
-	at := slices.IndexFunc(results, func(r result) bool { return r.missedCertificateExpires != nil })
-	if at < 0 {
-		return nil
+// checkNoCertificateMissed returns an error if the node has warned that a change cannot put all certificates of a device on the CRL.
+func checkNoCertificateMissed(warnings []string) error {
+	if err := failure.Unreached(warnings); err != nil {
+		return failure.WithExitCode(err, exitUnfinished)
 	}
-	err := failure.New("bar its name at your brokers, or replace its CA; to accept this risk for all devices, run warder backup acknowledge",
-		"Warder refuses %s, but brokers may admit it until %s: no CRL has a certificate that a restore or quorum recovery has forgotten",
-		results[at].Device, output.Time(results[at].missedCertificateExpires))
-	return failure.WithExitCode(err, exitUnfinished)
+	return nil
 }

@@ -71,7 +71,7 @@ func setState(c *session.Client, d *warderv1.Device, request *warderv1.SetDevice
 	reply, err := fleetService(c).SetDeviceState(c.Context(), request)
 	r.ID, r.State = cmp.Or(reply.GetDevice().GetId(), r.ID), output.Enum(reply.GetDevice().GetState())
 	r.missedTokensExpire = reply.GetMissedTokensExpireAt()
-	r.missedCertificateExpires = reply.GetMissedCertificateExpiresAt()
+	r.missedCertificates = reply.GetWarnings()
 	return err
 }
 
@@ -130,7 +130,7 @@ The name and the ID become free. If the device was revoked or suspended, a manuf
 	}, deviceChange{applies: neverEnrolled, effect: "delete", do: func(c *session.Client, d *warderv1.Device, r *result) error {
 		reply, err := fleetService(c).DeleteDevice(c.Context(), &warderv1.DeleteDeviceRequest{Namespace: d.GetNamespace(), Name: d.GetName()})
 		if err == nil {
-			r.State, r.missedCertificateExpires = "deleted", reply.GetMissedCertificateExpiresAt()
+			r.State, r.missedCertificates = "deleted", reply.GetWarnings()
 		}
 		return err
 	}})

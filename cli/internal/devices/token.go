@@ -47,6 +47,7 @@ func (o tokenOptions) create(c *session.Client, d *warderv1.Device) (*warderv1.C
 func (o tokenOptions) createInto(c *session.Client, d *warderv1.Device, r *result) error {
 	reply, err := o.create(c, d)
 	r.Token, r.KeptGroups = reply.GetToken(), reply.GetKeptGroups()
+	r.missedCertificates = append(r.missedCertificates, reply.GetWarnings()...)
 	return err
 }
 
@@ -116,7 +117,10 @@ func (o tokenOptions) createForOne(c *session.Client, d *warderv1.Device) error 
 		c.Notice(noProfile)
 	}
 	sayKeptGroups(c, fullName(d), reply.GetKeptGroups())
-	return c.ShowResponse(reply, err, func(t *output.Table) { t.Row(reply.GetToken()) })
+	if err := c.ShowResponse(reply, err, func(t *output.Table) { t.Row(reply.GetToken()) }); err != nil {
+		return err
+	}
+	return checkNoCertificateMissed(reply.GetWarnings())
 }
 
 func (o tokenOptions) createForBatch(c *session.Client, b batch) error {

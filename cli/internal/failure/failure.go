@@ -49,12 +49,13 @@ func Refusal(hint, format string, args ...any) error {
 	return WithExitCode(New(hint, format, args...), exitRemote)
 }
 
-// Unreached returns the error of a revocation that is stored, but that some nodes lack. Each text names one. It returns nil for none.
-func Unreached(nodes []string) error {
-	if len(nodes) == 0 {
+// Unreached returns the error of a revocation that is stored, but that does not reach some places, such as a node or a CRL. Each text
+// names one, and what to do. It returns nil for none.
+func Unreached(places []string) error {
+	if len(places) == 0 {
 		return nil
 	}
-	return Refusal("do that, or repeat the command when the node is back", "the change is stored, but %s", strings.Join(nodes, "; and "))
+	return Refusal("do that; the command succeeds once the cause has ended", "the change is stored, but %s", strings.Join(places, "; and "))
 }
 
 // Report is the error message for the user, as text or JSON.

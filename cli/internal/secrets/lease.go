@@ -118,10 +118,7 @@ func newLeaseRevokeCmd(sess *session.Session) *cobra.Command {
 		Example: `  warder lease revoke "$LEASE_ID"`,
 		RunE: sess.Call(func(c *session.Client) error {
 			reply, err := c.Leases.RevokeLease(c.Context(), &warderv1.RevokeLeaseRequest{Id: c.Args[0]})
-			if err := showRevocation(c, "lease "+c.Args[0], reply, err); err != nil {
-				return err
-			}
-			return failure.Unreached(reply.GetWarnings())
+			return showRevocation(c, "lease "+c.Args[0], reply, err)
 		}),
 	}
 }

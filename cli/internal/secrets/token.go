@@ -133,9 +133,11 @@ type revocation interface {
 	proto.Message
 	GetOwner() string
 	GetOnlyWithin() string
+	GetWarnings() []string
 }
 
-// showRevocation says what a revocation covers. It fails if the ID names no owner, because the intended token or lease may then still work.
+// showRevocation says what a revocation covers. It fails if the ID names no owner, or a node lacks the revocation, because the intended
+// token or lease may then still work.
 func showRevocation(c *session.Client, what string, reply revocation, err error) error {
 	hint := "check the ID; it names no owner if it is mistyped, or if Warder 0.1.0 issued it"
 	err = c.ShowResponse(reply, err, func(t *output.Table) {
@@ -149,8 +151,11 @@ func showRevocation(c *session.Client, what string, reply revocation, err error)
 			t.Row(what + " is revoked if it exists")
 		}
 	})
-	if err != nil || reply.GetOwner() != "" {
+	if err != nil {
 		return err
+	}
+	if reply.GetOwner() != "" {
+		return failure.Unreached(reply.GetWarnings())
 	}
 	if reply.GetOnlyWithin() != "" {
 		hint += "; for another namespace, ask its operator"

@@ -17,10 +17,10 @@ import (
 )
 
 // IdentityParts registers callers, and gives them certificates.
-func IdentityParts(n *feature.Node, endSession EndSessionFunc, unreached UnreachedFunc) feature.Parts {
+func IdentityParts(n *feature.Node, endSession EndSessionFunc, gaps GapsFunc) feature.Parts {
 	parts := feature.Parts{
 		Name:     "identities",
-		Services: []*rpc.Service{NewIdentityService(n.Identities, n.Authority, endSession, n.Self.TrustDomain, unreached)},
+		Services: []*rpc.Service{NewIdentityService(n.Identities, n.Authority, endSession, n.Self.TrustDomain, gaps)},
 		Loops:    []func(context.Context) error{n.Identities.Run},
 		Status: func(ctx context.Context, status *warderv1.GetStatusResponse) {
 			AddIdentityNotices(n.Access, rpc.CallerOf(ctx), status)
@@ -76,3 +76,6 @@ func certificateTroubles(ending []registry.Identity, now time.Time) (troubles []
 // UnreachedFunc returns a warning for each node that may go on serving bots, because it lacks the changes that this node has. It asks the
 // members, unless the caller names the nodes.
 type UnreachedFunc func(ctx context.Context, nodes ...string) []string
+
+// GapsFunc returns a warning for each place where an identity may keep its access, although its revocation or disabling is stored.
+type GapsFunc func(context.Context, identity.Principal) []string

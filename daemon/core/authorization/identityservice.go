@@ -27,14 +27,14 @@ type identityService struct {
 	endSession  EndSessionFunc
 	trustDomain string
 	lister      *rpc.Lister
-	unreached   UnreachedFunc
+	gaps        GapsFunc
 }
 
 // NewIdentityService returns warder.v1.IdentityService.
 func NewIdentityService(
-	identities *registry.Registry, authority *pki.Authority, endSession EndSessionFunc, trustDomain string, unreached UnreachedFunc,
+	identities *registry.Registry, authority *pki.Authority, endSession EndSessionFunc, trustDomain string, gaps GapsFunc,
 ) *rpc.Service {
-	s := identityService{identities, authority, endSession, trustDomain, rpc.NewLister(), unreached}
+	s := identityService{identities, authority, endSession, trustDomain, rpc.NewLister(), gaps}
 	return rpc.NewService[warderv1connect.IdentityServiceHandler](warderv1connect.RegisterIdentityServiceHandler, s, rpc.Rows{
 		"CreateIdentity": {
 			Action: policy.IdentityCreate, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: identityTargetWithGroups,
@@ -207,7 +207,7 @@ func (s identityService) DisableIdentity(
 		return nil, err
 	}
 	return &warderv1.DisableIdentityResponse{
-		Identity: FromIdentity(s.trustDomain, changed), SamePerson: others, Warnings: s.unreached(ctx),
+		Identity: FromIdentity(s.trustDomain, changed), SamePerson: others, Warnings: s.gaps(ctx, changed.Principal),
 	}, nil
 }
 
@@ -232,7 +232,7 @@ func (s identityService) RevokeIdentity(ctx context.Context, _ *warderv1.RevokeI
 		return nil, err
 	}
 	return &warderv1.RevokeIdentityResponse{
-		Identity: FromIdentity(s.trustDomain, changed), SamePerson: others, Warnings: s.unreached(ctx),
+		Identity: FromIdentity(s.trustDomain, changed), SamePerson: others, Warnings: s.gaps(ctx, changed.Principal),
 	}, nil
 }
 

@@ -1,6 +1,7 @@
 package authorization
 
 import (
+	"context"
 	"testing"
 
 	"warder/daemon/core/requests/access/accesstest"
@@ -11,5 +12,5 @@ import (
 func newServer(t testing.TB) *rpctest.Server {
 	t.Helper()
 	p := accesstest.New(t, rpc.ReasonText)
-	return rpctest.New(t, p, NewTokenService(p.Tokens, p.Registry))
+	return rpctest.New(t, p, NewTokenService(p.Tokens, p.Registry, func(context.Context, ...string) []string { return nil }))
 }

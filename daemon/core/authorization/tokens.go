@@ -10,10 +10,10 @@ import (
 )
 
 // TokenParts issues tokens, and deletes those that have expired.
-func TokenParts(n *feature.Node) feature.Parts {
+func TokenParts(n *feature.Node, unreached UnreachedFunc) feature.Parts {
 	return feature.Parts{
 		Name:     "tokens",
-		Services: []*rpc.Service{NewTokenService(n.Tokens, n.Identities)},
+		Services: []*rpc.Service{NewTokenService(n.Tokens, n.Identities, unreached)},
 		Loops:    []func(context.Context) error{n.Tokens.Run},
 		Jobs: []feature.Job{
 			{Every: token.SweepInterval, When: n.Current, Run: func(ctx context.Context) error { n.Tokens.Sweep(ctx); return nil }},

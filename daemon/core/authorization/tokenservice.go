@@ -29,11 +29,12 @@ var (
 type tokenService struct {
 	tokens     *token.Service
 	identities *registry.Registry
+	unreached  UnreachedFunc
 }
 
 // NewTokenService returns warder.v1.TokenService.
-func NewTokenService(tokens *token.Service, identities *registry.Registry) *rpc.Service {
-	s := tokenService{tokens, identities}
+func NewTokenService(tokens *token.Service, identities *registry.Registry, unreached UnreachedFunc) *rpc.Service {
+	s := tokenService{tokens, identities, unreached}
 	return rpc.NewService[warderv1connect.TokenServiceHandler](warderv1connect.RegisterTokenServiceHandler, s, rpc.Rows{
 		"IssueToken": {
 			Action: policy.TokenIssue, Callers: access.Registered, Limit: ratelimit.Read, Resolve: issueTokenTarget, IssuesTokens: true,
@@ -107,7 +108,7 @@ func (s tokenService) RevokeToken(ctx context.Context, request *warderv1.RevokeT
 		return nil, err
 	}
 	owner, onlyWithin, err := RevocationCoverage(ctx, s.identities, request.GetId())
-	return &warderv1.RevokeTokenResponse{Owner: owner, OnlyWithin: onlyWithin}, err
+	return &warderv1.RevokeTokenResponse{Owner: owner, OnlyWithin: onlyWithin, Warnings: s.unreached(ctx)}, err
 }
 
 // RevocationCoverage returns what the caller's revocation of a token or lease covers, or an error if it has no effect.

@@ -31,6 +31,9 @@ type Node struct {
 	Clock    func() time.Time // see [cluster.Node.Now]
 	Logger   *slog.Logger
 	Network  sockets.Network // for each connection that a feature opens
+	// Withhold is nil, except in a rehearsal. A feature returns it in place of anything that outside systems would trust without asking
+	// the original cluster, such as a signature.
+	Withhold error
 	// SteadyClock is the time by which things are deleted because of their age: see package steadyclock, and [Node.CleanUp].
 	SteadyClock func() time.Time
 	// Observe counts a finished request in the metrics. reason is "unspecified" if the request succeeded.

@@ -44,7 +44,7 @@ func publishesKeyFrom(tx *kv.Tx, at time.Time) (bool, error) {
 
 // lastRestoreWithKey returns the time of the last restore, if a token that it has forgotten can still verify. Otherwise it returns zero.
 func lastRestoreWithKey(tx *kv.Tx) (time.Time, error) {
-	restored, err := signingkey.LastRestore(tx)
+	restored, err := backup.LastRestore(tx)
 	if err != nil || restored.IsZero() {
 		return time.Time{}, err
 	}
@@ -61,7 +61,7 @@ func randomSeriesLost(tx *kv.Tx) (at time.Time, err error) {
 	if isNoted, err := kvjson.Find(tx, randomSeriesLostKey(), &at); err != nil || isNoted {
 		return at, err
 	}
-	return signingkey.LastRestore(tx) // by a release that notes nothing
+	return backup.LastRestore(tx) // by a release that notes nothing
 }
 
 // NoteRestore records whether nodes of release 0.8.0 may have chosen random series after the backup. Call it before the migration.

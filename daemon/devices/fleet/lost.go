@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/custody/backup"
 	"warder/daemon/core/custody/pki"
 	"warder/daemon/core/requests/problem"
 	"warder/daemon/devices/ca"
-	"warder/daemon/secrets/signingkey"
 	"warder/keystore/kv"
 )
 
@@ -57,7 +57,7 @@ func (r *record) predates(leaf *x509.Certificate) bool {
 // checkNoneLost returns an error while a device may need the named CA for a certificate that the last restore has lost. Such a certificate
 // is unknown until the device renews with it, and only its CA can verify it.
 func checkNoneLost(tx *kv.Tx, namespace, name identity.Name, now time.Time) error {
-	restored, err := signingkey.LastRestore(tx)
+	restored, err := backup.LastRestore(tx)
 	if err != nil || restored.IsZero() {
 		return err
 	}

@@ -282,26 +282,35 @@ func (m merge) followIdentity(tx *kv.Tx, r *record, o record, hasEnded, hasRenew
 // knows its certificates, so that a revocation can list them.
 func (e *Entry) awaitsImport() bool { return e.Profile.IsZero() && len(e.Certificates) > 0 }
 
-// ForgottenCertificateEnd returns until when a device can have a certificate from an enrolment or a renewal that the cluster has forgotten.
-// A later renewal does not rule that out, because it shows only one certificate. The result is zero if such a certificate has expired,
-// or if an operator has acknowledged the lost period.
-func ForgottenCertificateEnd(tx *kv.Tx, device Status, now time.Time) (time.Time, error) {
+// WarnOfForgotten returns a warning if the end of an identity's access may miss a certificate, because a restore or a quorum recovery has
+// forgotten it. Nothing bounds that doubt: in the lost period, the device may have enrolled with any profile, and that profile may have
+// had any lifetime. So it holds for each device of a namespace with a device CA, until an operator acknowledges the period.
+func (s *Store) WarnOfForgotten(ctx context.Context, who identity.Principal) []string {
+	if who.Kind != identity.Device {
+		return nil
+	}
+	until, err := kvread.View(ctx, s.cfg.DB, func(tx *kv.Tx) (time.Time, error) { return forgottenUntil(tx, who.Namespace) })
+	if err != nil {
+		return []string{fmt.Sprintf("the node cannot check whether a restore has forgotten a certificate of %s; repeat the command", who)}
+	}
+	if until.IsZero() {
+		return nil
+	}
+	const format = "brokers may admit %s, because no CRL has a certificate that the restore or quorum recovery of %s has forgotten; " +
+		"bar its name at your brokers, or replace its CA; to accept this risk for all devices, run warder backup acknowledge"
+	return []string{fmt.Sprintf(format, who, until.Format(time.RFC3339))}
+}
+
+// forgottenUntil returns the end of the unacknowledged period in which a CA of the namespace may have issued certificates, or zero.
+func forgottenUntil(tx *kv.Tx, namespace identity.Name) (time.Time, error) {
 	period, err := backup.ReadLostPeriod(tx)
-	if err != nil || period.IsAcknowledged || device.Profile.IsZero() {
+	if err != nil || period.Until.IsZero() || period.IsAcknowledged {
 		return time.Time{}, err
 	}
-	if period.Until.IsZero() {
-		period.Until, err = signingkey.LastRestore(tx) // by a release that notes no period
+	confirmed, err := ca.List(tx, namespace)
+	kept, keptErr := ca.ListKept(tx, namespace)
+	if len(confirmed)+len(kept) == 0 {
+		return time.Time{}, errors.Join(err, keptErr)
 	}
-	if err != nil || period.Until.IsZero() {
-		return time.Time{}, err
-	}
-	profile, err := ca.GetProfile(tx, device.Principal.Namespace, device.Profile)
-	if errors.Is(err, ca.ErrNoProfile) { // only a revoked device outlasts its profile
-		return time.Time{}, nil
-	}
-	if end := period.Until.Add(profile.Lifetime); err == nil && end.After(now) {
-		return end, nil
-	}
-	return time.Time{}, err
+	return period.Until, nil
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"warder/daemon/core/custody/backup"
 	"warder/daemon/core/storage/kvread"
 	"warder/keystore"
 	"warder/keystore/kv"
@@ -60,7 +61,7 @@ func (k *Keys) recordsBegin(tx *kv.Tx) (time.Time, error) {
 	if _, err := kvjson.Find(tx, recordingKey(), &begin); err != nil {
 		return begin, err
 	}
-	restored, err := LastRestore(tx)
+	restored, err := backup.LastRestore(tx)
 	if restored.After(begin) {
 		begin = restored
 	}

@@ -34,6 +34,7 @@ type Keys struct {
 	cache    *signerCache
 	recent   recentKeys
 	pending  pendingUses
+	withhold error // see [Keys.Withholding]
 }
 
 // NewKeys returns the keys that are stored in db.
@@ -43,7 +44,15 @@ func NewKeys(db *kv.DB, hardware HSMProvider, clock func() time.Time) *Keys {
 
 // OfKind returns the cluster's own keys of a kind, such as [KindCA]. Their private keys are not cached.
 func (k *Keys) OfKind(kind string) *Keys {
-	return &Keys{kind: kind, db: k.db, hardware: k.hardware, clock: k.clock, cache: &signerCache{}}
+	return &Keys{kind: kind, db: k.db, hardware: k.hardware, clock: k.clock, cache: &signerCache{}, withhold: k.withhold}
+}
+
+// Withholding returns keys whose [Keys.Sign] fails with reason after it has signed, unless reason is nil. That error shows that a key
+// works, and nobody gets the signature.
+func (k *Keys) Withholding(reason error) *Keys {
+	keys := NewKeys(k.db, k.hardware, k.clock)
+	keys.withhold = reason
+	return keys
 }
 
 func (k *Keys) ref(namespace, name identity.Name) keystore.Ref {

@@ -41,6 +41,9 @@ func (k *Keys) Sign(ctx context.Context, key Key, algorithm hsm.SigningAlgorithm
 		return Signature{}, err
 	}
 	signature, err := k.signWithVersion(ctx, key, version, input)
+	if err == nil && k.withhold != nil {
+		return Signature{}, fmt.Errorf("%w; the key works, and its signature is discarded", k.withhold)
+	}
 	return Signature{Bytes: signature, Algorithm: algorithm, Version: version.Number, Custody: key.Spec.Custody}, err
 }
 

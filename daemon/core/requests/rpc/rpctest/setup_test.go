@@ -56,7 +56,7 @@ func services(p *accesstest.Pipeline, credentials *exchangekey.Store) []*rpc.Ser
 		lifecycle.NewDiagnosisService(nil), lifecycle.NewUpgradeService(nil), custody.NewRecoveryService(nil), custody.NewBackupService(nil),
 		lifecycle.NewRestoreService(nil),
 		requests.NewAuditService(nil, nil, witness.Set{}, self, nil),
-		authorization.NewIdentityService(nil, nil, nil, "", nil), authorization.NewTokenService(nil, nil),
+		authorization.NewIdentityService(nil, nil, nil, "", nil), authorization.NewTokenService(nil, nil, nil),
 		authorization.NewPolicyService(nil, nil, nil, nil), authorization.NewApprovalService(nil),
 		authorization.NewPlanService(nil, nil, nil, nil), authorization.NewChangeService(),
 		signin.NewIssuerService(nil, nil, nil, feature.Self{}, nil), signin.NewFactorService(nil, nil, nil, nil, "", nil),
