@@ -28,7 +28,8 @@ func TestRehearsalIssuesNothingThatOthersTrust(t *testing.T) {
 		newcomer.anchors = device.anchors
 		_, crl := f.client(nil).send("/device-ca/plant/devices.crl", "", nil)
 		for what, got := range map[string]any{
-			"enrolment": newcomer.renewOverEST(inviteDevice(f.Fixture, newcomer)), "delegated token": device.signReading(), "CRL": string(crl),
+			"enrolment":       newcomer.renewOverEST(inviteDevice(f.Fixture, newcomer)),
+			"delegated token": device.signReading(), "CRL": string(crl),
 		} {
 			if !strings.Contains(fmt.Sprint(got), refusal) {
 				t.Errorf("%s: got %.200q", what, got)

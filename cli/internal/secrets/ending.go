@@ -22,8 +22,8 @@ func addWithSharingFlag(cmd *cobra.Command, withSharing *bool) {
 }
 
 // knownCopiesHelp says how far the commands that end a value can see.
-const knownCopiesHelp = `Warder knows only the copies that "warder secret copy" has made since release 0.10.0. It does not find a value that somebody has
-copied by hand, or with an earlier release.`
+const knownCopiesHelp = `Warder knows only the copies that "warder secret copy" has made since release 0.10.0.
+It does not find a value that somebody has copied by hand, or with an earlier release.`
 
 type endingResponse interface {
 	proto.Message
