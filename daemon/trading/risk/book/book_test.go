@@ -6,8 +6,11 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
+	"warder/daemon/core/authorization/identity"
 	"warder/daemon/exchange/money"
+	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk/book"
 )
 
@@ -45,5 +48,37 @@ func TestRecordWithTheDroppedFieldsOfRelease050Opens(t *testing.T) {
 	used := b.Used(book.Bound{Covers: func(book.Slot) bool { return true }})
 	if net := b.Reading.Sizes["futures BTCUSDT"].Net; used != money.Int(800) || net != money.Int(7) {
 		t.Errorf("the book counts %s, and has a position of %s", used, net)
+	}
+}
+
+// A node of release 0.9.0 rewrites the record without the members that it does not know.
+func TestSaleSinceABackupCountsOnceBesideRelease090(t *testing.T) {
+	backup := time.Date(2027, 1, 1, 12, 0, 0, 0, time.UTC)
+	restored := backup.Add(time.Hour)
+	owner := identity.Principal{Kind: identity.Workload, Namespace: identity.MustName("trading"), Name: identity.MustName("bot")}
+	facts := trade.OrderFacts{Symbol: "BTCUSDT", Kind: trade.Spot, Side: book.Sell, Qty: money.Int(4)}
+	sale := trade.ListedOrder{OrderFacts: facts, ID: "1", Created: backup.Add(time.Minute), Ended: true, Filled: facts.Qty}
+	at := book.NewOrder("", owner, book.Sell, &facts, backup).Place
+
+	b := &book.Book{Reading: book.Reading{Began: backup}}
+	b.Assign(at, money.Int(10), money.Int(100), false)
+	b.NoteRestore(restored)
+	b.SearchSinceBackup(restored)
+	key := b.SalesSinceBackup(at)[0].Key
+	report := &book.Report{
+		Validity: time.Minute, Began: restored, Asked: []string{key}, Searches: map[string]book.History{key: {Ended: []trade.ListedOrder{sale}}},
+	}
+	for range 2 {
+		b.ApplyReport(report, restored)
+		if own, _ := b.CoinsOf(owner, facts.Symbol); own.Qty != money.Int(6) {
+			t.Fatalf("the bot has %s coins, want 6", own.Qty)
+		}
+		text, err := b.Encode()
+		if err == nil {
+			b, err = book.Decode([]byte(strings.NewReplacer(`"lacked"`, `"dropped"`, `"filled"`, `"dropped"`).Replace(string(text))))
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
 	}
 }

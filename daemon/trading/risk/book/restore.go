@@ -33,6 +33,7 @@ type period struct {
 // SearchSinceBackup makes the next readings look for the purchases since the book's last reading. Call it for a book from a backup.
 func (b *Book) SearchSinceBackup(now time.Time) {
 	if b.Reading.Began.IsZero() {
+		b.Restore.Lacked = period{now, now} // its beginning is unknown
 		return
 	}
 	if b.Restore.From.IsZero() {

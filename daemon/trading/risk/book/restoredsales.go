@@ -29,6 +29,10 @@ func (b *Book) countSalesSinceBackup(r *restoredCoins, p *Report, now time.Time)
 	if _, isSearched := p.Searches[r.Key]; !isSearched { // the open orders alone do not show what the bot has bought again
 		return
 	}
+	// A node of release 0.9.0 drops Lacked and r.Sold when it rewrites the book. A sale that has been counted must not count again.
+	if b.Restore.Lacked.Until.IsZero() {
+		return
+	}
 	c := b.coinsAt(r.Place)
 	added := rest(b.soldSinceBackup(r, p), r.Sold)
 	r.Sold = r.Sold.Add(added)
