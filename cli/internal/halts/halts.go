@@ -25,7 +25,7 @@ func Warn(ctx context.Context, c *session.Client) {
 	}
 }
 
-// WarnForLimit is like Warn, but leaves out the halts of other credentials.
+// WarnForLimit is like Warn, but leaves out the halts of other credentials, and of their bots.
 func WarnForLimit(ctx context.Context, c *session.Client, namespace, name string) {
 	reply, _ := c.Risk.ListHalts(ctx, &warderv1.ListHaltsRequest{})
 	if len(reply.GetHalts()) == 0 {
@@ -34,10 +34,19 @@ func WarnForLimit(ctx context.Context, c *session.Client, namespace, name string
 	stored, _ := c.Credentials.GetCredential(ctx, &warderv1.GetCredentialRequest{Namespace: namespace, Name: name})
 	for _, h := range reply.GetHalts() {
 		broker := cmp.Or(stored.GetCredential().GetProfile(), h.GetScope().GetBroker()) // an unknown broker can be the halted one
-		if coversCredential(h.GetScope(), namespace, name, broker) {
+		if coversCredential(h.GetScope(), namespace, name, broker) && !isOtherBot(ctx, c, h.GetScope().GetIdentity(), namespace, name) {
 			c.Logf("trading is halted: %s", output.Safe(Text(h)))
 		}
 	}
+}
+
+// isOtherBot reports whether an identity has another credential of its own. "warder bot add" names a bot's credential after the bot.
+func isOtherBot(ctx context.Context, c *session.Client, who *warderv1.Principal, namespace, name string) bool {
+	if who == nil || (who.GetNamespace() == namespace && who.GetName() == name) {
+		return false
+	}
+	_, err := c.Credentials.GetCredential(ctx, &warderv1.GetCredentialRequest{Namespace: who.GetNamespace(), Name: who.GetName()})
+	return err == nil
 }
 
 func coversCredential(scope *warderv1.HaltScope, namespace, name, broker string) bool {
