@@ -932,7 +932,7 @@ components:
           items:
             $ref: '#/components/schemas/warder.v1.OpenSpotOrder'
           title: orders
-          description: The orders that the bot has got.
+          description: The open orders of the symbol, without those of other bots. The bot has got those with adopted.
       title: AssignCoinsResponse
       additionalProperties: false
     warder.v1.AssignOrdersRequest:

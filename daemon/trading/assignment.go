@@ -49,15 +49,16 @@ func (s riskService) AssignCoins(ctx context.Context, request *warderv1.AssignCo
 	if len(orders) == 0 {
 		return response, nil
 	}
-	if response.Orders, response.Warnings, err = s.adopt(ctx, of, owner, orders); err != nil {
+	if _, response.Warnings, err = s.adopt(ctx, of, owner, slices.Clone(orders)); err != nil {
 		return nil, fmt.Errorf("the coins are assigned, but not the orders, so repeat the command: %w", err)
 	}
+	response.Orders = fromOpenOrders(orders) // the client looks for the others in the audit logs of all nodes
 	coins, _ := s.controls.Accounts.Ledger().Book(of).CoinsOf(owner, done.Coins.Symbol)
 	response.Coins = fromCoins(coins)
 	return response, nil
 }
 
-// ordersWithCoins returns a symbol's open orders that no bot is known to have, and marks those that the words select.
+// ordersWithCoins returns a symbol's open orders that no other bot is known to have, and marks those that the bot gets.
 // Warder has not followed the orders of a bot on credit, so an assignment that ends credit must decide about them.
 func (s riskService) ordersWithCoins(
 	ctx context.Context, profile *broker.Profile, slot book.Slot, qty money.Amount, words []string,
@@ -66,7 +67,7 @@ func (s riskService) ordersWithCoins(
 	limits, known := s.limitsOfBot(of, slot.Owner), s.controls.Accounts.Ledger().Book(of)
 	endsCredit := hasOwnCoins(profile, slot) && known.HasCredit(slot) && !bot.IsDedicated(limits)
 	switch {
-	case slices.Equal(words, []string{bot.NoOrders}), len(words) == 0 && !endsCredit:
+	case len(words) == 0 && !endsCredit:
 		return nil, nil
 	case !hasOwnCoins(profile, slot):
 		return nil, bot.NotFollowed(profile)

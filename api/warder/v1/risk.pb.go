@@ -2636,7 +2636,7 @@ type AssignCoinsResponse struct {
 	PreviousQuantity string `protobuf:"bytes,2,opt,name=previous_quantity,json=previousQuantity,proto3" json:"previous_quantity,omitempty"`
 	// What the caller may not expect, in sentences for people: for example, that earlier fills can count a second time.
 	Warnings []string `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
-	// The orders that the bot has got.
+	// The open orders of the symbol, without those of other bots. The bot has got those with adopted.
 	Orders        []*OpenSpotOrder `protobuf:"bytes,4,rep,name=orders,proto3" json:"orders,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -97,13 +97,13 @@ may sell no others.
 
 Warder counts the coins that a bot buys and sells through it. Use this command for coins that the bot has bought in another way, or
 that you have sold or withdrawn yourself. The quantity replaces the present one, which "warder limit show" prints. The command also
-clears the symbol's unconfirmed value. It moves no coins. It refuses more coins than the account has, and fewer than the bot's open
-sales need. Otherwise Warder cannot check the quantity: a bot can sell your coins if it is too high,
-and loses its exit if it is too low.
+clears the symbol's unconfirmed value. It moves no coins. It refuses more coins than the account has, or than a bot on credit can have
+bought, and fewer than the bot's open sales need. Otherwise Warder cannot check the quantity: a bot can sell your coins if it is too
+high, and loses its exit if it is too low.
 
 With --orders, the bot gets open spot orders that Warder does not follow yet. Their further fills change its coins. It must have the coins
 that these orders sell, unless the account is dedicated. Orders of other bots stay theirs. Beside a quantity, --orders selects only among
-the orders of that symbol.`,
+the orders of that symbol, and the bot also gets each one that the audit log shows as its own.`,
 		Example: `  warder limit assign trading/main --identity workload:trading/bot BTCUSDT=0.25 ETHUSDT=0
   warder limit assign trading/main --identity workload:trading/bot --orders all`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -133,8 +133,7 @@ the orders of that symbol.`,
 				for _, request := range requests {
 					request.Namespace, request.Name, request.Identity = owner.GetNamespace(), owner.GetName(), owner.GetIdentity()
 					request.Orders = selected
-					reply, err := c.Risk.AssignCoins(c.Context(), request)
-					c.LogWarnings(reply.GetWarnings())
+					reply, err := assignCoins(c, request)
 					err = c.ShowResponse(reply, err, func(t *output.Table) {
 						t.Row("own coins", ownCoinsRowText(reply.GetCoins())+" (before: "+reply.GetPreviousQuantity()+")")
 						t.Rows("the bot's orders", firstOrders(orderTexts(reply.GetOrders())))

@@ -223,14 +223,18 @@ func SelectForNewBot(orders []*OpenOrder, words []string, coins func(symbol stri
 	})
 }
 
-// SelectWithCoins marks the orders of one symbol that a bot gets with a new quantity of coins. The quantity must cover the bot's sales,
-// unless the account is dedicated. Without words, it refuses if one of the orders may be the bot's.
+// SelectWithCoins marks the orders of one symbol that a bot gets with a new quantity of coins: those that the book has as the bot's,
+// and those that the words select. The quantity must cover the bot's sales, unless the account is dedicated.
+// Without words, it refuses if the book does not follow one of the orders.
 func SelectWithCoins(orders []*OpenOrder, words []string, known *book.Book, at book.Slot, qty money.Amount, isDedicated bool) error {
 	unknown := slices.DeleteFunc(slices.Clone(orders), func(o *OpenOrder) bool { return known.Knows(o.Symbol, o.ID) })
 	if len(words) == 0 && len(unknown) > 0 {
 		const text = "%w: nothing was assigned, because Warder does not know whose these open orders are: %s; " +
 			"add --orders with the IDs of the bot's, which warder orders search lists, or with all, or with none"
 		return fmt.Errorf(text, ErrAdoption, NameOrders(unknown, func(*OpenOrder) bool { return true }))
+	}
+	for _, o := range orders {
+		o.IsAdopted = o.IsFollowed && known.HasPlaced(at.Owner, o.Symbol, o.ID)
 	}
 	if err := Select(orders, words); err != nil || isDedicated {
 		return err

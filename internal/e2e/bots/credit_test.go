@@ -106,10 +106,12 @@ func TestCloseLeavesTheExitOfCoinsOnCredit(t *testing.T) {
 			return fmt.Sprintf("limit assign bot --identity workload:bot %s=%.8f", s.Symbols[0], qty)
 		}
 		u.refuse(assign(2*half), "nothing was assigned", "--orders")
-		u.refuse(assign(1.9*half)+" --orders all", "assign at least")
+		u.refuse(assign(1.9*half)+" --orders none", "assign at least") // the book has both sales as the bot's
+		u.refuse(assign(2.1*half)+" --orders all", "can have bought at most")
 		u.run("status", "limit assign")
 		const count = "limit set bot --max-position 1000 --markets spot --lowest-price none"
-		u.run(assign(20*half)+" --orders all", "the bot's orders")
+		u.run(assign(2*half)+" --orders none", "the bot's orders")
+		u.run(assign(20 * half))
 		u.refuse(count, "more than twice --max-position")
 		u.run(assign(2 * half))
 		u.run(count)
@@ -117,6 +119,34 @@ func TestCloseLeavesTheExitOfCoinsOnCredit(t *testing.T) {
 		s.node.closingOperator().close(scopeOfBot(), true)
 		if open := s.account.Open(engine.Filter{}); len(open) != 0 {
 			t.Errorf("want no order, got %+v", open)
+		}
+	})
+}
+
+// Release 0.9.0 left no trace of a bid in the book, and only the first ID of a batch in the audit log.
+//
+//suite:slow
+func TestAssignmentFindsTheBotsOrdersInTheAuditLog(t *testing.T) {
+	t.Parallel()
+	besideOwnersCoins(t, []string{"bingx", "htx"}, func(t *testing.T, s *simulatedTrader) {
+		qty := roundQuantity(s.quantityFor(0.1*budget), s.instrument)
+		must(t, s.submit(s.Entry, s.Cancel, s.orderFor(engine.Buy, qty, 0.98)))
+		batch := mapLeaves(s.Batch.Params, nil, func(_ []string, value any) any {
+			if value == "$orders" {
+				return []any{s.Entry.Params, s.Entry.Params}
+			}
+			return value
+		})
+		must(t, s.submit(&call{s.Batch.At, batch}, s.Cancel, s.orderFor(engine.Buy, qty, 0.97)))
+		bids := s.account.Open(engine.Filter{})
+		owners := s.account.Rest(engine.Order{Instrument: s.instrument, Side: engine.Buy, Qty: qty, Price: bids[0].Price})
+		s.upgradeWith(`"max_position":"1000","markets":["spot"]`, emptyBook(t))
+
+		operator := &fixture{contextFile: writeContext(t, s.node.Node, s.node.Operator.Certificate, namespace)}
+		operator.newUser(t, s.key).run("limit assign bot --identity workload:bot "+s.Symbols[0]+"=0 --orders none", "audit log")
+		s.node.closingOperator().close(scopeOfBot(), true)
+		if open := s.account.Open(engine.Filter{}); len(bids) < 3 || len(open) != 1 || open[0].ID != owners.ID {
+			t.Errorf("want only the owner's bid, and none of the bot's %d; got %+v", len(bids), open)
 		}
 	})
 }

@@ -68,6 +68,14 @@ func (b *Book) HasCredit(at Slot) bool {
 	})
 }
 
+// MostOnCredit returns the most coins that a bot on credit can have got through Warder. Each sale that the exchange has not described
+// may have been cancelled, so it is added again.
+func (b *Book) MostOnCredit(at Slot) money.Amount {
+	c := b.coinsOrNone(at.Owner, at.Symbol)
+	sales := where(c.Unread, func(o creditOrder) bool { return o.isSale() })
+	return c.Qty.Add(c.Credit).Add(sum(sales, func(o creditOrder) money.Amount { return o.Coins }))
+}
+
 // CreditOrders returns the orders on credit that keep selects. The caller must not change them.
 func (b *Book) CreditOrders(keep func(*Order) bool) (found []*Order) {
 	for _, c := range b.Coins {

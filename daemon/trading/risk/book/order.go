@@ -266,6 +266,12 @@ func (b *Book) Knows(name, id string) bool {
 		slices.ContainsFunc(b.Ended.Orders, func(e endedOrder) bool { return e.ID == id && IsSamePair(e.Symbol, name) })
 }
 
+// HasPlaced reports whether the book has a bot's spot order with an ID, followed or on credit.
+func (b *Book) HasPlaced(owner identity.Principal, name, id string) bool {
+	isIt := func(o *Order) bool { return o.Owner == owner && o.HasID(name, id) }
+	return slices.ContainsFunc(b.Orders, isIt) || len(b.CreditOrders(isIt)) > 0
+}
+
 // Has reports whether the book has an order with a key, followed or on credit.
 func (b *Book) Has(key string) bool {
 	hasKey := func(o *Order) bool { return o.Key == key }

@@ -27,6 +27,10 @@ var ErrUnreadOrders = problem.Public(problem.IllegalState, "the exchange has not
 var ErrFewerThanSales = problem.Public(problem.InvalidArgument, "the quantity is less than the bot's open sales",
 	problem.Hint("check the quantity; if it is right, first cancel these sales at the exchange"))
 
+// ErrMoreThanCredit means that a quantity is probably mistyped. The bot could sell the owner's coins.
+var ErrMoreThanCredit = problem.Public(problem.InvalidArgument, "the quantity is more than the bot has ordered",
+	problem.Hint("check the quantity; if the bot has further coins, first assign it what it has ordered, and then all"))
+
 // Assignment is the result of [Ledger.Assign].
 type Assignment struct {
 	Coins  book.Coins
@@ -73,8 +77,8 @@ func (l *Ledger) Assign(
 	}
 	isCredit := closed == nil && !e.Profile.Account.FollowsSpot()
 	err = r.update(ctx, func(b *book.Book) error {
-		if own, _ := b.CoinsOf(owner, name); !r.needs().IsDedicated && isTooFewForSales(qty, own) {
-			return fmt.Errorf("%w: they are for %s of %s", ErrFewerThanSales, own.InOpenSales, name)
+		if err := checkQuantity(b, book.Slot{Owner: owner, Symbol: name}, qty, isCredit); err != nil && !r.needs().IsDedicated {
+			return err
 		}
 		done.Before = b.Assign(at, qty, price, isCredit)
 		done.Coins, _ = b.CoinsOf(owner, name)
@@ -83,9 +87,17 @@ func (l *Ledger) Assign(
 	return done, err
 }
 
-// isTooFewForSales reports whether a lower quantity no longer covers a bot's open sales. These can exceed its coins by the fees.
-func isTooFewForSales(qty money.Amount, own book.Coins) bool {
-	return qty.Less(own.Qty) && qty.Less(own.InOpenSales)
+// checkQuantity refuses a quantity of coins that the book contradicts. isCredit means that the quantity is the bot's new credit.
+func checkQuantity(b *book.Book, at book.Slot, qty money.Amount, isCredit bool) error {
+	own, _ := b.CoinsOf(at.Owner, at.Symbol)
+	if qty.Less(own.Qty) && qty.Less(own.InOpenSales) { // the sales can exceed the present coins by the fees
+		return fmt.Errorf("%w: they are for %s of %s", ErrFewerThanSales, own.InOpenSales, at.Symbol)
+	}
+	endsCredit := !isCredit && b.HasCredit(at)
+	if most := b.MostOnCredit(at); endsCredit && most.Less(qty) {
+		return fmt.Errorf("%w: it can have bought at most %s of %s, and not %s", ErrMoreThanCredit, most, at.Symbol, qty)
+	}
+	return nil
 }
 
 // AdoptOrders makes open spot orders a bot's. What they fill from now on changes its coins. Orders that the book knows stay as they are.
