@@ -46,7 +46,7 @@ func (c bingxCall) trade(endpoint string) (any, error) {
 		if len(canceled) == 0 {
 			return nil, errBingXNotOpen
 		}
-		return object{"orderListId": canceled[0].Group, "listOrderStatus": "ALL_DONE", "symbol": canceled[0].Symbol}, nil
+		return object{"orderId": c.params.text("orderId"), "clientOrderId": ""}, nil
 	case "GET spot/v1/oco/openOrderList":
 		if open := c.page(c.Open(engine.Filter{List: bingxPairs})); len(open) > 0 {
 			return describeAll(open, bingxPairedOrder), nil
@@ -147,8 +147,12 @@ func (c bingxCall) find(id, clientID string) (engine.Order, bool) {
 	return c.Find(wanted)
 }
 
+// lookUp also finds the orders of a pair. The documents give each of them an order's ID, but do not say where its fills are.
 func (c bingxCall) lookUp() (any, error) {
 	o, found := c.find(c.params.text("orderId"), cmp.Or(c.params.text("clientOrderID"), c.params.text("clientOrderId")))
+	if !found {
+		o, found = c.Find(engine.Filter{List: bingxPairs, ID: cmp.Or(parseID(c.params.text("orderId")), -1)})
+	}
 	if !found {
 		return nil, bingxError{100404, "order not exist"}
 	}
@@ -170,6 +174,7 @@ func (c bingxCall) cancel(id, clientID string) (object, error) {
 	return bingxOrder(canceled[0]), nil
 }
 
+// placePair answers as in the examples of github.com/JKorf/BingX.Net.
 func (c bingxCall) placePair() (any, error) {
 	i, err := c.instrument()
 	if err != nil {
@@ -183,7 +188,7 @@ func (c bingxCall) placePair() (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return object{"orderListId": placed[0].Group, "contingencyType": "OCO", "symbol": i.Symbol, "orders": describeAll(placed, bingxOrder)}, nil
+	return describeAll(placed, bingxPairedOrder), nil
 }
 
 func bingxStatus(o engine.Order) string {

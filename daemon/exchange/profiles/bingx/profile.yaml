@@ -1,11 +1,10 @@
 # BingX. bingx-api.github.io/docs (signature authentication)
 name: bingx
 title: BingX
-order_id: [/data/orderId, /data/order/orderId, /orderId, /data/mainOrderId, /data/orders/0/orderId, /data/orderOpenResponse/orderId, /data/newOrderResponse/orderId]
+order_id: [/data/orderId, /data/order/orderId, /orderId, /data/mainOrderId, /data/orders/0/orderId, /data/orderOpenResponse/orderId, /data/newOrderResponse/orderId, /data/0/orderId]
 hosts: [open-api.bingx.com, open-api-vst.bingx.com]
 secret_fields: {api_key: utf8, secret: utf8}
 controls: [markets, no-borrowing]
-entry_forms: {spot: an OCO order}
 rate_limits: # skills/references/rate-limits.md in github.com/BingX-API/api-ai-skills
   - paths: [/openApi/spot/**]
     per: endpoint
@@ -81,6 +80,7 @@ attributes:
     price: param('limitPrice')
     qty_in_coins: yes
     market: "'spot'"
+    listed_in: if(eq(host, 'open-api.bingx.com'), 'oco', '')
     parts: [{role: alternative, if: yes, attributes: oco_stop}]
   oco_stop: {qty: param('quantity'), price: param('orderPrice'), trigger: param('triggerPrice')}
   # In a trailing order, price is the distance to the market's price. An order with closePosition closes the whole position.
@@ -124,6 +124,7 @@ attributes:
   futures: {symbol: param('symbol'), kind: "'futures'"}
   cancel_spot: {symbol: param('symbol'), kind: "'spot'", cancelled: {row_id: field('/data/orderId')}}
   cancel_spots: {symbol: param('symbol'), kind: "'spot'", cancelled: {rows: /data/orders, row_id: field('/orderId')}}
+  cancel_pair: {symbol: param('symbol'), kind: "'spot'", cancelled: {id: param('orderId')}}
   amount: {symbol: "param('asset', 'coin', 'assetName')", qty: "param('amount', 'transferAmount')"}
   stop: {price: param('price'), trigger: "param('stopPrice', 'triggerPrice')", trigger_when: "'unknown'"}
   setting:
@@ -198,9 +199,9 @@ endpoints:
     params: +signed +position
   - {methods: [POST], paths: [/openApi/spot/v1/trade/cancel], class: cancel, attributes: cancel_spot}
   - {methods: [POST], paths: [/openApi/spot/v1/trade/cancelOrders, /openApi/spot/v1/trade/cancelOpenOrders], class: cancel, attributes: cancel_spots}
+  - {methods: [POST], paths: [/openApi/spot/v1/oco/cancel], class: cancel, attributes: cancel_pair}
   - methods: [POST]
     paths:
-      - /openApi/spot/v1/oco/cancel
       - /openApi/spot/v1/trade/cancelAllAfter
       - /openApi/swap/v2/trade/cancelAllAfter
       - /openApi/cswap/v1/trade/allOpenOrders
@@ -282,6 +283,10 @@ account: # skills/spot-trade/api-reference.md in github.com/BingX-API/api-ai-ski
         url: https://open-api.bingx.com/openApi/spot/v1/trade/order?symbol={symbol}&side=SELL&type=LIMIT&timeInForce=IOC&quantity={qty}&price={price}&newClientOrderId={client_id}
     cancel: [{<<: *cancel_one, list: spot}]
     stops:
+      - list: oco
+        if: is('/orderType', 'ocoTps')
+        method: POST
+        url: https://open-api.bingx.com/openApi/spot/v1/trade/order?symbol={symbol}&side=SELL&type=TAKE_STOP_LIMIT&quantity={qty}&stopPrice={trigger}&price={price}&newClientOrderId={client_id}
       - list: spot
         if: is('/type', 'TAKE_STOP_MARKET', 'TRIGGER_MARKET')
         method: POST
@@ -293,6 +298,11 @@ account: # skills/spot-trade/api-reference.md in github.com/BingX-API/api-ai-ski
       - list: spot
         method: POST
         url: https://open-api.bingx.com/openApi/spot/v1/trade/order?symbol={symbol}&side=SELL&type=LIMIT&quantity={qty}&price={price}&newClientOrderId={client_id}
+    pairs:
+      - list: oco
+        link: field('/orderListId')
+        method: POST
+        url: https://open-api.bingx.com/openApi/spot/v1/oco/order?symbol={symbol}&side=SELL&quantity={qty}&limitPrice={other_price}&triggerPrice={trigger}&orderPrice={price}
     lots:
       - markets: [spot]
         request: {url: "https://open-api.bingx.com/openApi/spot/v1/common/symbols?symbol={symbol}", rows: /data/symbols}
@@ -311,7 +321,7 @@ account: # skills/spot-trade/api-reference.md in github.com/BingX-API/api-ai-ski
         order: &fees # they are negative; without feeAsset, they are in the coin that the order receives
           fee: if(if(has('/feeAsset'), eq(field('/feeAsset'), base_of(symbol)), is('/side', 'BUY')), abs(number('/fee')), '0')
           quote_fee: if(if(has('/feeAsset'), eq(field('/feeAsset'), quote_of(symbol)), is('/side', 'SELL')), abs(number('/fee')), '0')
-      order:
+      order: &order
         id: field('/orderId')
         client_id: field('/clientOrderID', '/clientOrderId')
         symbol: field('/symbol')
@@ -324,7 +334,7 @@ account: # skills/spot-trade/api-reference.md in github.com/BingX-API/api-ai-ski
         cost: field('/cummulativeQuoteQty')
         created: field('/time')
         ended: is('/status', 'FILLED', 'CANCELED', 'FAILED')
-      lookup:
+      lookup: &lookup
         url: https://open-api.bingx.com/openApi/spot/v1/trade/query?symbol={symbol}&orderId={id}
         row: /data
         not_found: all(is('/code', '100404', '100400'), contains('/msg', 'order not exist', 'order does not exist')) # the codes have other meanings too
@@ -347,22 +357,17 @@ account: # skills/spot-trade/api-reference.md in github.com/BingX-API/api-ai-ski
       cancel: # the documents do not say whether the request for a symbol includes its stops
         - {method: POST, url: "https://open-api.bingx.com/openApi/spot/v1/trade/cancelOpenOrders?symbol={symbol}"}
         - {<<: *cancel_one, if: "contains('/type', 'TRIGGER', 'TAKE_STOP')"}
-    - name: oco
+    - name: oco # the lists of pairs state no fills, so Warder looks each order of a pair up like a plain one
       market: spot
-      cancel_only: true
-      not_counted: OCO orders
       open:
         url: https://open-api.bingx.com/openApi/spot/v1/oco/openOrderList?pageIndex=1&pageSize=100
         rows: /data
         empty: "[] {}"
         limit: 100
-      order:
-        id: field('/orderId')
-        symbol: field('/symbol')
-        side: field('/side')
-        qty: number('/quantity')
-        price: number('/price')
-        trigger: number('/triggerPrice')
+        order: {qty: "number('/quantity')", price: "number('/price')", trigger: "number('/triggerPrice')", created: "field('/transactionTime')"}
+      order: *order
+      lookup: *lookup
+      oco: {second_id: /data/1/orderId} # as in the examples of github.com/JKorf/BingX.Net
       cancel: {method: POST, url: "https://open-api.bingx.com/openApi/spot/v1/oco/cancel?orderId={id}"}
   not_covered: [futures, trading bots, copy trading]
   balances:

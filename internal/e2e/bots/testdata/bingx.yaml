@@ -1,7 +1,6 @@
 symbols: [BTC-USDT, ETH-USDT]
 hosts: {/: open-api.bingx.com}
 never: [timestamp]
-cancel_only: [oco]
 
 requests:
   - at: [POST /openApi/spot/v1/trade/order]

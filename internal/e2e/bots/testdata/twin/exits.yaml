@@ -45,7 +45,14 @@ kraken-spot:
 bingx-spot:
   market-stop: {at: &bingx_order POST /openApi/spot/v1/trade/order, params: &bingx {symbol: $symbol, side: SELL, quantity: $qty, type: TRIGGER_MARKET, stopPrice: $stop}}
   trigger-profit: {at: *bingx_order, params: {<<: *bingx, type: TAKE_STOP_MARKET, stopPrice: $profit}}
+  pair:
+    at: POST /openApi/spot/v1/oco/order
+    params: {symbol: $symbol, side: SELL, quantity: $qty, limitPrice: $profit, triggerPrice: $stop, orderPrice: $stop_limit}
 htx-spot:
+  market-stop:
+    at: POST /v2/algo-orders
+    params: &htx {accountId: "#100009", symbol: $symbol, orderSide: sell, orderType: market, orderSize: $qty, stopPrice: $stop, clientOrderId: $client_id}
+  conditional: {at: POST /v2/algo-orders, params: {<<: *htx, orderType: limit, orderPrice: $stop_limit}}
   trigger-profit:
     at: POST /v1/order/orders/place
     params: {account-id: "100009", symbol: $symbol, amount: $qty, type: sell-stop-limit, stop-price: $profit, price: $profit, operator: gte}
