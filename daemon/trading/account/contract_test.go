@@ -275,7 +275,8 @@ func TestContractAnswerHasTheCostAndTheSecondID(t *testing.T) {
 			"", `{"orderListId":7,"orders":[{"orderId":1},{"orderId":2}]}`, "second 2"},
 		{"bingx", "open-api.bingx.com/openApi/spot/v1/trade/order?symbol=BTC-USDT&side=BUY&type=MARKET&quantity=2", "",
 			`{"code":0,"data":` + binanceFilled + `"cummulativeQuoteQty":"210"}}`, "cost 210"},
-		{"bingx", "open-api.bingx.com/openApi/spot/v1/oco/order?symbol=BTC-USDT&side=SELL&quantity=2&limitPrice=110&triggerPrice=90&orderPrice=89",
+		{"bingx", "open-api.bingx.com/openApi/spot/v1/oco/order?symbol=BTC-USDT&side=SELL&quantity=2" +
+			"&limitPrice=110&triggerPrice=90&orderPrice=89",
 			"", `{"code":0,"data":[{"orderId":"1"},{"orderId":"2"}]}`, "second 2"},
 		{"gate", "api.gateio.ws/api/v4/spot/orders", `{"currency_pair":"BTC_USDT","side":"buy","amount":"2","price":"110"}`,
 			`{"id":"1","currency_pair":"BTC_USDT","side":"buy","amount":"2","filled_amount":"2","filled_total":"210","fee_currency":"BTC"}`, "cost 210"},

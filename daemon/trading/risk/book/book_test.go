@@ -66,7 +66,8 @@ func TestSaleSinceABackupCountsOnceBesideRelease090(t *testing.T) {
 	b.SearchSinceBackup(restored)
 	key := b.SalesSinceBackup(at)[0].Key
 	report := &book.Report{
-		Validity: time.Minute, Began: restored, Asked: []string{key}, Searches: map[string]book.History{key: {Ended: []trade.ListedOrder{sale}}},
+		Validity: time.Minute, Began: restored, Asked: []string{key},
+		Searches: map[string]book.History{key: {Ended: []trade.ListedOrder{sale}}},
 	}
 	for range 2 {
 		b.ApplyReport(report, restored)
