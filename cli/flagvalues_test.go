@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"warder/cli"
+	"warder/cli/internal/command"
 )
 
 // runWithoutContext runs a command that cannot reach a node, and returns its exit code and all its output.
@@ -66,8 +67,9 @@ func tryEveryFlag(t *testing.T, value string, check func(cmd *cobra.Command, fla
 
 func TestAnEmptyFlagIsRefusedUnlessItsHelpStatesAMeaning(t *testing.T) {
 	tryEveryFlag(t, "", func(cmd *cobra.Command, flag, warnings string, refusal error) {
-		isExempt := cmd.CommandPath() == "warder halt" || cmd.CommandPath() == "warder close" || strings.Contains(warnings, flag+" has no effect")
+		isExempt := cmd.CommandPath() == "warder halt" || cmd.CommandPath() == "warder close"
 		switch {
+		case slices.Contains(command.UnusedFlags(cmd), flag[2:]): // the next test covers it
 		case strings.Contains(cmd.Flag(flag[2:]).Usage, "; '' "):
 			if refusal != nil || warnings != "" {
 				t.Errorf("%s %s '' has a meaning, but gets %q, %v", cmd.CommandPath(), flag, warnings, refusal)
@@ -82,7 +84,7 @@ func TestAnEmptyFlagIsRefusedUnlessItsHelpStatesAMeaning(t *testing.T) {
 	})
 }
 
-func TestOnlyAFlagThatTheHelpOmitsGetsAWarning(t *testing.T) {
+func TestAFlagThatTheHelpOmitsIsRefusedWhereItCouldMislead(t *testing.T) {
 	listed := map[*cobra.Command][]string{}
 	tryEveryFlag(t, "x", func(cmd *cobra.Command, flag, warnings string, refusal error) {
 		if cmd.DisableFlagsInUseLine || !cmd.Runnable() || !cmd.HasParent() { // it only prints help
@@ -95,14 +97,18 @@ func TestOnlyAFlagThatTheHelpOmitsGetsAWarning(t *testing.T) {
 			_, global, _ := strings.Cut(help.String(), "\nGlobal flags")
 			listed[cmd] = strings.Fields(global)
 		}
-		want := ""
-		if cmd.Flag(flag[2:]) == cmd.Root().PersistentFlags().Lookup(flag[2:]) && !slices.Contains(listed[cmd], flag) {
-			want = "warning: " + flag + " has no effect: it does not apply to this command\n"
-		}
-		if warnings != want || refusal != nil && strings.Contains(refusal.Error(), "empty") {
+		isOmitted := cmd.Flag(flag[2:]) == cmd.Root().PersistentFlags().Lookup(flag[2:]) && !slices.Contains(listed[cmd], flag)
+		choosesCaller := slices.Contains([]string{"--token", "--sign-in"}, flag) && slices.Contains(listed[cmd], "--certificate")
+		misleads := choosesCaller || (cmd.Flag("yes") != nil && !command.StopsTrading(cmd))
+		isRefused := refusal != nil && strings.Contains(refusal.Error(), flag+" has no effect")
+		if warnings != "" || isRefused != (isOmitted && misleads) {
 			t.Errorf("%s %s x: %q, %v", cmd.CommandPath(), flag, warnings, refusal)
 		}
 	})
+}
+
+func TestApplyDoesNotIgnoreANamespace(t *testing.T) {
+	wantRefusal(t, "apply config --prune --yes --namespace shop", "--namespace has no effect")
 }
 
 func TestAFlagDoesNotTakeTheNextOneForItsValue(t *testing.T) {
@@ -115,12 +121,11 @@ func TestAnEmptyVariableGivesNoCommandTheDefaultContext(t *testing.T) {
 	for call, want := range map[string]string{
 		"WARDER_CONTEXT exec --env-from a -- true":               "unset it to use the default context",
 		"WARDER_SIGN_IN agent secrets --once --file a=b:c":       "unset it to use the default context",
-		"WARDER_SIGN_IN exec --context web --env-from a -- true": "warning: $WARDER_SIGN_IN is empty",
+		"WARDER_SIGN_IN exec --context web --env-from a -- true": "context file web",
 		"WARDER_TOKEN exec --env-from a -- true":                 "unset it to use the default context",
 		"WARDER_CONTEXT secret delete a --yes":                   "unset it to use the default context",
 		"WARDER_ENDPOINT secret delete a --yes":                  "unset it to use the default context",
 		"WARDER_CONTEXT close --credential a --yes":              "warning: $WARDER_CONTEXT is empty",
-		"WARDER_CONTEXT version":                                 "warning: $WARDER_CONTEXT is empty",
 		"WARDER_CONTEXT halt --reason a":                         "warning: $WARDER_CONTEXT is empty",
 	} {
 		var out bytes.Buffer

@@ -3987,7 +3987,7 @@ components:
           items:
             type: string
           title: warnings
-          description: What still works at the source.
+          description: The source is removed, but a program's unfinished rotation has left values that somebody must revoke.
       title: DeleteSourceResponse
       additionalProperties: false
     warder.v1.Dependent:
@@ -5394,8 +5394,10 @@ components:
           type: array
           items:
             type: string
+            deprecated: true
           title: warnings
-          description: What may break now, such as the readers of a Kubernetes Secret that no agent updates.
+          description: Always empty.
+          deprecated: true
       title: ForgetConsumersResponse
       additionalProperties: false
     warder.v1.ForgetMissingReadsRequest:
@@ -10616,6 +10618,10 @@ components:
           title: engine
           description: It cannot change later.
           $ref: '#/components/schemas/warder.v1.DatabaseEngine'
+        noCheck:
+          type: boolean
+          title: no_check
+          description: If the address stays, accept a server at which users could not work. Warder may need a new password or CA to end its users there.
       title: PutDatabaseRequest
       additionalProperties: false
     warder.v1.PutDatabaseResponse:
@@ -10629,6 +10635,7 @@ components:
           items:
             type: string
           title: warnings
+          description: The settings are stored, but users may remain at the former address.
       title: PutDatabaseResponse
       additionalProperties: false
     warder.v1.PutDatabaseRoleRequest:
@@ -10929,7 +10936,10 @@ components:
           type: array
           items:
             type: string
+            deprecated: true
           title: warnings
+          description: Always empty.
+          deprecated: true
       title: PutSignerResponse
       additionalProperties: false
     warder.v1.PutSourceRequest:
@@ -10948,6 +10958,12 @@ components:
         settings:
           title: settings
           $ref: '#/components/schemas/warder.v1.SourceSettings'
+        noCheck:
+          type: boolean
+          title: no_check
+          description: |-
+            Store a new source at a database even if a trial of its rotation fails, or shows that programs would lose rights.
+             A step of a plan makes no trial.
       title: PutSourceRequest
       required:
         - settings
@@ -13471,7 +13487,10 @@ components:
           type: array
           items:
             type: string
+            deprecated: true
           title: warnings
+          description: Always empty.
+          deprecated: true
       title: SetCredentialProfileResponse
       additionalProperties: false
     warder.v1.SetDatabaseScheduleRequest:

@@ -67,11 +67,10 @@ func TestBootKeySignsWithEachVersionUntilItIsDestroyed(t *testing.T) {
 		}
 		runAtTerminal(f, "no question", sign(""), 0, "!warning|Which")
 		const depends = `version 1 has signed 1 image \(the last has version 1.2.0\+0\) and 0 digests, last at`
-		runAtTerminal(f, "no", "key rotate boot", 1, "(?s)"+depends+".*does not know which devices.*--key-version.*Type yes")
+		runAtTerminal(f, "no", "key rotate boot", 1, "(?s)"+depends+".*does not know which devices.*Type yes")
 		f.Warder("key show boot", "active version +1")
 		runAtTerminal(f, "yes", "key rotate boot", 0, "active version +2")
-		runAtTerminal(f, "", "key rotate --yes boot", 0, depends, "version 2 has signed 0 images", "!version 3 has signed",
-			"warning: devices that trust an earlier version")
+		runAtTerminal(f, "", "key rotate --yes boot", 0, depends, "version 2 has signed 0 images", "!version 3 has signed")
 		runAtTerminal(f, "no", "key rotate boot --yes", 0, "active version +4")
 
 		for _, command := range []string{sign(""), "key sign boot " + newerImage, "agent sign boot --input $DIR/1 -- true"} {
@@ -96,7 +95,7 @@ func TestBootKeySignsWithEachVersionUntilItIsDestroyed(t *testing.T) {
 		f.Warder("audit search --action key.sign", "allow.*version 1.*level grant")
 
 		runAtTerminal(f, "no", "key destroy boot 1 --stop-programs", 1,
-			"(?s)version 1 has signed 3 images .* and 2 digests.*never take another update.*Type yes")
+			"(?s)version 1 has signed 3 images .* and 2 digests.*all updates for the devices.*Type yes")
 		f.Fails("key destroy boot 1 --yes", "stops version 1")
 		f.Fails("key destroy boot 1 --stop-programs", "has signed 3 images", "add --yes")
 		f.Fails("key destroy boot 4 --yes", "last signed")

@@ -111,6 +111,21 @@ func checkNewChainMustAllowTheProfiles(t *testing.T, f fleetFixture) {
 	f.Warder("device profile put plant/early --issuer third")
 	f.writeChain("third", permitURI)
 	f.Fails("device ca install --yes plant/third $DIR/chain", "profile plant/early.*spiffe:.* not permitted")
+
+	const installThird = "device ca install --yes plant/third $DIR/chain"
+	endIn := func(days time.Duration) {
+		f.writeChain("third", func(root *x509.Certificate) { root.NotAfter = time.Now().Add(days * testnode.Day) })
+	}
+	f.Warder("device profile put plant/early --issuer third --lifetime 30d")
+	endIn(20)
+	f.Fails(installThird, "shorten the certificates of the profile plant/early", "lower the lifetime")
+	f.Warder("device profile put plant/early --issuer third --lifetime 19d")
+	f.Warder(installThird)
+	f.Warder("device profile put plant/early --issuer third --lifetime 30d --no-check")
+	endIn(10)
+	f.Fails(installThird, "shorten the certificates")
+	endIn(25)
+	f.Warder(installThird) // it is better than the present chain
 }
 
 func TestCommonNameOutsideTheDNSConstraint(t *testing.T) {

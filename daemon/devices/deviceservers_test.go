@@ -96,8 +96,7 @@ func TestServersMoveLast(t *testing.T) {
 		first := f.enrolOverEST("first", "meters")
 		f.Warder("device ca create plant/second")
 		f.Warder("device ca create plant/third")
-		noticesOf(f.fleetFixture.Fixture, "device ca rotate --yes plant/devices --to second",
-			"profile brokers get certificates from the CA devices .* on "+time.Now().UTC().Add(20*testnode.Day).Format(time.DateOnly))
+		f.Warder("device ca rotate --yes plant/devices --to second")
 		f.Warder("device profile put plant/lamps --issuer second --lifetime 30d")
 		second, lamp := f.enrolOverEST("second", "meters"), f.enrolOverEST("lamp", "lamps")
 		f.renewBroker("devices", first, second, lamp)

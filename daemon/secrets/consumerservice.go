@@ -173,14 +173,11 @@ func (s consumerService) ForgetConsumers(
 	if err == nil && len(entries) > 0 {
 		err = s.sources.store.RenewPatience(ctx, secret)
 	}
-	response, caller := &warderv1.ForgetConsumersResponse{}, rpc.CallerOf(ctx)
+	response := &warderv1.ForgetConsumersResponse{}
 	for _, e := range entries {
 		response.Forgotten++
 		if e.IsRunning {
 			response.Running++
-		}
-		if warning := e.WarningIfForgotten(); warning != "" && len(response.Warnings) < maxConcerns && seesConsumer(&caller, e) {
-			response.Warnings = append(response.Warnings, warning)
 		}
 	}
 	return response, err

@@ -24,6 +24,10 @@ func TestLeakThroughACopyEndsOnlyWithTheLogin(t *testing.T) {
 		f.Warder("secret delete shop/kept --yes")
 		f.Warder("secret restore shop/kept", "!revoked")
 		f.Warder("secret delete shop/kept --yes")
+		f.Warder("secret copy shop/app shop/back")
+		f.Warder("secret update shop/back --generate password")
+		f.Warder("credential rollback shop/back")
+		f.Warder("secret update shop/back --generate password")
 		f.Warder("secret get shop/copy" + addBob(f.Fixture))
 		f.Warder(disableBob)
 		f.Warder("secret delete shop/copy --destroy --keep-copies --yes")
@@ -32,6 +36,10 @@ func TestLeakThroughACopyEndsOnlyWithTheLogin(t *testing.T) {
 		f.expectLogin(user, password, false)
 
 		f.Says("secret restore shop/kept", "login "+user+" is revoked")
+		f.Fails("credential rollback shop/back", "nothing was changed.*login "+user+" is revoked", "--partial")
+		f.Warder("secret get shop/back password", "!"+password)
+		f.Warder("secret restore shop/back --version 3 --partial")
+		f.Warder("secret get shop/back password", password)
 	})
 }
 

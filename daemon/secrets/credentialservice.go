@@ -220,6 +220,9 @@ func (s credentialService) RotateCredential(ctx context.Context, request *warder
 		mayRead, _ := mayReveal(ctx, s.credentials, AuthorizedCredential(ctx), change.From)
 		change.CannotRead = !mayRead
 	}
+	if change.From != 0 {
+		change.Verify = func(tx *kv.Tx) error { return refuseRevokedLogins(tx, AuthorizedCredential(ctx)) }
+	}
 	if asked := request.GetGrace(); asked != nil {
 		change.Grace = asked.AsDuration()
 	}

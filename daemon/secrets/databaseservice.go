@@ -58,7 +58,7 @@ func newDatabaseService(s databaseService) *rpc.Service {
 		}
 	}
 	return rpc.NewService[warderv1connect.DatabaseServiceHandler](warderv1connect.RegisterDatabaseServiceHandler, s, rpc.Rows{
-		"PutDatabase":            change(databaseWrite, rpc.TargetByName(policy.Database), setsServer, 10),
+		"PutDatabase":            change(databaseWrite, rpc.TargetByName(policy.Database), setsServer, 11),
 		"ListDatabases":          row(databaseRead, ratelimit.Read, databasesTarget),
 		"RotateDatabasePassword": change(databaseWrite, rpc.TargetByName(policy.Database), access.Neutral, 2),
 		"DeleteDatabase":         change(databaseWrite, rpc.TargetByName(policy.Database), judgeDeleteDatabase, 3),
@@ -110,12 +110,12 @@ func beginAtDatabase(ctx context.Context) database.ID {
 }
 
 func (s databaseService) PutDatabase(ctx context.Context, request *warderv1.PutDatabaseRequest) (*warderv1.PutDatabaseResponse, error) {
-	d, warnings, err := s.store.Put(ctx, beginAtDatabase(ctx), engine.Server{
+	d, unfinished, err := s.store.Put(ctx, beginAtDatabase(ctx), engine.Server{
 		Address: request.GetAddress(), Standbys: request.GetStandbys(), DBName: request.GetDbname(), Admin: request.GetAdmin(),
 		TLS: cmp.Or(databaseTLS[request.GetTls()], engine.VerifyFull), CA: request.GetCaCertificatePem(),
 		Engine: databaseEngines[request.GetEngine()],
-	}, string(request.GetPassword()))
-	return &warderv1.PutDatabaseResponse{Database: fromDatabase(d), Warnings: warnings}, err
+	}, string(request.GetPassword()), request.GetNoCheck())
+	return &warderv1.PutDatabaseResponse{Database: fromDatabase(d), Warnings: unfinished}, err
 }
 
 func (s databaseService) ListDatabases(ctx context.Context, _ *warderv1.ListDatabasesRequest) (*warderv1.ListDatabasesResponse, error) {

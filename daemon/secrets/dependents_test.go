@@ -81,7 +81,8 @@ func TestSuccessorLeavesOnlyTheSecretThatItLacks(t *testing.T) {
 		f.Check(f.reportCopies("elsewhere", "c", "Secret shop/b"))
 		f.Check(f.reportCopies("next", "a", "Secret shop/a"))
 		f.Fails(waitForApp, `silent +0 +Secret shop/b .*no agent updates it`, "!shop/a on")
-		f.Says("rotation forget shop/app silent --yes", "Secret shop/b may still have an old value", "!shop/a ")
+		f.Fails("rotation forget shop/app silent", "Secret shop/b, which pods may still use", "!shop/a ")
+		f.Warder("rotation forget shop/app silent --yes")
 		f.Warder(waitForApp, "consumers: 2")
 	})
 }

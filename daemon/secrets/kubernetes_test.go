@@ -431,7 +431,8 @@ func TestStatusAndForgetNameASecretThatNoAgentKeeps(t *testing.T) {
 			if name == "same credential" {
 				f.Warder(showRotation, "!Secret shop/db")
 			}
-			f.Says("rotation forget shop/app unknown --yes", `Secret shop/dropped .*revoke`)
+			f.Fails("rotation forget shop/app unknown", `revoke .*Secret shop/dropped`)
+			f.Warder("rotation forget shop/app unknown --yes")
 			f.Warder("rotation wait shop/app --timeout 1m")
 		})
 	}

@@ -136,7 +136,7 @@ func TestStatusNamesALoginThatStaysLocked(t *testing.T) {
 		awaitLock()
 		f.Node.Config.Databases.PrivateNetworks = nil // the node can no longer reach the server
 		f.notified.Restart(0)
-		f.Says("rotation source shop/app --off", "a test may have locked the login")
+		f.Warder("rotation source shop/app --off")
 		time.Sleep(5 * time.Second)
 		stdout, stderr, _ := f.Try("status", "")
 		f.Match("the status", stdout+stderr, []string{"cannot unlock the login .*" + old.Fields["username"]})

@@ -41,7 +41,17 @@ func TestARoleMustWorkAtItsAddress(t *testing.T) {
 		isUp.Store(true)
 		f.Warder(put + " --ttl 2h")
 		f.Warder("apply $DIR/config --check")
+		f.WriteFile("config/shop/database-roles/other.yaml", []byte("{database: main, role: app, addresses: ['"+pooler+"']}"))
+		f.Warder("apply $DIR/config --dry-run")
 		isUp.Store(false)
+		f.Fails("apply $DIR/config --dry-run", "could not connect to "+pooler, "no_check")
+		f.Warder("secret put shop/new --generate note")
+		const setNew = "rotation source shop/new --database shop/app --field username,password"
+		f.Fails(setNew, "nothing was stored.*trial.*could not log in at "+pooler, "--no-check")
+		f.Fails("rotation source shop/new", "has no source")
+		f.Warder(setNew + " --no-check")
+		f.Warder("rotation source shop/new --overlap 1m") // a change needs no trial
+		f.Fails("rotation source shop/new", "trial.*could not log in")
 		f.Fails(put+" --ttl 1h", "could not log in")
 		f.Warder(start)
 		f.Await("rotation status shop/db", "testing the new value.*could not log in at "+pooler+".*--no-check")

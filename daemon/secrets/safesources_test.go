@@ -144,7 +144,8 @@ func TestNoRoutineRotationLosesARight(t *testing.T) {
 		const loss = "SELECT on public.extra.*--accept-losses"
 		f.putLogin()
 		f.grantOnlyToLegacy()
-		f.Warder(setSource)
+		f.Fails(setSource, "nothing was stored.*"+loss, "--no-check")
+		f.Warder(setSource + " --no-check")
 		f.Fails(startApp+"--no-wait", loss)
 		f.Fails("rotation schedule shop/app --every 30d", loss)
 		f.Warder(showRotation, "not rotated yet")
@@ -171,12 +172,12 @@ func TestAcceptedOrUrgentRotationNamesItsLosses(t *testing.T) {
 		f.grantOnlyToLegacy()
 		for _, flag := range []string{"--accept-losses", "--revoke-after 1m"} {
 			f.putLogin()
-			f.Warder(setSource)
+			f.Warder(setSource + " --no-check")
 			f.WantExit(unfinished, startApp+flag, "warning .*SELECT on public.extra")
 			f.destroy()
 		}
 		f.putLogin()
-		f.Warder(setSource)
+		f.Warder(setSource + " --no-check")
 		f.get("password" + addBob(f.Fixture))
 		f.Warder(disableBob)
 		f.Says(exposureOfBob+" --rotate", "SELECT on public.extra")

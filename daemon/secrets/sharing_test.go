@@ -55,7 +55,7 @@ func TestAllowAndDisallow(t *testing.T) {
 		f.Fails("secret allow vendor/db workload:shop/web", "a forbid keeps workload:shop/web from reading")
 		f.Warder("policy list --namespace vendor", "!allow-db-web-")
 		f.Fails("secret allow shop/db workload:shop/wbe", "does not exist", "!exist.*exist")
-		f.Warder("secret allow shop/db group:shop/none", "no identity is in", `!\d:\d`, "!(?s)warning.*warning")
+		f.Warder("secret allow shop/db group:shop/none", "group:shop/none may read") // a permit may precede the first member
 		f.Fails("secret allow shop/db device:shop/web", "invalid identity or group")
 	})
 }
@@ -84,7 +84,7 @@ func TestTheOwnersOfASharedSecretApproveItsReads(t *testing.T) {
 		f.PutSecret("vendor/db")
 		f.Pipe(`permit (principal, action == Action::"approval.approve", resource);
 			@approvals("1") forbid (principal, action == Action::"credential.reveal", resource);`, "policy put vendor/careful -")
-		f.Warder("secret allow vendor/db operator:shop/ann", "further steps")
+		f.Warder("secret allow vendor/db operator:shop/ann", "may read vendor/db, with the second factor or the approvals")
 		_, refusal, _ := f.Try("secret get vendor/db"+ann, "")
 		f.Warder("approval approve --yes " + testnode.PendingHash(t, refusal) + owner)
 		f.Warder("secret get vendor/db"+ann, testnode.CanarySecret)

@@ -91,14 +91,10 @@ func (s signerService) PutSigner(ctx context.Context, request *warderv1.PutSigne
 		return nil, err
 	}
 	id, caller := signerID(rpc.AuthorizedResource(ctx)), rpc.CallerOf(ctx)
-	var warnings []string
 	isUnchanged := slices.ContainsFunc(earlier, func(e *signer.Signer) bool { return e.ID == id && e.Settings == settings })
 	for _, e := range earlier {
-		switch {
-		case isUnchanged, e.IsSSH:
-		case e.ID == id:
-			warnings = []string{"verifiers that trust " + e.IssuerURL + " refuse the new tokens: update them, or put that URL back"}
-		case e.Settings == settings && caller.Sees(e.Namespace):
+		isTaken := !e.IsSSH && e.Settings == settings
+		if isTaken && !isUnchanged && caller.Sees(e.Namespace) {
 			return nil, fmt.Errorf("%w: each export would replace the keys of another signer in %s", errIssuerTaken, e.Namespace)
 		}
 	}
@@ -106,7 +102,7 @@ func (s signerService) PutSigner(ctx context.Context, request *warderv1.PutSigne
 	if err != nil {
 		return nil, err
 	}
-	return &warderv1.PutSignerResponse{Signer: fromSigner(stored), Warnings: warnings}, nil
+	return &warderv1.PutSignerResponse{Signer: fromSigner(stored)}, nil
 }
 
 func (s signerService) ListSigners(ctx context.Context, _ *warderv1.ListSignersRequest) (*warderv1.ListSignersResponse, error) {

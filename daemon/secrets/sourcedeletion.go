@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/effect"
+	"warder/daemon/core/requests/problem"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/database"
 	"warder/daemon/secrets/rotation"
@@ -68,4 +70,19 @@ func (s secretService) restoreSource(tx *kv.Tx, h credential.Handle, version cre
 		return []string{fmt.Sprintf(format, kept.Settings.Role)}, nil
 	}
 	return nil, err
+}
+
+var errRevokedLogin = problem.Public(problem.IllegalState, "nothing was changed, because the earlier version would stop programs",
+	problem.Hint("to return to that version anyway, run warder secret restore with --version and --partial"))
+
+// refuseRevokedLogins returns an error if a secret has returned to a login that Warder has revoked. A source guards its own fields.
+func refuseRevokedLogins(tx *kv.Tx, h credential.Handle) error {
+	if fields, _ := (rotation.Manager{}).Fields(tx, h); len(fields) > 0 { // the write has failed for a damaged source
+		return nil
+	}
+	revoked, err := rotation.RevokedLogins(tx, h)
+	if len(revoked) > 0 {
+		return fmt.Errorf("%w: %s", errRevokedLogin, strings.Join(revoked, "; "))
+	}
+	return err
 }

@@ -38,7 +38,7 @@ func newSourceService(s sourceService) *rpc.Service {
 			Judge: access.Replacing(sourceSettings, judge), JudgedFields: fields,
 		}
 	}
-	put := change(rotationConfigure, access.Both(judgeSource, judgeNewSecret), 11)
+	put := change(rotationConfigure, access.Both(judgeSource, judgeNewSecret), 12)
 	put.Resolve = newSourceTarget
 	put.Asks = access.Asks{
 		access.MayNeedElsewhere: {databaseWrite, roleWrite}, access.MayNeed: {policy.CredentialRotate, policy.CredentialWrite},
@@ -117,34 +117,30 @@ func newSourceTarget(_ context.Context, _ access.Caller, message any) (target ac
 	return target, err
 }
 
-func (s sourceService) PutSource(ctx context.Context, _ *warderv1.PutSourceRequest) (*warderv1.PutSourceResponse, error) {
-	return s.put(ctx, func(r *rotation.Record) []string {
-		rpc.Release(ctx) // a server can be slow
-		return s.store.Preview(ctx, r)
-	})
+func (s sourceService) PutSource(ctx context.Context, request *warderv1.PutSourceRequest) (*warderv1.PutSourceResponse, error) {
+	rpc.Release(ctx) // a server can be slow
+	return s.put(ctx, !request.GetNoCheck(), s.store.FieldNotes)
 }
 
 // putInPlan makes no trial, because all steps of a plan share one deadline. Each rotation makes its own.
 func (s sourceService) putInPlan(ctx context.Context, _ *warderv1.PutSourceRequest) (*warderv1.PutSourceResponse, error) {
-	return s.put(ctx, func(r *rotation.Record) []string {
+	return s.put(ctx, false, func(ctx context.Context, r *rotation.Record) []string {
 		if r.Active.IsManaged || r.IsRunning() {
 			return nil
 		}
-		var warnings []string
-		for _, p := range s.store.CheckFields(ctx, r) {
-			warnings = append(warnings, p.String())
-		}
-		return warnings
+		return rpc.ConvertAll(s.store.CheckFields(ctx, r), rotation.FieldProblem.String)
 	})
 }
 
-func (s sourceService) put(ctx context.Context, preview func(*rotation.Record) []string) (*warderv1.PutSourceResponse, error) {
+func (s sourceService) put(
+	ctx context.Context, triesFirst bool, fieldNotes func(context.Context, *rotation.Record) []string,
+) (*warderv1.PutSourceResponse, error) {
 	settings := rpc.AuthorizedObject[rotation.Settings](ctx)
-	r, warnings, err := s.store.Put(rpc.Rejudging(ctx), AuthorizedCredential(ctx), settings, s.createMissing(ctx))
+	r, warnings, err := s.store.Put(rpc.Rejudging(ctx), AuthorizedCredential(ctx), settings, s.createMissing(ctx), triesFirst)
 	if err != nil {
 		return nil, err
 	}
-	warnings = slices.Concat(warnings, s.scheduleWarnings(ctx, r), preview(r))
+	warnings = slices.Concat(warnings, s.scheduleWarnings(ctx, r), fieldNotes(ctx, r))
 	return &warderv1.PutSourceResponse{Source: s.fromSource(ctx, r), Warnings: warnings, ReplacedFields: r.ExistingFields()}, nil
 }
 
@@ -195,7 +191,7 @@ func (s sourceService) DeleteSource(ctx context.Context, _ *warderv1.DeleteSourc
 	if err != nil {
 		return nil, err
 	}
-	return &warderv1.DeleteSourceResponse{Warnings: r.StillWorking()}, nil
+	return &warderv1.DeleteSourceResponse{Warnings: r.Unrevoked()}, nil
 }
 
 func (s sourceService) GetSource(ctx context.Context, _ *warderv1.GetSourceRequest) (*warderv1.GetSourceResponse, error) {

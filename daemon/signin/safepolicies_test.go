@@ -157,6 +157,21 @@ func TestStoppingARunningProgramMustBeAccepted(t *testing.T) {
 }
 
 //suite:slow
+func TestAllowDoesNotReplaceAPermitThatAProgramNeeds(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f, web := newShop(t)
+		f.PutSecret("shop/other")
+		const allow = "secret allow shop/other workload:shop/web"
+		policy := strings.Fields(f.Warder(allow))[6]
+		f.Pipe(`permit (principal == Workload::"shop/web"`+readsDB, "policy put "+policy+" -")
+		f.Warder("policy delete shop/web --yes")
+		defer holdDB(f, web)()
+		f.WantExit(2, allow, "takes shop/db from shop/web", "--stop-programs")
+		f.Warder(allow + " --stop-programs")
+	})
+}
+
+//suite:slow
 func TestOnlyALostPermitIsASideEffect(t *testing.T) {
 	const stops, lockOut = "takes shop/db from shop/web", `forbid (principal == Workload::"shop/web", action, resource);`
 	const readsByGroup = `permit (principal in Group::"shop/backend"` + readsDB

@@ -336,13 +336,15 @@ func TestImportKeepsWhatAnEmptyValueWouldErase(t *testing.T) {
 			{"password=\n", "update --allow-empty", "host=db\npassword=\n"},
 		} {
 			f.write("new.env", step.file)
-			output := f.warder(0, "credential import $DIR/new.env trading/db $ADMIN --existing "+step.flags)
-			if got := f.warder(0, export); got != step.want || strings.Contains(output, "keeps its password") == strings.Contains(step.flags, "--allow-empty") {
+			output := f.warder(0, "credential import $DIR/new.env trading/db $ADMIN --format json --existing "+step.flags)
+			isKept := strings.Contains(output, `"kept": true`)
+			if got := f.warder(0, export); got != step.want || isKept == strings.Contains(step.flags, "--allow-empty") {
 				t.Errorf("%+v: the credential has %q after:\n%s", step, got, output)
 			}
 		}
 		f.write("secret.yaml", "apiVersion: v1\nkind: Secret\nmetadata:\n  name: shop.db\ndata:\n  password: aXQncyAkNQ==\n")
 		f.warder(0, "credential import $DIR/secret.yaml -n trading $ADMIN", "is a Kubernetes Secret")
-		f.warder(0, "credential export trading/shop-db --type env $ADMIN", `password="it's \\\$5"`, "warning: dotenv")
+		f.warder(2, "credential export trading/shop-db --type env $ADMIN", "dotenv .* another value for password", "--type shell")
+		f.warder(0, "credential export trading/shop-db --type shell $ADMIN", `password="it's \\\$5"`)
 	})
 }

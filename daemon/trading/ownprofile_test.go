@@ -58,6 +58,12 @@ func TestStoredProfileWithMistakeIsNamed(t *testing.T) {
 		f.Warder("credential set-profile shop shop@2")
 		f.Warder("exchange delete shop@1 --yes")
 		names("!shop@")
+
+		f.Pipe(strings.Replace(correct, "title: Shop,", "title: Shop, controls: [no-borrowing],", 1), "exchange put -")
+		f.Warder("credential set-profile shop shop@3")
+		f.Warder("limit set shop --no-borrowing")
+		f.Fails("credential set-profile shop shop@2", "nothing was changed.*whether an order borrows")
+		f.Warder("credential show shop", "shop@3")
 	})
 }
 

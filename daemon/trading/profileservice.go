@@ -158,9 +158,10 @@ func (s profileService) SetCredentialProfile(ctx context.Context, request *warde
 	if err != nil {
 		return nil, err
 	}
-	limitsFit, err := s.limits.Limits.FitProfile(ctx, handle, p)
-	if err != nil {
-		return nil, err
+	if present, err := s.credentials.Profile(ctx, handle); err == nil { // a credential can always leave a profile that does not load
+		if err := s.limits.Limits.CheckMove(ctx, handle, present, p); err != nil {
+			return nil, err
+		}
 	}
 	from, err := s.credentials.SetPin(ctx, handle, credential.Pin(to))
 	if err != nil {
@@ -170,9 +171,6 @@ func (s profileService) SetCredentialProfile(ctx context.Context, request *warde
 	if before, err := s.profiles.Find(ctx, profile.Pin(from)); err == nil {
 		known := addressesOf(before)
 		response.NewHosts = slices.DeleteFunc(response.NewHosts, func(host string) bool { return slices.Contains(known, host) })
-	}
-	if !limitsFit {
-		response.Warnings = []string{fmt.Sprintf("a trading limit of %s needs something that %s does not describe, so orders may be refused; store the limit again to see what", handle, to)}
 	}
 	return response, nil
 }

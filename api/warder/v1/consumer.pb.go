@@ -1869,7 +1869,9 @@ type ForgetConsumersResponse struct {
 	Forgotten uint32                 `protobuf:"varint,1,opt,name=forgotten,proto3" json:"forgotten,omitempty"`
 	// So many of them were heard lately. If they are still running, they report again.
 	Running uint32 `protobuf:"varint,2,opt,name=running,proto3" json:"running,omitempty"`
-	// What may break now, such as the readers of a Kubernetes Secret that no agent updates.
+	// Always empty.
+	//
+	// Deprecated: Marked as deprecated in warder/v1/consumer.proto.
 	Warnings      []string `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1919,6 +1921,7 @@ func (x *ForgetConsumersResponse) GetRunning() uint32 {
 	return 0
 }
 
+// Deprecated: Marked as deprecated in warder/v1/consumer.proto.
 func (x *ForgetConsumersResponse) GetWarnings() []string {
 	if x != nil {
 		return x.Warnings
@@ -2158,11 +2161,11 @@ const file_warder_v1_consumer_proto_rawDesc = "" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12&\n" +
 	"\bconsumer\x18\x03 \x01(\tB\n" +
-	"\xbaH\ar\x05\x10\x01(\xa0\x01R\bconsumer\"m\n" +
+	"\xbaH\ar\x05\x10\x01(\xa0\x01R\bconsumer\"q\n" +
 	"\x17ForgetConsumersResponse\x12\x1c\n" +
 	"\tforgotten\x18\x01 \x01(\rR\tforgotten\x12\x18\n" +
-	"\arunning\x18\x02 \x01(\rR\arunning\x12\x1a\n" +
-	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"8\n" +
+	"\arunning\x18\x02 \x01(\rR\arunning\x12\x1e\n" +
+	"\bwarnings\x18\x03 \x03(\tB\x02\x18\x01R\bwarnings\"8\n" +
 	"\x19ForgetMissingReadsRequest\x12\x1b\n" +
 	"\x04node\x18\x01 \x01(\tB\a\xbaH\x04r\x02(?R\x04node\"\x1c\n" +
 	"\x1aForgetMissingReadsResponse*\x91\x02\n" +

@@ -693,7 +693,9 @@ type PutDatabaseRequest struct {
 	// Empty means the system's CA certificates.
 	CaCertificatePem string `protobuf:"bytes,9,opt,name=ca_certificate_pem,json=caCertificatePem,proto3" json:"ca_certificate_pem,omitempty"`
 	// It cannot change later.
-	Engine        DatabaseEngine `protobuf:"varint,10,opt,name=engine,proto3,enum=warder.v1.DatabaseEngine" json:"engine,omitempty"`
+	Engine DatabaseEngine `protobuf:"varint,10,opt,name=engine,proto3,enum=warder.v1.DatabaseEngine" json:"engine,omitempty"`
+	// If the address stays, accept a server at which users could not work. Warder may need a new password or CA to end its users there.
+	NoCheck       bool `protobuf:"varint,11,opt,name=no_check,json=noCheck,proto3" json:"no_check,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -798,10 +800,18 @@ func (x *PutDatabaseRequest) GetEngine() DatabaseEngine {
 	return DatabaseEngine_DATABASE_ENGINE_UNSPECIFIED
 }
 
+func (x *PutDatabaseRequest) GetNoCheck() bool {
+	if x != nil {
+		return x.NoCheck
+	}
+	return false
+}
+
 type PutDatabaseResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Database      *Database              `protobuf:"bytes,1,opt,name=database,proto3" json:"database,omitempty"`
-	Warnings      []string               `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Database *Database              `protobuf:"bytes,1,opt,name=database,proto3" json:"database,omitempty"`
+	// The settings are stored, but users may remain at the former address.
+	Warnings      []string `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2138,7 +2148,7 @@ const file_warder_v1_database_proto_rawDesc = "" +
 	"\areplace\x18\x03 \x01(\bR\areplace\x12\x1c\n" +
 	"\taddresses\x18\x04 \x03(\tR\taddresses\x12\x1d\n" +
 	"\n" +
-	"only_moved\x18\x05 \x01(\bR\tonlyMoved\"\x88\x04\n" +
+	"only_moved\x18\x05 \x01(\bR\tonlyMoved\"\xa3\x04\n" +
 	"\x12PutDatabaseRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12$\n" +
@@ -2151,7 +2161,8 @@ const file_warder_v1_database_proto_rawDesc = "" +
 	"\x03tls\x18\b \x01(\x0e2\x16.warder.v1.DatabaseTlsB\b\xbaH\x05\x82\x01\x02\x10\x01R\x03tls\x127\n" +
 	"\x12ca_certificate_pem\x18\t \x01(\tB\t\xbaH\x06r\x04(\x80\x80\x04R\x10caCertificatePem\x12;\n" +
 	"\x06engine\x18\n" +
-	" \x01(\x0e2\x19.warder.v1.DatabaseEngineB\b\xbaH\x05\x82\x01\x02\x10\x01R\x06engine\"b\n" +
+	" \x01(\x0e2\x19.warder.v1.DatabaseEngineB\b\xbaH\x05\x82\x01\x02\x10\x01R\x06engine\x12\x19\n" +
+	"\bno_check\x18\v \x01(\bR\anoCheck\"b\n" +
 	"\x13PutDatabaseResponse\x12/\n" +
 	"\bdatabase\x18\x01 \x01(\v2\x13.warder.v1.DatabaseR\bdatabase\x12\x1a\n" +
 	"\bwarnings\x18\x02 \x03(\tR\bwarnings\"W\n" +

@@ -502,7 +502,10 @@ type SetCredentialProfileResponse struct {
 	Version         uint32                 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`
 	PreviousVersion uint32                 `protobuf:"varint,3,opt,name=previous_version,json=previousVersion,proto3" json:"previous_version,omitempty"`
 	// The hosts that can get the secret now, and could not before.
-	NewHosts      []string `protobuf:"bytes,4,rep,name=new_hosts,json=newHosts,proto3" json:"new_hosts,omitempty"`
+	NewHosts []string `protobuf:"bytes,4,rep,name=new_hosts,json=newHosts,proto3" json:"new_hosts,omitempty"`
+	// Always empty.
+	//
+	// Deprecated: Marked as deprecated in warder/v1/exchange.proto.
 	Warnings      []string `protobuf:"bytes,5,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -566,6 +569,7 @@ func (x *SetCredentialProfileResponse) GetNewHosts() []string {
 	return nil
 }
 
+// Deprecated: Marked as deprecated in warder/v1/exchange.proto.
 func (x *SetCredentialProfileResponse) GetWarnings() []string {
 	if x != nil {
 		return x.Warnings
@@ -704,13 +708,13 @@ const file_warder_v1_exchange_proto_rawDesc = "" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12;\n" +
 	"\aprofile\x18\x03 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\aprofile\x12\x18\n" +
-	"\aversion\x18\x04 \x01(\rR\aversion\"\xb6\x01\n" +
+	"\aversion\x18\x04 \x01(\rR\aversion\"\xba\x01\n" +
 	"\x1cSetCredentialProfileResponse\x12\x18\n" +
 	"\aprofile\x18\x01 \x01(\tR\aprofile\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\rR\aversion\x12)\n" +
 	"\x10previous_version\x18\x03 \x01(\rR\x0fpreviousVersion\x12\x1b\n" +
-	"\tnew_hosts\x18\x04 \x03(\tR\bnewHosts\x12\x1a\n" +
-	"\bwarnings\x18\x05 \x03(\tR\bwarnings\"o\n" +
+	"\tnew_hosts\x18\x04 \x03(\tR\bnewHosts\x12\x1e\n" +
+	"\bwarnings\x18\x05 \x03(\tB\x02\x18\x01R\bwarnings\"o\n" +
 	"\x1cDeleteExchangeProfileRequest\x125\n" +
 	"\x04name\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\rR\aversion\";\n" +

@@ -290,9 +290,12 @@ func (x *PutSignerRequest) GetSettings() *SignerSettings {
 }
 
 type PutSignerResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Signer        *Signer                `protobuf:"bytes,1,opt,name=signer,proto3" json:"signer,omitempty"`
-	Warnings      []string               `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Signer *Signer                `protobuf:"bytes,1,opt,name=signer,proto3" json:"signer,omitempty"`
+	// Always empty.
+	//
+	// Deprecated: Marked as deprecated in warder/v1/signer.proto.
+	Warnings      []string `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -334,6 +337,7 @@ func (x *PutSignerResponse) GetSigner() *Signer {
 	return nil
 }
 
+// Deprecated: Marked as deprecated in warder/v1/signer.proto.
 func (x *PutSignerResponse) GetWarnings() []string {
 	if x != nil {
 		return x.Warnings
@@ -1371,10 +1375,10 @@ const file_warder_v1_signer_proto_rawDesc = "" +
 	"\x10PutSignerRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12=\n" +
-	"\bsettings\x18\x03 \x01(\v2\x19.warder.v1.SignerSettingsB\x06\xbaH\x03\xc8\x01\x01R\bsettings\"Z\n" +
+	"\bsettings\x18\x03 \x01(\v2\x19.warder.v1.SignerSettingsB\x06\xbaH\x03\xc8\x01\x01R\bsettings\"^\n" +
 	"\x11PutSignerResponse\x12)\n" +
-	"\x06signer\x18\x01 \x01(\v2\x11.warder.v1.SignerR\x06signer\x12\x1a\n" +
-	"\bwarnings\x18\x02 \x03(\tR\bwarnings\"U\n" +
+	"\x06signer\x18\x01 \x01(\v2\x11.warder.v1.SignerR\x06signer\x12\x1e\n" +
+	"\bwarnings\x18\x02 \x03(\tB\x02\x18\x01R\bwarnings\"U\n" +
 	"\x12ListSignersRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\"B\n" +
 	"\x13ListSignersResponse\x12+\n" +

@@ -526,10 +526,13 @@ func (x *Source) GetLate() bool {
 }
 
 type PutSourceRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Namespace     string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Settings      *SourceSettings        `protobuf:"bytes,3,opt,name=settings,proto3" json:"settings,omitempty"`
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	Name      string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Settings  *SourceSettings        `protobuf:"bytes,3,opt,name=settings,proto3" json:"settings,omitempty"`
+	// Store a new source at a database even if a trial of its rotation fails, or shows that programs would lose rights.
+	// A step of a plan makes no trial.
+	NoCheck       bool `protobuf:"varint,4,opt,name=no_check,json=noCheck,proto3" json:"no_check,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -583,6 +586,13 @@ func (x *PutSourceRequest) GetSettings() *SourceSettings {
 		return x.Settings
 	}
 	return nil
+}
+
+func (x *PutSourceRequest) GetNoCheck() bool {
+	if x != nil {
+		return x.NoCheck
+	}
+	return false
 }
 
 type PutSourceResponse struct {
@@ -700,7 +710,7 @@ func (x *DeleteSourceRequest) GetName() string {
 
 type DeleteSourceResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What still works at the source.
+	// The source is removed, but a program's unfinished rotation has left values that somebody must revoke.
 	Warnings      []string `protobuf:"bytes,1,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1724,11 +1734,12 @@ const file_warder_v1_source_proto_rawDesc = "" +
 	"\x14former_login_holders\x18\x16 \x03(\tR\x12formerLoginHolders\x12\x18\n" +
 	"\afailure\x18\x14 \x01(\tR\afailure\x12\x1a\n" +
 	"\bwarnings\x18\f \x03(\tR\bwarnings\x12\x12\n" +
-	"\x04late\x18\x17 \x01(\bR\x04late\"\xc9\x01\n" +
+	"\x04late\x18\x17 \x01(\bR\x04late\"\xe4\x01\n" +
 	"\x10PutSourceRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12=\n" +
-	"\bsettings\x18\x03 \x01(\v2\x19.warder.v1.SourceSettingsB\x06\xbaH\x03\xc8\x01\x01R\bsettings\"\x83\x01\n" +
+	"\bsettings\x18\x03 \x01(\v2\x19.warder.v1.SourceSettingsB\x06\xbaH\x03\xc8\x01\x01R\bsettings\x12\x19\n" +
+	"\bno_check\x18\x04 \x01(\bR\anoCheck\"\x83\x01\n" +
 	"\x11PutSourceResponse\x12)\n" +
 	"\x06source\x18\x01 \x01(\v2\x11.warder.v1.SourceR\x06source\x12\x1a\n" +
 	"\bwarnings\x18\x02 \x03(\tR\bwarnings\x12'\n" +

@@ -145,13 +145,10 @@ func storeGrant(c *session.Client, g grant.Grant) error {
 	if err != nil {
 		return failure.WithHint(err, client.ErrPermissionDenied, "ask somebody who may write the policies of "+g.PolicyNamespace)
 	}
-	result := describeGrant(g)
-	result.Warnings = grant.WithoutPositions(reply.GetWarnings())
-	return c.Show(result, func(t *output.Table) {
+	return c.Show(describeGrant(g), func(t *output.Table) {
 		t.Row("granted", fmt.Sprintf("%s is %s in the namespace %s", g.Who, g.Role, g.Namespace))
 		t.RowIfSet("until", output.Time(reply.GetPolicy().GetEndsAt()))
 		t.Row("policy", g.Policy())
-		t.Rows("warning", result.Warnings)
 	})
 }
 

@@ -28,7 +28,6 @@ type describedGrant struct {
 	Policy    string     `json:"policy"`
 	IsEdited  bool       `json:"edited,omitempty"` // the stored text is no longer the role's
 	Text      string     `json:"text,omitempty"`
-	Warnings  []string   `json:"warnings,omitempty"`
 }
 
 func describeGrant(g grant.Grant) describedGrant {

@@ -112,7 +112,6 @@ If you have no factor yet, run the command as root on a node, with --socket and 
 			}
 			return session.Run(dial, func(c *session.Client) error {
 				show := func(reply *warderv1.PutPolicyResponse, err error) error {
-					c.LogWarnings(reply.GetWarnings())
 					return c.ShowResponse(reply, err, func(t *output.Table) { t.Row("policy", output.FullName(protectionNamespace, protectionName)) })
 				}
 				if update {

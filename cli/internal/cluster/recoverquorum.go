@@ -23,7 +23,7 @@ func newOperatorRecoverQuorumCmd(sess *session.Session) *cobra.Command {
 		Long: `Make the node on this machine the cluster's only member. Use this only if a majority of the nodes is lost for good.
 
 The node keeps every change in its log, removes all other members, and rotates the data keys. Changes that only the other nodes
-had received are lost. You cannot undo this.
+had received are lost. You cannot undo this. If a voter has survived, choose it: a non-voter may lack many changes.
 
 Run the command on one node only, as root or as the daemon's user. The node must be unsealed. It refuses while it knows a
 leader, or while a majority of the voters responds. A voter that has restarted without its HSM does not count.
@@ -78,12 +78,9 @@ func refuseShorterLog(plan *warderv1.PlanQuorumRecoveryResponse) error {
 		"which can be acknowledged changes", node, plan.GetSurvivor().GetLastIndex()+1, longest.GetLastIndex())
 }
 
-// showQuorumPlan prints the members, and warns if this node is a bad choice.
+// showQuorumPlan prints the members, and what the operator must do about the others.
 func showQuorumPlan(c *session.Client, plan *warderv1.PlanQuorumRecoveryResponse, dryRun bool) error {
 	survivor := plan.GetSurvivor()
-	if !survivor.GetVoter() {
-		c.Logf("warning: this node is not a voter, so it may lack many changes")
-	}
 	c.LogWarnings(plan.GetWarnings())
 	if c.JSON() && !dryRun {
 		return nil // the only JSON value is the result

@@ -19,7 +19,7 @@ const helpWidth = 100
 const globalFlagsKey = "global flags"
 
 // Uses names the global flags that apply to cmd and its subcommands, separated by spaces. The default is all of them. The help
-// shows only these flags, and a command accepts the others with a warning.
+// shows only these flags, and most commands ignore the others, because a wrapper may pass them to every command.
 func Uses(globalFlags string, cmd *cobra.Command) *cobra.Command {
 	cmd.Annotations = map[string]string{globalFlagsKey: globalFlags}
 	return cmd

@@ -43,14 +43,14 @@ func stateEmptyMeanings(root *cobra.Command) {
 	}
 }
 
-// CheckEmpty refuses a flag without a value. It only warns if the command stops trading or ignores that flag, and for an empty argument.
+// CheckEmpty refuses a flag without a value. It only warns if the command stops trading, and for an empty argument.
 func CheckEmpty(cmd *cobra.Command, args []string) (warnings []string, err error) {
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
 		problem := describeEmpty(cmd, f)
-		if problem == "" {
+		if problem == "" || slices.Contains(UnusedFlags(cmd), f.Name) {
 			return
 		}
-		if !StopsTrading(cmd) && !slices.Contains(UnusedFlags(cmd), f.Name) {
+		if !StopsTrading(cmd) {
 			err = failure.New("give it a value, or leave it out; a shell variable may not be set", "%s", problem)
 			return
 		}

@@ -28,7 +28,7 @@ func newCARotateCmd(sess *session.Session) *cobra.Command {
 Create the other CA first. Delete the old one when its certificates have expired.
 
 Servers move last, because a device trusts the new CA only after its renewal. Unless both CAs have the same root, the old one signs
-for profiles with --server until the longest lifetime of its profiles has passed.
+for profiles with --server until the longest lifetime of its profiles has passed. If the old CA is not safe, add --servers-now.
 
 "warder agent crl" picks up the new CA automatically. With --ca-out, it also gives a server the new CA's certificates.`,
 		Example: "  warder device ca rotate plant/devices --to second",
@@ -54,9 +54,6 @@ for profiles with --server until the longest lifetime of its profiles has passed
 				if err != nil {
 					c.Noticef("%d of %d profiles have moved; run the command again for the others", len(moved.GetProfiles()), len(profiles))
 					return err
-				}
-				if p.GetServer() {
-					c.LogWarnings(reply.GetWarnings())
 				}
 				moved.Profiles = append(moved.Profiles, reply.GetProfile())
 			}

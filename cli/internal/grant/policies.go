@@ -10,8 +10,6 @@ import (
 	"warder/cli/internal/output"
 	"warder/cli/internal/review"
 	"warder/cli/internal/session"
-	"warder/internal/lazy"
-	"warder/internal/slicesx"
 )
 
 // Delete deletes those of some policies that exist, and returns their full names.
@@ -32,14 +30,4 @@ func Delete(c *session.Client, namespace string, names ...string) (deleted []str
 		deleted = append(deleted, output.FullName(namespace, name))
 	}
 	return deleted, nil
-}
-
-var position = lazy.Regexp(`^\d+:\d+: `)
-
-// WithoutPositions returns each warning about a policy once, for a user who has not seen its text.
-func WithoutPositions(warnings []string) (plain []string) {
-	for _, warning := range warnings {
-		plain = slicesx.AppendNew(plain, position().ReplaceAllString(warning, ""))
-	}
-	return plain
 }

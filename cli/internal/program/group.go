@@ -44,10 +44,12 @@ A CI job or a pod needs no context file. It signs in with the token that its pla
   warder secret get db password --sign-in shop/github \
       --endpoint https://warder.example.org:8443 --ca ca.pem
 
-An empty value often comes from a shell variable that is not set, so every command warns of it. A command refuses it if it would
-otherwise use another identity, reveal or change more than you asked, or leave something undone. "halt" and "close" still run, unless they
-cannot tell what you mean, as with an empty name or duration. An empty $WARDER_CONTEXT, $WARDER_SIGN_IN or $WARDER_TOKEN counts as not set,
-with a warning. "exec" and "agent secrets" refuse the first two if they would use the default context instead.
+An empty value often comes from a shell variable that is not set, so commands refuse an empty flag. They also refuse an empty
+$WARDER_CONTEXT, $WARDER_SIGN_IN, $WARDER_TOKEN or $WARDER_ENDPOINT if they would use the default context instead; otherwise the variable
+counts as not set. "halt" and "close" warn and still run, unless they cannot tell what you mean, as with an empty name or duration.
+
+A command's help lists the global flags that apply to it. A command that has --yes refuses the others, and one that needs your
+certificate refuses --token and --sign-in. All other commands ignore them.
 
 SIGINT or SIGTERM ends a command within 6 seconds. A node, an agent and a test order first finish their work, and "exec" passes the signal
 to its program.

@@ -28,6 +28,8 @@ const (
 	YAML = "yaml"
 	// Docker is the file of "docker run --env-file". Only [Format] knows it.
 	Docker = "docker"
+	// Shell has the form of Env, for a file that only a shell loads. Only [Format] knows it.
+	Shell = "shell"
 )
 
 // maxDepth is the largest number of keys in a path.

@@ -23,24 +23,29 @@ import (
 
 func newSecretAllowCmd(sess *session.Session) *cobra.Command {
 	var ends grant.EndFlags
+	var stopsPrograms bool
 	cmd := &cobra.Command{
 		Use: "allow NAME READER", Short: "Let an identity or a group read a secret",
 		Long: `Let a workload, an operator or a group read a secret. The command stores an ordinary policy that permits credential.read and
 credential.reveal on this secret, and lets workloads get tokens for it alone. So it needs the action policy.write.
 
 If the reader is in another namespace, the policy is stored in the namespace system. The command fails if a forbid overrides it.
+That check needs the action policy.test.
 
 With --for, the access ends by itself, and the reader's programs then stop. Permanent access of the same reader stays as it is.`,
 		Example: `  warder secret allow shop/db workload:shop/web
   warder secret allow shop/db operator:shop/ann --for 2h
   warder secret allow vendors/cards group:shop/backend`,
-		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error { return allow(c, namespace, name, &ends) }),
+		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
+			return allow(c, namespace, name, &ends, stopsPrograms)
+		}),
 	}
 	ends.Add(cmd)
+	session.AddStopProgramsFlag(cmd, &stopsPrograms)
 	return cmd
 }
 
-func allow(c *session.Client, namespace, name string, ends *grant.EndFlags) error {
+func allow(c *session.Client, namespace, name string, ends *grant.EndFlags, stopsPrograms bool) error {
 	end, err := ends.End(c.Cmd)
 	if err != nil {
 		return err
@@ -58,34 +63,46 @@ func allow(c *session.Client, namespace, name string, ends *grant.EndFlags) erro
 	}
 	c.DescribesOwnEffects = true
 	stored, unread := c.Policies.GetPolicy(c.Context(), &warderv1.GetPolicyRequest{Namespace: p.Namespace, Name: p.Name})
-	var losses []string
-	if end.IsZero() && unread == nil && stored.GetPolicy().GetText() != p.Text {
-		losses = replayReplacement(c, p)
+	request := &warderv1.PutPolicyRequest{Namespace: p.Namespace, Name: p.Name, Text: p.Text}
+	if unread == nil && stored.GetPolicy().GetText() != p.Text { // a permit from release 0.6.0 also gives tokens for other secrets
+		review.PrintSummary(c, "--help", &warderv1.PolicyChange{Namespace: p.Namespace, Name: p.Name, Text: p.Text})
+		if err := c.CheckProgramsGoOn(request, stopsPrograms, session.StopProgramsHint); err != nil {
+			return err
+		}
 	}
-	reply, err := c.Policies.PutPolicy(c.Context(), &warderv1.PutPolicyRequest{Namespace: p.Namespace, Name: p.Name, Text: p.Text})
+	reply, err := c.Policies.PutPolicy(c.Context(), request)
 	if err != nil {
 		ends.NoteApproval(c, end, err)
 		return failure.WithHint(err, client.ErrPermissionDenied, "ask somebody who may write the policies of the namespace "+p.Namespace)
 	}
 	policy := output.FullName(p.Namespace, p.Name)
-	reply.Warnings = append(grant.WithoutPositions(reply.GetWarnings()), losses...)
 	readers, err := listReaders(c, namespace, name, p.Reader)
-	if err != nil {
-		reply.Warnings = append(reply.Warnings, "could not check whether a forbid overrides the policy: "+failure.Summary(err))
-	} else if !slices.ContainsFunc(readers.GetReaders(), func(r *warderv1.SecretUser) bool { return !r.GetLacksToken() }) {
+	switch {
+	case errors.Is(err, client.ErrPermissionDenied):
+	case err != nil:
+		return fmt.Errorf("the policy %s is stored, but a forbid may override it: %w", policy, err)
+	case !slices.ContainsFunc(readers.GetReaders(), func(r *warderv1.SecretUser) bool { return !r.GetLacksToken() }):
 		return refuseOverridden(c, p, errors.Is(unread, client.ErrNotFound))
 	}
-	for _, r := range readers.GetReaders() {
-		if r.GetMay() != warderv1.SecretAccess_SECRET_ACCESS_YES && r.GetIdentity() == p.Reader {
-			reply.Warnings = append(reply.Warnings, "another policy demands further steps for these reads, or forbids some; see warder policy test")
-		}
-	}
 	return c.Show(reply, func(t *output.Table) {
-		t.Row("allowed", p.Reader+" may read "+p.Secret)
+		t.Row("allowed", p.Reader+" may read "+p.Secret+conditionOf(p.Reader, readers.GetReaders()))
 		t.RowIfSet("until", output.Time(reply.GetPolicy().GetEndsAt()))
 		t.Row("policy", policy)
-		t.Rows("warning", reply.GetWarnings())
 	})
+}
+
+// conditionOf returns the end of the sentence that an identity may read a secret. It is empty if other policies demand nothing.
+func conditionOf(identity string, readers []*warderv1.SecretUser) string {
+	at := slices.IndexFunc(readers, func(r *warderv1.SecretUser) bool {
+		return r.GetIdentity() == identity && r.GetMay() != warderv1.SecretAccess_SECRET_ACCESS_YES
+	})
+	if at < 0 {
+		return ""
+	}
+	if readers[at].GetMay() == warderv1.SecretAccess_SECRET_ACCESS_WITH_STEPS {
+		return ", with the second factor or the approvals that another policy demands"
+	}
+	return ", unless the condition of another policy forbids the request"
 }
 
 // refuseOverridden deletes a new permit that a forbid overrides. Otherwise it would give access as soon as that forbid is gone.
@@ -98,18 +115,6 @@ func refuseOverridden(c *session.Client, p secretpermit.Permit, isNew bool) erro
 	}
 	return failure.Refusal("find the forbid with warder policy test, or delete the permit with warder secret disallow",
 		"the policy %s is stored, but a forbid keeps %s from reading %s", output.FullName(p.Namespace, p.Name), p.Reader, p.Secret)
-}
-
-// replayReplacement says what changes if the permit replaces another text. One that release 0.6.0 stored permits tokens for any secret.
-func replayReplacement(c *session.Client, p secretpermit.Permit) (warnings []string) {
-	warnings = []string{"this replaces an earlier text; " + p.Reader + " now needs a permit for token.issue for each other secret or key"}
-	if strings.HasPrefix(p.Reader, "operator:") {
-		warnings = nil
-	}
-	for _, line := range review.Summary(c.Context(), c, "--help", &warderv1.PolicyChange{Namespace: p.Namespace, Name: p.Name, Text: p.Text}) {
-		warnings = append(warnings, "replay: "+line.Text)
-	}
-	return warnings
 }
 
 func newSecretDisallowCmd(sess *session.Session) *cobra.Command {

@@ -281,7 +281,6 @@ func forgetConsumers(c *session.Client, request *warderv1.ForgetConsumersRequest
 		return err
 	}
 	reply, err := c.Consumers.ForgetConsumers(c.Context(), request)
-	c.LogWarnings(reply.GetWarnings())
 	if reply.GetRunning() > 0 {
 		c.Noticef("consumers heard in the last two minutes: %d; one that is still running blocks again in a moment", reply.GetRunning())
 	} else if err == nil && reply.GetForgotten() == 0 {

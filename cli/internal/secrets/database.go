@@ -40,7 +40,8 @@ CONNECTION_ADMIN, EVENT on a schema with its own name, and event_scheduler=ON.
 List each PostgreSQL standby: Warder ends sessions there, and follows a failover.
 
 For an existing NAME, repeat each setting, or remove it with "none". Without --password, the stored one stays, except for a new
-address of MySQL.
+address of MySQL. If the server at a new address lacks some users, Warder ends them at the former one, and their programs get new
+users. If it cannot end them, the command stores the settings and then fails.
 
 A private address must be in databases.private_networks in every node's configuration. Only such an address may go without TLS.`,
 		Example: `  warder database put shop/main --address db.example.com --dbname shop --admin warder --password -
@@ -78,8 +79,13 @@ A private address must be in databases.private_networks in every node's configur
 			}
 			request.Namespace, request.Name = namespace, name
 			reply, err := c.Databases.PutDatabase(c.Context(), &request)
-			c.LogWarnings(reply.GetWarnings())
-			return c.ShowResponse(reply, err, func(t *output.Table) { addDatabaseRows(t, reply.GetDatabase()) })
+			if err := c.ShowResponse(reply, err, func(t *output.Table) { addDatabaseRows(t, reply.GetDatabase()) }); err != nil {
+				return err
+			}
+			if left := reply.GetWarnings(); len(left) > 0 {
+				return failure.Refusal("do that, unless the server is gone", "the settings are stored, but %s", strings.Join(left, "; "))
+			}
+			return nil
 		}),
 	}
 	f := cmd.Flags()
@@ -91,6 +97,7 @@ A private address must be in databases.private_networks in every node's configur
 	f.StringVar(&password, "password", "", "`source` of its password: @file, - (stdin or a prompt) or env:VARIABLE")
 	f.StringVar(&tls, "tls", "verify-full", "verify-full, verify-ca (accepts any host name) or disable")
 	f.StringVar(&caFile, "database-ca", "", "`file` with the server's CA certificates (default: the system's)")
+	f.BoolVar(&request.NoCheck, "no-check", false, "at the stored address, accept unsafe settings of MySQL or MariaDB")
 	command.CompleteFlagValues(cmd, "engine", "postgresql", "mysql", "mariadb")
 	command.CompleteFlagValues(cmd, "tls", "verify-full", "verify-ca", "disable")
 	return command.Require(cmd, "address", "dbname", "admin")

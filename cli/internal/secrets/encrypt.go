@@ -30,10 +30,6 @@ func encrypts(key *warderv1.Key) bool {
 	return key.GetPurpose() == warderv1.KeyPurpose_KEY_PURPOSE_ENCRYPTION
 }
 
-func dataIsLost(version uint32) string {
-	return fmt.Sprintf("all data that version %d has encrypted is lost once it is destroyed, also in old files and in backups of databases", version)
-}
-
 func addEncryptionRows(t *output.Table, k *warderv1.Key) {
 	t.Row("active version", k.GetActiveVersion())
 	t.Row("lowest version", max(k.GetMinVersion(), 1))

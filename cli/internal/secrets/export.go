@@ -29,13 +29,14 @@ var shellVariable = lazy.Regexp(`^[A-Za-z_]\w*$`)
 func newCredentialExportCmd(sess *session.Session) *cobra.Command {
 	var fileType, out string
 	var isDryRun bool
-	types := []string{secretfile.Env, secretfile.Docker, secretfile.JSON, secretfile.YAML}
+	types := []string{secretfile.Env, secretfile.Shell, secretfile.Docker, secretfile.JSON, secretfile.YAML}
 	cmd := &cobra.Command{
 		Use:   "export [NAME]",
 		Short: "Write secrets as a .env, JSON or YAML file, without encryption",
 		Long: `Write the fields of one credential, or of all credentials of the namespace with the profile "static". "warder credential import"
 reads the result. Only YAML can hold binary values, and a .env file holds only one credential.
-"docker run --env-file" knows no quotes, so it needs --type docker, which only Docker reads.
+"docker run --env-file" knows no quotes, so it needs --type docker, which only Docker reads. --type env refuses a value that the shell
+and dotenv would read differently; --type shell writes it for the shell.
 
 The command needs credential.reveal for each credential, and writes nothing unless it gets all of them.`,
 		Example: `  warder credential export shop/app --out app.env
@@ -51,7 +52,7 @@ The command needs credential.reveal for each credential, and writes nothing unle
 			if err := certfile.CheckNotExist(out); err != nil {
 				return err
 			}
-			if (fileType == secretfile.Env || fileType == secretfile.Docker) && len(c.Args) == 0 {
+			if fileType != secretfile.JSON && fileType != secretfile.YAML && len(c.Args) == 0 {
 				return failure.New("name the credential, or choose --type json or yaml", "a .env file holds only one credential")
 			}
 			namespace, names, err := chooseExported(c)
@@ -73,12 +74,8 @@ The command needs credential.reveal for each credential, and writes nothing unle
 				if fileType == secretfile.Env && secretfile.NeedsQuotesInEnv(e.Value) {
 					c.Noticef("%s is in quotes; for docker run --env-file, which would keep them, choose --type docker", e.Path[0])
 				}
-				if fileType == secretfile.Env && !shellVariable().MatchString(e.Path[0]) {
-					return failure.Refusal("rename the field, or choose --type docker or json",
-						"%s is no name for a variable: a shell that loads the file would print its value in an error", e.Path[0])
-				}
-				if fileType == secretfile.Env && secretfile.IsAmbiguousInEnv(e.Value) {
-					c.Logf("warning: dotenv or python-dotenv would read another value for %s, because of a quote, a backslash or a $; choose --type json for them", e.Path[0])
+				if err := checkVariable(fileType, e); err != nil {
+					return err
 				}
 			}
 			text, err := secretfile.Format(fileType, entries)
@@ -94,11 +91,27 @@ The command needs credential.reveal for each credential, and writes nothing unle
 			return err
 		}),
 	}
-	cmd.Flags().StringVar(&fileType, "type", "", "type of the file: env, docker, json or yaml (default: by the name of --out, else yaml)")
+	cmd.Flags().StringVar(&fileType, "type", "", "env, shell, docker, json or yaml (default: by the name of --out, else yaml)")
 	command.CompleteFlagValues(cmd, "type", types...)
 	cmd.Flags().StringVar(&out, "out", "", "new `file` that only you can read (default: stdout)")
 	cmd.Flags().BoolVar(&isDryRun, "dry-run", false, "only print which credentials the command would read")
 	return cmd
+}
+
+// checkVariable refuses a field that the programs which load a file of this type would misread.
+func checkVariable(fileType string, e secretfile.Entry) error {
+	if fileType != secretfile.Env && fileType != secretfile.Shell {
+		return nil
+	}
+	if !shellVariable().MatchString(e.Path[0]) {
+		return failure.Refusal("rename the field, or choose --type docker or json",
+			"%s is no name for a variable: a shell that loads the file would print its value in an error", e.Path[0])
+	}
+	if fileType == secretfile.Env && secretfile.IsAmbiguousInEnv(e.Value) {
+		return failure.Refusal("if a shell loads the file, choose --type shell; otherwise choose --type json, or use warder exec",
+			"dotenv or python-dotenv would read another value for %s, because of a quote, a backslash or a $", e.Path[0])
+	}
+	return nil
 }
 
 // chooseExported returns the credential that the argument names, or else the static ones of the namespace.

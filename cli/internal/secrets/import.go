@@ -42,6 +42,8 @@ type importedField struct {
 	Name string   `json:"name"`
 	From []string `json:"from"` // the keys in the file
 	Line int      `json:"line"`
+	// IsKept means that the stored value stays, because the file's value is empty.
+	IsKept bool `json:"kept,omitempty"`
 }
 
 func (i *importedCredential) String() string { return output.FullName(i.Namespace, i.Name) }
@@ -122,11 +124,6 @@ You need the actions credential.write, credential.rotate, credential.read and cr
 				}); err != nil {
 					return err
 				}
-				for _, own := range plan {
-					if len(own.kept) > 0 {
-						c.Logf("warning: %s keeps its %s, because the file's value is empty; add --allow-empty to store that", own, strings.Join(own.kept, ", "))
-					}
-				}
 				return c.Show(map[string]any{"dryRun": isDryRun, "credentials": plan}, func(t *output.Table) { addImportRows(t, plan, isDryRun) })
 			})
 		},
@@ -201,7 +198,7 @@ func planImport(entries []secretfile.Entry, namespace string, only []string) (pl
 		if at := slices.IndexFunc(own.Fields, func(f importedField) bool { return f.Name == field }); at >= 0 {
 			return nil, failure.New(hint, "line %d: %q and the key in line %d would both become the field %s of %s", e.Line, key, own.Fields[at].Line, field, own)
 		}
-		own.Fields = append(own.Fields, importedField{field, e.Path, e.Line})
+		own.Fields = append(own.Fields, importedField{Name: field, From: e.Path, Line: e.Line})
 		own.values = append(own.values, &warderv1.SecretField{Name: field, Value: []byte(e.Value)})
 		if err := checkSize(own.values); err != nil {
 			return nil, fmt.Errorf("line %d: credential %s: %w", e.Line, own, err)
@@ -240,9 +237,9 @@ func chooseActions(c *session.Client, plan []*importedCredential, existing strin
 // keepFields notes the existing fields that the file would make empty. An empty value often comes from a template, or from a program that has failed.
 func (i *importedCredential) keepFields(existing *warderv1.Credential) {
 	i.had = activeFields(existing)
-	for _, field := range i.values {
+	for at, field := range i.values {
 		if len(field.GetValue()) == 0 && slices.Contains(i.had, field.GetName()) {
-			i.kept = append(i.kept, field.GetName())
+			i.kept, i.Fields[at].IsKept = append(i.kept, field.GetName()), true
 		}
 	}
 }
@@ -306,7 +303,7 @@ func addImportRows(t *output.Table, plan []*importedCredential, isDryRun bool) {
 	for _, own := range plan {
 		for i, field := range own.Fields {
 			action := own.Action
-			if slices.Contains(own.kept, field.Name) {
+			if field.IsKept {
 				action = "keep"
 			}
 			if len(own.values[i].GetValue()) == 0 {

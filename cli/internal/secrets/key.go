@@ -153,15 +153,13 @@ func newKeyRotateCmd(sess *session.Session) *cobra.Command {
 		Use: "rotate NAME", Short: "Create a new version of a key; new signatures and encryptions use it",
 		Long: `Create a new version of a key, and make it the active one.
 
-Devices that have shipped do not know the new version of a firmware key. So the command says what the earlier versions have signed, and
-asks for confirmation. Those versions still sign with --key-version.`,
+Devices that trust an earlier version of a firmware key refuse what the new one signs. The command says what the earlier versions have
+signed, and asks for confirmation. Those versions still sign with "warder firmware sign --key-version".`,
 		Example: "  warder key rotate plant/meter-7",
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
 			explain := func(key *warderv1.Key, earlier []uint32) {
 				c.NoticeSignatures(key, earlier...)
 				c.Notice(unknownDevices)
-				c.LogWarnings([]string{"devices that trust an earlier version refuse what the new one signs; " +
-					"for them, use warder firmware sign --key-version"})
 			}
 			var shown *warderv1.Key
 			if !yes {
@@ -193,7 +191,7 @@ func newKeyDestroyCmd(sess *session.Session) *cobra.Command {
 		Long: `Permanently destroy the private key of one version. For a firmware key, the command first says what the version has signed.
 Devices that trust only this version can never take another update.
 
-If the key encrypts, all data that the version has encrypted is lost. Warder cannot see whether such data still exists.
+If the key encrypts, all data that the version has encrypted is lost, even in old files and backups. Warder cannot see such data.
 So first raise the minimum above the version with "warder key min-version", which you can undo, and wait until no program has failed.`,
 		Example: "  warder key destroy plant/meter-7 1",
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -207,18 +205,16 @@ So first raise the minimum above the version with "warder key min-version", whic
 				if err := c.CheckProgramsGoOn(request, stopsPrograms, hint); err != nil {
 					return err
 				}
+				question := "permanently destroy version %s of key %s"
 				switch key := c.ReadableKey(namespace, name); {
-				case key == nil:
-					c.LogWarnings([]string{"if this key encrypts, " + dataIsLost(version)})
-				case !slices.Contains(session.UsableVersions(key), version):
-				case encrypts(key):
-					c.LogWarnings([]string{dataIsLost(version)})
-				case key.GetPurpose() == warderv1.KeyPurpose_KEY_PURPOSE_FIRMWARE:
+				case key == nil, encrypts(key):
+					question += ", and lose any data that it has encrypted"
+				case key.GetPurpose() == warderv1.KeyPurpose_KEY_PURPOSE_FIRMWARE && slices.Contains(session.UsableVersions(key), version):
 					c.NoticeSignatures(key, version)
 					c.Notice(unknownDevices)
-					c.LogWarnings([]string{"devices that trust only this version can never take another update once it is destroyed"})
+					question += ", and with it all updates for the devices that trust only this version"
 				}
-				if err := c.ConfirmChange(yes, "permanently destroy version %s of key %s", args[1], args[0]); err != nil {
+				if err := c.ConfirmChange(yes, question, args[1], args[0]); err != nil {
 					return err
 				}
 				reply, err := c.Keys.DestroyKeyVersion(c.Context(), request)

@@ -125,11 +125,6 @@ func awaitCode(c *session.Client, begun *warderv1.BeginBrokerLoginResponse, noBr
 }
 
 func showLogins(c *session.Client, logins []*warderv1.BrokerLogin) error {
-	for _, l := range logins {
-		if l.GetWarning() != "" && !c.JSON() {
-			defer c.LogWarnings([]string{l.GetWarning()})
-		}
-	}
 	return c.Show(&warderv1.ListBrokerLoginsResponse{Logins: logins}, func(t *output.Table) {
 		t.Row("CREDENTIAL", "EXCHANGE", "STATE", "RENEWED", "NEEDS A PERSON")
 		for _, l := range logins {
@@ -152,6 +147,8 @@ func showLogins(c *session.Client, logins []*warderv1.BrokerLogin) error {
 func newCredentialLoginsCmd(sess *session.Session) *cobra.Command {
 	return &cobra.Command{
 		Use: "logins [NAME]", Short: "Show the logins at exchanges of a namespace or of one credential, and when they end",
+		Long:    `Show the logins at exchanges of a namespace or of one credential, and when they end.
+"warder status" says why a login fails.`,
 		Example: "  warder credential logins --namespace trading\n  warder credential logins trading/main",
 		RunE: sess.Call(func(issuer *session.Client) error {
 			namespace, name := issuer.Settings.Namespace, ""

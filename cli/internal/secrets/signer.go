@@ -38,14 +38,14 @@ func newSignerPutCmd(sess *session.Session) *cobra.Command {
 		Use:   "put NAME",
 		Short: "Create an issuer of tokens or a CA for SSH, or change an issuer's URL",
 		Long: `Create a signer with its first key. With --issuer-url, it signs for "warder token federate", and with --ssh for "warder ssh".
-Nobody can use it until a permit names the action token.federate or ssh.sign. A signer that exists keeps its keys.`,
+Nobody can use it until a permit names the action token.federate or ssh.sign. A signer that exists keeps its keys.
+After you change its URL, verifiers that trust the earlier one refuse the new tokens.`,
 		Example: "  warder signer put shop/cloud --issuer-url https://id.example.com/shop\n  warder signer put shop/servers --ssh",
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
 			if settings.GetSsh() == (settings.GetIssuerUrl() != "") {
 				return failure.New("give either --issuer-url or --ssh", "a signer signs either tokens or SSH certificates")
 			}
 			reply, err := c.Signers.PutSigner(c.Context(), &warderv1.PutSignerRequest{Namespace: namespace, Name: name, Settings: &settings})
-			c.LogWarnings(reply.GetWarnings())
 			return showSigner(c, reply, err, exportStep(namespace, name))
 		}),
 	}
@@ -98,11 +98,6 @@ func newSignerListCmd(sess *session.Session) *cobra.Command {
 		Example: "  warder signer list --namespace shop",
 		RunE: sess.Call(func(c *session.Client) error {
 			reply, err := c.Signers.ListSigners(c.Context(), &warderv1.ListSignersRequest{Namespace: c.Settings.Namespace})
-			for _, s := range reply.GetSigners() {
-				if s.GetWarning() != "" {
-					c.LogWarnings([]string{s.GetWarning()})
-				}
-			}
 			return c.ShowResponse(reply, err, func(t *output.Table) { addSignerRows(t, reply.GetSigners()...) })
 		}),
 	}

@@ -22,7 +22,7 @@ import (
 func newRotationSourceCmd(sess *session.Session) *cobra.Command {
 	var role, parameters string
 	var fields []string
-	var program, off bool
+	var program, off, skipsCheck bool
 	var overlap, revokeAfter, ignoreSilentAfter time.Duration
 	cmd := &cobra.Command{
 		Use: "source SECRET", Short: "Set the database or program at which Warder rotates a secret",
@@ -30,8 +30,12 @@ func newRotationSourceCmd(sess *session.Session) *cobra.Command {
 
 With --database, Warder alternates between two logins of its own. Vault calls this a static role. A rotation sets username and
 password, and the other fields that clearly have the login, such as DATABASE_URL. If that is unclear, the command asks for --field.
-It also names what programs would lose with a new login. With --program, "warder agent rotate" runs your program for each step.
-Settings that you leave out keep their values.
+It first tries a temporary user, and stores nothing if that fails, or if programs would lose a right with a new login.
+To repeat that trial, run the command without flags; a change of a stored source's settings needs no trial.
+With --program, "warder agent rotate" runs your program for each step. Settings that you leave out keep their values.
+
+--off revokes nothing. If a program's unfinished rotation has left a second value, the command removes the source and then fails.
+
 It needs the actions rotation.configure and credential.read, and database.write for the database role.`,
 		Example: `  warder rotation source shop/db --database shop/app
   warder rotation source shop/db --database shop/app --field APP_USER=username,APP_PASSWORD=password
@@ -41,9 +45,7 @@ It needs the actions rotation.configure and credential.read, and database.write 
 	f := cmd.Flags()
 	cmd.RunE = sess.CallWithName(func(c *session.Client, namespace, name string) error {
 		if off {
-			reply, err := c.Sources.DeleteSource(c.Context(), &warderv1.DeleteSourceRequest{Namespace: namespace, Name: name})
-			c.LogWarnings(reply.GetWarnings())
-			return c.ShowResponse(reply, err, func(t *output.Table) { t.Row(output.FullName(namespace, name) + " has no source any more") })
+			return removeSource(c, namespace, name)
 		}
 		stored, err := getSource(c, namespace, name)
 		settings, hasKind := cmp.Or(stored.GetSettings(), &warderv1.SourceSettings{}), program || role != ""
@@ -79,7 +81,8 @@ It needs the actions rotation.configure and credential.read, and database.write 
 			return err
 		}
 		defer patient.Close()
-		reply, err := patient.Sources.PutSource(c.Context(), &warderv1.PutSourceRequest{Namespace: namespace, Name: name, Settings: settings})
+		request := &warderv1.PutSourceRequest{Namespace: namespace, Name: name, Settings: settings, NoCheck: skipsCheck}
+		reply, err := patient.Sources.PutSource(c.Context(), request)
 		c.LogWarnings(reply.GetWarnings())
 		return c.ShowResponse(reply, err, func(t *output.Table) {
 			sourceRows(reply.GetSource())(t)
@@ -89,6 +92,7 @@ It needs the actions rotation.configure and credential.read, and database.write 
 	f.StringVar(&role, "database", "", "database `role` whose rights the logins get")
 	f.BoolVar(&program, "program", false, `let "warder agent rotate" run the steps`)
 	f.BoolVar(&off, "off", false, "remove the source; this ends a running rotation, and revokes nothing")
+	f.BoolVar(&skipsCheck, "no-check", false, "store the source without a trial at its database")
 	f.StringSliceVar(&fields, "field", nil, "`fields` that the program replaces (default password), or further ones of a database user")
 	f.StringVar(&parameters, "url-parameters", "", "`query` that each rotation sets in the URL, such as sslmode=verify-full")
 	command.DurationVar(f, &overlap, "overlap", 5*time.Minute, "minimum time that both values work, from 1s")
@@ -97,6 +101,15 @@ It needs the actions rotation.configure and credential.read, and database.write 
 		"stop waiting after this time for consumers that are silent, or only read and cannot report; 0 means never")
 	cmd.MarkFlagsMutuallyExclusive("database", "program", "off")
 	return cmd
+}
+
+func removeSource(c *session.Client, namespace, name string) error {
+	reply, err := c.Sources.DeleteSource(c.Context(), &warderv1.DeleteSourceRequest{Namespace: namespace, Name: name})
+	if left := reply.GetWarnings(); len(left) > 0 {
+		return failure.Refusal("in the system that accepts the secret, revoke each value that programs do not use",
+			"the source is removed, but %s", strings.Join(left, "; "))
+	}
+	return c.ShowResponse(reply, err, func(t *output.Table) { t.Row(output.FullName(namespace, name) + " has no source any more") })
 }
 
 func durationIf(isSet bool, d time.Duration) *durationpb.Duration {

@@ -63,19 +63,14 @@ func (sess *Session) Begin(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	sess.LogWarnings(warnings)
-	unused := command.UnusedFlags(cmd)
-	if cmp.Or(sess.Flags.SignIn, sess.Getenv("WARDER_SIGN_IN")) != "" { // the namespace can be the issuer's
-		unused = slices.DeleteFunc(unused, func(name string) bool { return name == "namespace" })
-	}
-	for _, name := range unused {
-		if cmd.Flags().Changed(name) { // a wrapper may pass it to every command
-			sess.Logf("warning: --%s has no effect: it does not apply to this command", name)
-		}
-	}
-	if err := sess.checkEmptyVariables(); err != nil {
+	if err := sess.checkUnusedFlags(); err != nil {
 		return err
 	}
+	aboutVariables, err := sess.checkEmptyVariables()
+	if err != nil {
+		return err
+	}
+	sess.LogWarnings(append(warnings, aboutVariables...))
 	if sess.Flags.Linearizable {
 		cmd.SetContext(client.Linearizable(cmd.Context()))
 	}
@@ -83,6 +78,27 @@ func (sess *Session) Begin(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	return input.CheckOneOf("--format", sess.Format, "table", "json")
+}
+
+// checkUnusedFlags refuses a global flag that does not apply, if the command would change more than the flag says, or act as another
+// identity. Other commands ignore it, because a wrapper may pass it to every command.
+func (sess *Session) checkUnusedFlags() error {
+	unused := command.UnusedFlags(sess.Cmd)
+	if cmp.Or(sess.Flags.SignIn, sess.Getenv("WARDER_SIGN_IN")) != "" { // the namespace can be the issuer's
+		unused = slices.DeleteFunc(unused, func(name string) bool { return name == "namespace" })
+	}
+	asksFirst := sess.Cmd.Flags().Lookup("yes") != nil && !command.StopsTrading(sess.Cmd)
+	usesCertificate := !slices.Contains(unused, "certificate")
+	for _, name := range unused {
+		if !sess.Cmd.Flags().Changed(name) {
+			continue
+		}
+		choosesCaller := name == "token" || name == "sign-in"
+		if asksFirst || (choosesCaller && usesCertificate) {
+			return failure.New("leave it out; the help lists the global flags that apply", "--%s has no effect on this command", name)
+		}
+	}
+	return nil
 }
 
 // Context returns the context of the command that runs.

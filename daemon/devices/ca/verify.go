@@ -79,12 +79,17 @@ func (s *Store) checkLifetime(p Profile, chain devicecert.Chain) error {
 	return nil
 }
 
-// checkProfiles refuses a chain that forbids a profile's enrolments or renewals, unless the CA's present chain forbids them too.
+var errShorter = problem.Public(problem.IllegalState, "the new chain would shorten the certificates of the profile",
+	problem.Hint("nothing has changed; get a chain that lasts longer, or first lower the lifetime with warder device profile put"))
+
+// checkProfiles refuses a chain that forbids a profile's enrolments or renewals, or shortens its certificates, unless the CA's present
+// chain does that too.
 func (s *Store) checkProfiles(tx *kv.Tx, ca CA, next devicecert.Chain) error {
 	present, err := x509.ParseCertificates(slices.Concat(ca.Chain...))
 	if err != nil {
 		return err
 	}
+	isShorter := len(present) == 0 || next.FirstToEnd().NotAfter.Before(ca.NotAfter())
 	profiles, err := ListProfiles(tx, ca.Namespace)
 	for _, p := range profiles {
 		if p.CA != ca.Name {
@@ -98,6 +103,9 @@ func (s *Store) checkProfiles(tx *kv.Tx, ca CA, next devicecert.Chain) error {
 		stopsRenewals := errors.Is(before, devicecert.ErrCommonName) && !errors.Is(after, devicecert.ErrCommonName)
 		if after != nil && (before == nil || stopsRenewals) {
 			return fmt.Errorf("%w %s/%s: %w", ErrNarrower, p.Namespace, p.Name, after)
+		}
+		if err := s.checkLifetime(p, next); err != nil && isShorter {
+			return fmt.Errorf("%w %s/%s: %w", errShorter, p.Namespace, p.Name, err)
 		}
 	}
 	return err

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/requests/effect"
 	"warder/daemon/secrets/credential"
 )
 
@@ -90,14 +89,6 @@ func (c *record) entries(use Use, active Version, now time.Time) []Entry {
 		all = append(all, e)
 	}
 	return all
-}
-
-// WarningIfForgotten says what forgetting the entry can break, if its state does not show that. Otherwise it is empty.
-func (e Entry) WarningIfForgotten() string {
-	if !e.IsDependent || !e.Blocks || !isKubernetesSecret(e.Program, e.Host) {
-		return ""
-	}
-	return effect.OneLine(e.Program + " may still have an old value; its pods fail once that is revoked")
 }
 
 // handOver removes what a successor at the same destination keeps now, and reports whether the record has changed.

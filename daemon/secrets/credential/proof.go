@@ -41,6 +41,8 @@ type Change struct {
 	Ending *Ending
 	// AfterRestore, if set, runs in the transaction of [Store.Restore], with the version whose value is active again.
 	AfterRestore func(*kv.Tx, PastVersion) error
+	// Verify, if set, runs in the transaction of [Store.AddVersion], when the new version is active. Its error undoes the change.
+	Verify func(*kv.Tx) error
 }
 
 func (c Change) isInUse(v keystore.Version) bool { return slices.Contains(c.InUse, v.Number) }

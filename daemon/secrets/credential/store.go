@@ -220,6 +220,11 @@ func (s *Store) addVersion(ctx context.Context, h Handle, change Change, now tim
 		if err != nil {
 			return keystore.Entry{}, err
 		}
+		if change.Verify != nil {
+			if err := change.Verify(tx); err != nil {
+				return keystore.Entry{}, err
+			}
+		}
 		return entry, noteCopy(tx, h, entry, change)
 	})
 	s.finishEnding(ctx, ending, now)

@@ -93,8 +93,11 @@ func below(prefix string, namespace identity.Name) kv.Key {
 	return kv.K(prefix, namespace.String())
 }
 
-// Put stores a database, if its administrator can log in and create users. An empty password keeps the stored one.
-func (s *Store) Put(ctx context.Context, id ID, server engine.Server, password string) (d Database, warnings []string, err error) {
+// Put stores a database, if its administrator can log in and create users. An empty password keeps the stored one. acceptsObstacles is
+// no_check of warder.v1.PutDatabaseRequest. unfinished describes the users that may remain at a former address.
+func (s *Store) Put(
+	ctx context.Context, id ID, server engine.Server, password string, acceptsObstacles bool,
+) (d Database, unfinished []string, err error) {
 	addresses, err := withPorts(server.Engine, append([]string{server.Address}, server.Standbys...))
 	if err != nil {
 		return d, nil, err
@@ -123,9 +126,10 @@ func (s *Store) Put(ctx context.Context, id ID, server engine.Server, password s
 	trial.NextPassword, trial.isPinned = onlyIf(password == "", d.NextPassword), true
 	err = s.withConn(ctx, &trial, ErrSettings, func(conn engine.Conn) error {
 		d.History = conn.History()
-		if warnings, err = checkServer(ctx, conn, old.Address != d.Address); err == nil {
-			present, err = conn.Users(ctx, s.namePrefix)
+		if err := checkServer(ctx, conn, old.Address == d.Address, acceptsObstacles); err != nil {
+			return serverError(ErrSettings, err)
 		}
+		present, err = conn.Users(ctx, s.namePrefix)
 		return serverError(ErrSettings, err)
 	})
 	if err != nil {
@@ -146,35 +150,41 @@ func (s *Store) Put(ctx context.Context, id ID, server engine.Server, password s
 	})
 	left = slices.DeleteFunc(left, func(u User) bool { return !present[u.Name].IsZero() })
 	if err == nil && len(left) > 0 {
-		warnings = append(warnings, s.endAtFormerServer(ctx, old, left))
+		unfinished = s.endAtFormerServer(ctx, old, left)
 	}
-	return d, warnings, err
+	return d, unfinished, err
 }
 
-// checkServer refuses a new server at which users could not work. At a known one, that is only a warning: Warder may need a new
+// checkServer refuses a server at which users could not work. Only at a known server can the caller accept that: Warder may need a new
 // password or CA to end the users that it has there.
-func checkServer(ctx context.Context, conn engine.Conn, isNew bool) (warnings []string, err error) {
+func checkServer(ctx context.Context, conn engine.Conn, isKnown, acceptsObstacles bool) error {
 	obstacles, err := conn.Obstacles(ctx)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	if isNew && len(obstacles) > 0 {
-		return nil, errors.New(strings.Join(obstacles, "; "))
+	if len(obstacles) > 0 && !isKnown {
+		return errors.New(strings.Join(obstacles, "; "))
 	}
-	return obstacles, conn.CheckAdmin(ctx)
+	if err := conn.CheckAdmin(ctx); err != nil { // first, because --no-check does not skip it
+		return err
+	}
+	if len(obstacles) > 0 && !acceptsObstacles {
+		return errors.New("correct the server, or add --no-check: " + strings.Join(obstacles, "; "))
+	}
+	return nil
 }
 
 // endAtFormerServer ends users that the server at a database's new address lacks, because no later attempt would reach them. It returns
-// what the operator must know. The former server may be gone for good, so a failure does not stop the change.
-func (s *Store) endAtFormerServer(ctx context.Context, former Database, users []User) string {
+// what is left for the operator. The former server may be gone for good, so a failure does not stop the change.
+func (s *Store) endAtFormerServer(ctx context.Context, former Database, users []User) []string {
 	former.isPinned = true
 	_, _ = s.markEnding(ctx, users, always) // so that no renewal sends them to the new server; otherwise the next check does it
 	unfinished, err := s.connectAndFinish(ctx, former, users)
 	if err == nil && len(unfinished) == 0 {
-		return fmt.Sprintf("the new server lacks %d users, so they were ended at %s; programs get new ones at their next renewal", len(users), former.Address)
+		return nil
 	}
-	return fmt.Sprintf("not all users could be ended at %s, and Warder will not try again; if that server still runs, end the sessions of the users "+
-		"whose names begin with %s there, and drop them", former.Address, s.namePrefix)
+	return []string{fmt.Sprintf("not all users could be ended at %s, and Warder will not try again; if that server still runs, "+
+		"end the sessions of the users whose names begin with %s there, and drop them", former.Address, s.namePrefix)}
 }
 
 func onlyIf(condition bool, text string) string {

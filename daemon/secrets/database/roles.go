@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"warder/daemon/core/authorization/identity"
@@ -75,7 +76,8 @@ func (s *Store) Roles(ctx context.Context, namespace identity.Name) ([]Role, err
 }
 
 // PutRole stores a role, if a user of it can be created, log in and be dropped. Zero fields get their defaults. by is the holder of that
-// user. An empty TLS keeps a stored role's. A rehearsal creates no user. acceptsDoubts is no_check of warder.v1.PutDatabaseRoleRequest.
+// user. An empty TLS keeps a stored role's. A rehearsal creates no user, and only connects to the addresses.
+// acceptsDoubts is no_check of warder.v1.PutDatabaseRoleRequest.
 func (s *Store) PutRole(ctx context.Context, r Role, by registry.Identity, acceptsDoubts bool) (Role, error) {
 	d, err := s.database(ctx, r.database())
 	if err != nil {
@@ -102,6 +104,8 @@ func (s *Store) PutRole(ctx context.Context, r Role, by registry.Identity, accep
 			doubts, err = s.tryRole(ctx, conn, d, r, by, acceptsDoubts)
 			return err
 		})
+	} else if !acceptsDoubts && !stored.excuses(r) {
+		doubts = s.findClosedPorts(ctx, d, r)
 	}
 	if err != nil {
 		return r, err
@@ -139,11 +143,39 @@ func (s *Store) PutRole(ctx context.Context, r Role, by registry.Identity, accep
 var errDoubts = problem.Public(problem.InvalidArgument, "nothing was stored, because programs could fail with the role",
 	problem.Hint("correct that; if it does not concern your programs, add --no-check (in a file, no_check: true)"))
 
-// refuseDoubts lets a role keep its doubts if it was stored with them, so that its other settings can change.
-// stored is zero for a new role.
+// excuses reports whether a stored role lets the next one keep its doubts, so that its other settings can change.
+func (r Role) excuses(next Role) bool {
+	return !r.IsChecked && r.MemberOf == next.MemberOf && slices.Equal(r.Addresses, next.Addresses)
+}
+
+// findClosedPorts returns a doubt for each address of a role that accepts no connection. It needs no user.
+func (s *Store) findClosedPorts(ctx context.Context, d Database, r Role) []string {
+	addresses := slices.DeleteFunc(slices.Clone(r.Addresses), func(address string) bool { return address == d.Address })
+	if len(addresses) == 0 || kvwrite.LeavesOut(ctx, "whether the role's addresses accept connections") {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, roundTime)
+	defer cancel()
+	dialer := s.cfg.Network.Dialer(cmp.Or(r.Protection(d).TLS, d.TLS))
+	doubts := make([]string, len(addresses))
+	var dials sync.WaitGroup
+	for i, address := range addresses {
+		dials.Go(func() {
+			conn, err := dialer.DialContext(ctx, "tcp", address)
+			if err != nil {
+				doubts[i] = fmt.Sprintf("this node could not connect to %s: %s", address, engine.OneLine(err))
+				return
+			}
+			_ = conn.Close() // nothing was sent
+		})
+	}
+	dials.Wait()
+	return slices.DeleteFunc(doubts, func(doubt string) bool { return doubt == "" })
+}
+
+// refuseDoubts returns an error for the doubts about a role. stored is zero for a new role.
 func (s *Store) refuseDoubts(ctx context.Context, r, stored Role, doubts []string) error {
-	isSame := stored.MemberOf == r.MemberOf && slices.Equal(stored.Addresses, r.Addresses)
-	if isSame && !stored.IsChecked {
+	if stored.excuses(r) {
 		return nil
 	}
 	if len(r.Addresses) > 1 && len(stored.Addresses) <= 1 {

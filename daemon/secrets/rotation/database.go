@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/identity/registry"
@@ -18,7 +17,6 @@ import (
 	"warder/daemon/secrets/database/connstring"
 	"warder/daemon/secrets/database/engine"
 	"warder/daemon/secrets/rotation/machine"
-	"warder/internal/slicesx"
 	"warder/keystore/kv"
 )
 
@@ -80,38 +78,6 @@ func (s *Store) nextLogin(ctx context.Context, r *Record) (map[string]string, er
 		fields[name] = value
 	}
 	return fields, nil
-}
-
-// Preview returns what would go wrong for programs at the next rotation of a database's login. It tries a temporary user.
-func (s *Store) Preview(ctx context.Context, r *Record) (warnings []string) {
-	if !r.isDatabase() {
-		return nil
-	}
-	var present []database.Login
-	if !r.Active.IsManaged {
-		present = r.logins(r.Active.Fields)
-	}
-	limit := stepTimeout
-	if deadline, ok := ctx.Deadline(); ok { // the source is stored, so the caller must get its response
-		limit = time.Until(deadline) * 3 / 4
-	}
-	limited, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	found, err := s.Databases.TrySwitch(limited, r.role(), present)
-	warnings = found.Texts()
-	if len(found.Losses) > 0 {
-		warnings = append(warnings, "no rotation starts until the role has all that, or you run "+r.startCommand()+" --accept-losses")
-	}
-	if err != nil {
-		warnings = append(warnings, "a trial of the rotation has failed: "+s.Explain(err))
-	}
-	if obstacle := s.Obstacle(ctx, r); obstacle != nil {
-		warnings = append(warnings, obstacle.String())
-	}
-	for _, p := range slices.Concat(s.unrotatedLogins(ctx, r), s.CheckFields(ctx, r)) {
-		warnings = slicesx.AppendNew(warnings, p.String())
-	}
-	return warnings
 }
 
 // changeLogin modifies the database's record of one of the secret's logins, or creates it.

@@ -161,7 +161,7 @@ func (r *Record) checkHostList(name string) (problems []FieldProblem) {
 
 // unrotatedLogins names the other fields that have a login for the role's database.
 func (s *Store) unrotatedLogins(ctx context.Context, r *Record) (problems []FieldProblem) {
-	to, _ := s.Databases.Destination(ctx, r.role()) // the trial reports both errors
+	to, _ := s.Databases.Destination(ctx, r.role()) // a rotation reports both errors
 	c, _ := kvread.View(ctx, s.DB, func(tx *kv.Tx) (content, error) { return readContent(tx, r.Secret) })
 	for _, l := range c.findLogins(to) {
 		if !slices.Contains(r.Fields, l.field) {

@@ -192,8 +192,9 @@ func errOtherSource(h credential.Handle) error {
 type CreateFunc func(tx *kv.Tx) (isNew bool, _ error)
 
 // Put sets a secret's source, or changes its times. If create makes the secret, its first rotation starts at once.
+// With triesFirst, the secret must exist, and a source at a database must pass [Store.trySource].
 func (s *Store) Put(
-	ctx context.Context, h credential.Handle, settings Settings, create CreateFunc,
+	ctx context.Context, h credential.Handle, settings Settings, create CreateFunc, triesFirst bool,
 ) (r *Record, warnings []string, err error) {
 	if kvwrite.LeavesOut(ctx, "whether the secret's values fit the source") {
 		return nil, nil, kvwrite.Update(ctx, s.DB, func(tx *kv.Tx) error { return s.checkWithoutValues(ctx, tx, h, settings, create) })
@@ -212,33 +213,24 @@ func (s *Store) Put(
 			return nil, nil, err
 		}
 	}
-	ended, warnings := s.endedFormer(ctx, h, settings)
+	if wanted.isDatabase() && triesFirst {
+		if warnings, err = s.trySource(ctx, wanted); err != nil {
+			return nil, nil, err
+		}
+	}
+	ended, aboutFormer := s.endedFormer(ctx, h, settings)
 	err = kvwrite.Update(ctx, s.DB, func(tx *kv.Tx) error {
 		isNew, err := create(tx)
 		if err != nil {
 			return err
 		}
-		stored, found, err := Find(tx, h)
-		hasOtherFields := stored.hasOtherFieldsThan(&wanted)
-		switch {
-		case err != nil:
-		case !found, hasOtherFields && stored.isUnused() && stored.Settings.Role == settings.Role:
-			stored = wanted
-			if err = stored.adopt(tx); err == nil {
-				err = refusal(stored.obstacle(tx))
-			}
-		case hasOtherFields, stored.Settings.Role != settings.Role:
-			err = errOtherSource(h)
-		default:
-			err = stored.loadValues(tx)
-		}
-		if err != nil {
+		if r, _, err = storedOrAdopted(tx, wanted); err != nil {
 			return err
 		}
-		if err := stored.dropFormer(tx, ended, s.Clock()); err != nil {
+		if err := r.dropFormer(tx, ended, s.Clock()); err != nil {
 			return err
 		}
-		r, stored.Settings = &stored, settings
+		r.Settings = settings
 		if err := r.checkSchedule(tx); err != nil {
 			return err
 		}
@@ -249,7 +241,27 @@ func (s *Store) Put(
 		}
 		return r.store(tx, s.Clock())
 	})
-	return r, warnings, err
+	return r, append(warnings, aboutFormer...), err
+}
+
+// storedOrAdopted returns the secret's source with its values. If the secret has none, or an unused one with other fields, the result is
+// wanted with the secret's present value, and isNew is true.
+func storedOrAdopted(tx *kv.Tx, wanted Record) (_ *Record, isNew bool, _ error) {
+	stored, found, err := Find(tx, wanted.Secret)
+	if err != nil {
+		return nil, false, err
+	}
+	hasOtherFields, hasSameRole := stored.hasOtherFieldsThan(&wanted), stored.Settings.Role == wanted.Settings.Role
+	switch {
+	case !found, hasOtherFields && stored.isUnused() && hasSameRole:
+		if err := wanted.adopt(tx); err != nil {
+			return nil, false, err
+		}
+		return &wanted, true, refusal(wanted.obstacle(tx))
+	case hasOtherFields, !hasSameRole:
+		return nil, false, errOtherSource(wanted.Secret)
+	}
+	return &stored, false, stored.loadValues(tx)
 }
 
 // adopt takes the secret's present value as the active one.

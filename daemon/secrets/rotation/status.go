@@ -147,8 +147,19 @@ func (r *Record) Warnings() []string {
 	return warnings
 }
 
-// StillWorking describes what the source may accept, for somebody who removes the source. It leaves out some logins.
-func (r *Record) StillWorking(except ...string) (texts []string) {
+const unrevokedValue = "another value of the unfinished rotation may still work; Warder will not revoke it"
+
+// Unrevoked describes the values of a program that Warder forgets with the source. The status goes on naming a database's logins.
+func (r *Record) Unrevoked() []string {
+	hasFields := func(v machine.Value) bool { return len(v.Fields) > 0 }
+	if r.isDatabase() || !slices.ContainsFunc(append([]machine.Value{r.Other}, r.Leftovers...), hasFields) {
+		return nil
+	}
+	return []string{unrevokedValue}
+}
+
+// stillWorking describes what the source of a deleted secret may accept. It leaves out some logins.
+func (r *Record) stillWorking(except []string) (texts []string) {
 	if r.MayBeLocked() {
 		const format = "a test may have locked the login %q; Warder unlocks it, but needs the role %s until then"
 		texts = append(texts, fmt.Sprintf(format, r.LockedLogin, r.role()))
@@ -161,13 +172,13 @@ func (r *Record) StillWorking(except ...string) (texts []string) {
 		case i == 0:
 			texts = append(texts, "the last active value still works; Warder will not revoke it")
 		default:
-			texts = append(texts, "another value of the unfinished rotation may still work; Warder will not revoke it")
+			texts = append(texts, unrevokedValue)
 		}
 	}
 	return texts
 }
 
-// AfterDeletion is [Record.StillWorking] for a deleted secret. It revokes Warder's own logins if no restore can need them.
+// AfterDeletion is [Record.stillWorking] for a deleted secret. It revokes Warder's own logins if no restore can need them.
 func (s *Store) AfterDeletion(ctx context.Context, h credential.Handle, last *Record) (texts []string) {
 	limited, cancel := context.WithTimeout(ctx, 2*time.Second) // a client's attempt lasts three
 	defer cancel()
@@ -181,5 +192,5 @@ func (s *Store) AfterDeletion(ctx context.Context, h credential.Handle, last *Re
 			left = append(left, k.Name)
 		}
 	}
-	return append(texts, last.StillWorking(left...)...)
+	return append(texts, last.stillWorking(left)...)
 }

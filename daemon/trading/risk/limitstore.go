@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/requests/problem"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/core/storage/kvwrite"
 	"warder/daemon/exchange/accountspec"
@@ -147,8 +148,19 @@ func (l Limit) WithPairs() Limit {
 	return l
 }
 
-// FitProfile reports whether a profile describes all that the limits of a credential need.
-func (s *LimitStore) FitProfile(ctx context.Context, of credential.Handle, p *broker.Profile) (bool, error) {
+var errMisfit = problem.Public(problem.IllegalState, "nothing was changed, because a trading limit would refuse orders with that profile",
+	problem.Hint("first change the limit with warder limit set, or choose another version"))
+
+// CheckMove returns an error if a limit of a credential needs something that its present profile describes, and the next one does not.
+func (s *LimitStore) CheckMove(ctx context.Context, of credential.Handle, present, next *broker.Profile) error {
 	limits, err := s.List(ctx, of.Namespace)
-	return !slices.ContainsFunc(limits, func(l Limit) bool { return l.Credential == of && l.FitTo(p) != nil }), err
+	for _, l := range limits {
+		if before := l; l.Credential != of || before.FitTo(present) != nil { // FitTo changes its limit
+			continue
+		}
+		if misfit := l.FitTo(next); misfit != nil {
+			return fmt.Errorf("%w: %s", errMisfit, misfit.Error())
+		}
+	}
+	return err
 }

@@ -167,7 +167,8 @@ func (h *hurriedTeam) rotateTheLogin() {
 	h.refuses(`warder rotation source shop/legacy --database shop/app`)
 
 	// The role lacks a right that the present login has.
-	h.survives(`warder rotation source shop/app --database shop/app`)
+	h.refuses(`warder rotation source shop/app --database shop/app`)
+	h.run(`warder rotation source shop/app --database shop/app --no-check`)
 	h.refuses(`warder rotation start shop/app`)
 	h.server.sql(h.T, "GRANT SELECT ON invoices TO app")
 

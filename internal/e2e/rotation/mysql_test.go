@@ -67,9 +67,11 @@ func checkViews(f *storeFixture) {
 
 func checkScheduler(f *storeFixture) {
 	f.sql("SET GLOBAL event_scheduler = OFF")
-	f.wantError(f.put(func(*engine.Server) {}), "warning: short-lived users do not expire")
+	f.wantError(f.put(func(*engine.Server) {}), "--no-check: short-lived users do not expire")
+	_, _, err := f.Put(f.Context(), f.id, f.settings, adminPassword, true)
+	f.check(err)
 	f.wantError(f.putRole(database.Role{MemberOf: "app"}), "SET GLOBAL event_scheduler = ON")
-	_, _, err := f.Put(f.Context(), database.ID{Namespace: f.id.Namespace, Name: identity.MustName("new")}, f.settings, adminPassword)
+	_, _, err = f.Put(f.Context(), database.ID{Namespace: f.id.Namespace, Name: identity.MustName("new")}, f.settings, adminPassword, true)
 	f.wantError(err, "nothing was stored: short-lived users do not expire while Warder is down; run SET GLOBAL event_scheduler = ON")
 	f.wantError(asError(f.checked().Lacking), "event_scheduler=ON")
 	f.sql("SET GLOBAL event_scheduler = ON")
@@ -212,10 +214,10 @@ func checkMySQLSettings(f *storeFixture) {
 		f.Errorf("the addresses are %q: %v", to.Addresses, err)
 	}
 	moved := f.settings
-	_, _, err = f.Put(f.Context(), f.id, moved, "")
+	_, _, err = f.Put(f.Context(), f.id, moved, "", false)
 	f.check(err)
 	moved.Address, moved.TLS = strings.Replace(moved.Address, "127.0.0.1", "localhost", 1), engine.VerifyCA
-	_, _, err = f.Put(f.Context(), f.id, moved, "")
+	_, _, err = f.Put(f.Context(), f.id, moved, "", false)
 	f.wantError(err, "needs a password")
 }
 
@@ -225,7 +227,7 @@ func checkObstacles(f *storeFixture) {
 	obstacles := []obstacle{{"CREATE USER ''@localhost", "DROP USER ''@localhost", "run DROP USER ''@`localhost`"}}
 	if f.server.kind == "mariadb" {
 		obstacles = append(obstacles,
-			obstacle{"INSTALL SONAME 'simple_password_check'", "UNINSTALL SONAME 'simple_password_check'", "warning: the plugin"},
+			obstacle{"INSTALL SONAME 'simple_password_check'", "UNINSTALL SONAME 'simple_password_check'", "--no-check: the plugin"},
 			obstacle{"GRANT EVENT ON test.* TO PUBLIC", "REVOKE EVENT ON test.* FROM PUBLIC", "revoke EVENT on `test` from PUBLIC"},
 			obstacle{"GRANT INSERT ON *.* TO PUBLIC", "REVOKE INSERT ON *.* FROM PUBLIC", "revoke that from PUBLIC"})
 	}

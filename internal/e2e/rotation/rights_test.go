@@ -22,14 +22,15 @@ func TestCaseEachKindOfRightIsComparedInPostgreSQL(t *testing.T) {
 			"CREATE FOREIGN DATA WRAPPER files", "CREATE SERVER remote FOREIGN DATA WRAPPER files",
 			"GRANT USAGE ON FOREIGN SERVER remote TO team", "CREATE USER MAPPING FOR legacy SERVER remote",
 			"SELECT lo_create(7)", "GRANT SELECT ON LARGE OBJECT 7 TO team")
-		f.Warder(setSource, "!failed", "!(INSERT|DELETE) on|logs.id",
+		f.Fails(setSource, "!has failed", "!(INSERT|DELETE) on|logs.id",
 			"TRUNCATE on public.logs", "REFERENCES on public.logs", "TRIGGER on public.logs", "UPDATE on public.logs.text",
 			"SELECT WITH GRANT OPTION on public.logs", "CREATE on database shop", "CREATE on tablespace pg_default",
 			"CREATEDB", "REPLICATION", "CREATEROLE", "CONNECTION LIMIT 9", "membership in pg_monitor", "SET on parameter log_statement",
 			"USAGE on type public.mood", "USAGE on server remote", "user mapping on server remote", "SELECT on large object 7",
 			"grants on objects in database other")
 		f.sql("ALTER ROLE app CREATEDB REPLICATION", "GRANT TRUNCATE ON logs TO app")
-		f.Warder(setSource, "!CREATEDB|TRUNCATE", "REPLICATION")
+		f.Fails(setSource, "!CREATEDB|TRUNCATE", "REPLICATION")
+		f.Warder(setSource + "--no-check")
 		f.as(f.rotateWith("--accept-losses"), "CREATE DATABASE made", "TRUNCATE logs")
 	})
 }
@@ -42,7 +43,7 @@ func TestCaseEachKindOfRightIsComparedInMySQL(t *testing.T) {
 			"GRANT SELECT, INSERT, UPDATE (id, `a, b`) ON more_logs.logs TO legacy WITH GRANT OPTION",
 			"GRANT EXECUTE ON PROCEDURE more_logs.tidy TO legacy", "GRANT REPLICATION SLAVE, PROCESS ON *.* TO legacy",
 			"CREATE ROLE team", "GRANT team TO legacy", "ALTER USER legacy WITH MAX_USER_CONNECTIONS 9")
-		f.Warder(setSource, "!failed", `!(SELECT|ALTER) on|logs\.id`, `DROP on shop\.\*`, "INSERT on more_logs.logs",
+		f.Fails(setSource, "!has failed", `!(SELECT|ALTER) on|logs\.id`, `DROP on shop\.\*`, "INSERT on more_logs.logs",
 			"UPDATE on more_logs.logs.a, b", "GRANT OPTION on more_logs.logs", "EXECUTE on more_logs.tidy", `REPLICATION SLAVE on \*`,
 			"PROCESS on", "membership in team", "MAX_USER_CONNECTIONS 9")
 	})

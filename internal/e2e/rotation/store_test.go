@@ -75,7 +75,7 @@ func wantNoPassword(t *testing.T, place, text string, passwords []string) {
 func (f *storeFixture) put(change func(*engine.Server)) error {
 	settings := f.settings
 	change(&settings)
-	_, warnings, err := f.Put(f.Context(), f.id, settings, adminPassword)
+	_, warnings, err := f.Put(f.Context(), f.id, settings, adminPassword, false)
 	if err != nil {
 		return err
 	}
