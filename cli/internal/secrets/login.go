@@ -147,7 +147,7 @@ func showLogins(c *session.Client, logins []*warderv1.BrokerLogin) error {
 func newCredentialLoginsCmd(sess *session.Session) *cobra.Command {
 	return &cobra.Command{
 		Use: "logins [NAME]", Short: "Show the logins at exchanges of a namespace or of one credential, and when they end",
-		Long:    `Show the logins at exchanges of a namespace or of one credential, and when they end.
+		Long: `Show the logins at exchanges of a namespace or of one credential, and when they end.
 "warder status" says why a login fails.`,
 		Example: "  warder credential logins --namespace trading\n  warder credential logins trading/main",
 		RunE: sess.Call(func(issuer *session.Client) error {

@@ -2,7 +2,6 @@ package trading
 
 import (
 	"slices"
-	"strings"
 
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/audit"
@@ -28,7 +27,7 @@ func assignCoins(c *session.Client, request *warderv1.AssignCoinsRequest) (*ward
 	}
 	placed, err := findPlaced(c, request, left)
 	if err != nil {
-		return nil, failure.Refusal("repeat the command when warder orders search works",
+		return nil, failure.Refusal("when warder orders search works, repeat the command with the same --orders",
 			"the coins are assigned, but the open orders (%s) may be the bot's, and the audit log cannot be searched: %s",
 			orderIDs(left), failure.Summary(err))
 	}
@@ -42,19 +41,20 @@ func assignCoins(c *session.Client, request *warderv1.AssignCoinsRequest) (*ward
 func addPlaced(
 	c *session.Client, to *warderv1.AssignCoinsRequest, placed []*warderv1.OpenSpotOrder, reply *warderv1.AssignCoinsResponse,
 ) error {
-	c.Noticef("the audit log shows that the bot has placed further open orders (%s), so it gets them too", orderIDs(placed))
 	request := &warderv1.AssignOrdersRequest{Namespace: to.GetNamespace(), Name: to.GetName(), Identity: to.GetIdentity()}
 	for _, o := range placed {
 		request.Orders = append(request.Orders, o.GetOrder())
 	}
 	assigned, err := assignOrders(c.Context(), c, request)
 	if err != nil {
-		return err
+		return failure.Refusal("correct the quantity, and repeat the command with the same --orders",
+			"the coins are assigned, but the bot's open orders (%s) are not: %s", orderIDs(placed), failure.Summary(err))
 	}
 	if slices.ContainsFunc(placed, (*warderv1.OpenSpotOrder).GetNotFollowed) {
 		return failure.Refusal("cancel them at the exchange, and repeat the command",
 			"the coins are assigned, but Warder cannot follow all of the bot's open orders")
 	}
+	c.Noticef("the audit log shows that the bot has placed further open orders (%s), so it gets them too", orderIDs(placed))
 	reply.Orders = append(reply.Orders, assigned.GetOrders()...)
 	for _, coins := range assigned.GetCoins() {
 		if coins.GetSymbol() == reply.GetCoins().GetSymbol() {
@@ -64,58 +64,25 @@ func addPlaced(
 	return nil
 }
 
-// findPlaced returns those of a symbol's open orders that the audit log shows as a bot's. The log lacks the IDs of most orders
-// in a batch, and of an order whose response was lost. For these, an open order with the same terms counts.
+// findPlaced returns those of a symbol's open orders whose IDs the audit log has in an exchange's response to the bot.
+// The log has only the first ID of a batch, and none of an order whose response was lost.
 func findPlaced(c *session.Client, bot *warderv1.AssignCoinsRequest, open []*warderv1.OpenSpotOrder) ([]*warderv1.OpenSpotOrder, error) {
 	query := &warderv1.SearchAuditRequest{
 		Action: "credential.use", Principal: bot.GetIdentity(), Decision: warderv1.Decision_DECISION_ALLOW,
 		Resource: &warderv1.Resource{Type: "credential", Namespace: bot.GetNamespace(), Name: bot.GetName()},
 	}
-	traces := placedOrders{symbol: open[0].GetOrder().GetSymbol(), ids: map[string]bool{}, terms: map[string]int{}}
-	err := audit.Search(c.Context(), c, query, traces.add)
-	return slices.DeleteFunc(slices.Clone(open), func(o *warderv1.OpenSpotOrder) bool {
-		return !traces.ids[o.GetOrder().GetId()] && traces.terms[termsOf(o)] <= 0
-	}), err
-}
-
-// placedOrders collects what the audit log says about a bot's orders in one symbol.
-type placedOrders struct {
-	symbol string
-	joiner audit.OrderJoiner
-	ids    map[string]bool
-	terms  map[string]int // how many orders without a known ID may have been placed, by [termsOf]
-}
-
-func (p *placedOrders) add(entry *warderv1.TailAuditResponse) error {
-	o := p.joiner.Add(entry.GetRecord())
-	if o == nil || audit.Attribute(o.Decision, "class") != "trade" || !hasSymbol(o.Decision, p.symbol) {
-		return nil
-	}
-	single := audit.OrderText(o.Decision)
-	if o.Outcome == nil {
-		for _, text := range append(ordersInBatch(o.Decision), single) {
-			terms, _, _ := strings.Cut(text, " (") // a remark follows
-			p.terms[terms]++
+	var joiner audit.OrderJoiner
+	isPlaced := map[string]bool{} // by ID
+	err := audit.Search(c.Context(), c, query, func(entry *warderv1.TailAuditResponse) error {
+		o := joiner.Add(entry.GetRecord())
+		if o == nil || o.Outcome == nil {
+			return nil
+		}
+		if audit.Attribute(o.Decision, "class") == "trade" && hasSymbol(o.Decision, open[0].GetOrder().GetSymbol()) {
+			isPlaced[audit.Attribute(o.Outcome, "order_id")] = true
 		}
 		return nil
-	}
-	if id := audit.Attribute(o.Outcome, "order_id"); id != "" {
-		p.ids[id] = true
-	}
-	if result := o.Result(); result != "unclear" && result != "answered" {
-		p.terms[single]--
-	}
-	return nil
-}
-
-// termsOf describes an open order as [audit.OrderText] describes its request.
-func termsOf(o *warderv1.OpenSpotOrder) string {
-	text := o.GetSide() + " " + o.GetQuantity() + " " + o.GetOrder().GetSymbol()
-	if o.GetPrice() != "" {
-		text += " at " + o.GetPrice()
-	}
-	if o.GetTrigger() != "" {
-		text += ", trigger " + o.GetTrigger()
-	}
-	return text
+	})
+	delete(isPlaced, "")
+	return slices.DeleteFunc(slices.Clone(open), func(o *warderv1.OpenSpotOrder) bool { return !isPlaced[o.GetOrder().GetId()] }), err
 }

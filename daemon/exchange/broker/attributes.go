@@ -56,7 +56,6 @@ type Attributes struct {
 	Replaces           expr.Expression `yaml:"replaces"`
 	ClientID           expr.Expression `yaml:"client_id"`
 	ListedIn           expr.Expression `yaml:"listed_in"`
-	InAccount          expr.Expression `yaml:"in_account"`
 
 	// ExitFlag is a parameter with its value in JSON, such as reduceOnly=true. See [LeasedCall.WithExitFlag].
 	ExitFlag string `yaml:"exit_flag"`
@@ -133,7 +132,7 @@ func (x *Attributes) compile(p *Profile) error {
 		checkEdit("new_client_id", x.NewClientID, clientIDPlaceholder),
 		sc.CompileAll(expr.Text, &x.Symbol, &x.Side, &x.Qty, &x.Price, &x.QuoteQty, &x.Market, &x.Kind, &x.Trigger, &x.TriggerWhen, &x.ReducesInMode, &x.Leverage,
 			&x.LongLeverage, &x.ShortLeverage, &x.MarginMode, &x.SideInMode, &x.ExitsInMode, &x.Replaces, &x.AmendedID,
-			&x.ClientID, &x.ListedIn, &x.InAccount, &x.Account, &x.Currency),
+			&x.ClientID, &x.ListedIn, &x.Account, &x.Currency),
 		sc.CompileAll(expr.Text, &x.SlippagePercent, &x.SlippageTicks, &x.MaxCost),
 		sc.CompileAll(expr.Bool, &x.QtyInQuote, &x.QtyInCoins, &x.AtMarket, &x.NoValue, &x.ReduceOnly, &x.ByID, &x.Borrows, &x.RemovesMargin, &x.ChangesAccountMode, &x.Amends,
 			&x.GetsNewID, &x.PriceIsSlippage, &x.Hedged),

@@ -177,7 +177,6 @@ func (r *orderReader) readEffect(x *Attributes, inherited, f *trade.OrderFacts) 
 	if id := r.text(&x.ClientID); len(id) <= wire.MaxIdentifier {
 		f.ClientID = id
 	}
-	f.InAccount = r.text(&x.InAccount)
 }
 
 func (r *orderReader) leverage(x *expr.Expression) money.Amount {

@@ -109,7 +109,6 @@ type OrderFacts struct {
 	ChangesAccountMode bool
 	Amends             bool   // the request changes an existing order
 	ClientID           string // the name that the caller has given the order
-	InAccount          string // the broker's ID of the order's account, if the request can choose another than the one that Warder reads
 	// AmendedID is the ID of that order, if the request leaves its side and its flag for reducing as they are, and these facts have all new
 	// prices. GetsNewID means that the broker cancels the order and places another one, whatever was filled meanwhile.
 	AmendedID string

@@ -239,6 +239,10 @@ func SelectWithCoins(orders []*OpenOrder, words []string, known *book.Book, at b
 	if err := Select(orders, words); err != nil || isDedicated {
 		return err
 	}
+	selectsAll := slices.ContainsFunc(words, func(word string) bool { return word == AllOrders || book.IsSamePair(word, at.Symbol) })
+	if names := NameOrders(orders, func(o *OpenOrder) bool { return !o.IsFollowed }); selectsAll && names != "" {
+		return fmt.Errorf("%w: nothing was assigned, because Warder cannot follow %s; cancel that at the exchange", ErrAdoption, names)
+	}
 	own, _ := known.CoinsOf(at.Owner, at.Symbol)
 	free := func(string) money.Amount { return qty.Sub(own.InOpenSales) }
 	return CheckSales(unknown, free, func(name string, lacking money.Amount) string {
@@ -278,7 +282,7 @@ func CheckSales(orders []*OpenOrder, free func(symbol string) money.Amount, reme
 	}
 	for _, o := range orders {
 		if need, has := needed[o.Symbol], free(o.Symbol); need.Sign() > 0 && has.Less(need) {
-			return fmt.Errorf("%w: the sales in %s need %s coins, and the bot has %s for them; select fewer orders by their IDs, or %s",
+			return fmt.Errorf("%w: the sales in %s need %s coins, and the bot has %s for them; cancel a sale, select fewer orders, or %s",
 				ErrAdoption, o.Symbol, need, money.Max(has, money.Amount{}), remedy(o.Symbol, need.Sub(has)))
 		}
 	}

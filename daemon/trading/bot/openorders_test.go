@@ -10,6 +10,7 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/account"
 	"warder/daemon/trading/bot"
+	"warder/daemon/trading/risk/book"
 )
 
 func TestOnlyFollowedOrdersMoveIn(t *testing.T) {
@@ -48,6 +49,19 @@ func TestOnlyFollowedOrdersMoveIn(t *testing.T) {
 	for _, words := range [][]string{{"strategy"}, {"invented"}, {"of another bot"}, {bot.NoOrders, "partly"}, {""}} {
 		if err := bot.Select(orders, words); !errors.Is(err, bot.ErrAdoption) {
 			t.Errorf("%q: got %v", words, err)
+		}
+	}
+}
+
+func TestAnAssignmentOfAllOrdersRefusesOneThatIsNotFollowed(t *testing.T) {
+	for word, isRefused := range map[string]bool{bot.AllOrders: true, "BTCUSDT": true, bot.NoOrders: false, "plain": false} {
+		orders := []*bot.OpenOrder{
+			{ID: "plain", Symbol: "BTCUSDT", Side: "buy", IsFollowed: true},
+			{ID: "conditional", Symbol: "BTCUSDT", Side: "sell"},
+		}
+		err := bot.SelectWithCoins(orders, []string{word}, &book.Book{}, book.Slot{Symbol: "BTCUSDT"}, money.Int(1), false)
+		if errors.Is(err, bot.ErrAdoption) != isRefused {
+			t.Errorf("--orders %s: got %v", word, err)
 		}
 	}
 }

@@ -23,7 +23,6 @@ func (a *admission) proveEffects(ctx context.Context, current *rules) error {
 		if o.Effect == trade.Reduces && o.Kind == trade.Spot && o.Side == "" && o.List != "" { // closing a position sells what a bot has bought
 			o.Side = "sell"
 		}
-		o.isElsewhere = o.InAccount != "" && !a.accounts.ledger.IsForAccount(ctx, a.request.Credential, o.InAccount)
 		a.assumeMarket(o)
 		a.noteLowestPrice(o)
 		switch {

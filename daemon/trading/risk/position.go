@@ -86,8 +86,7 @@ func (o *order) canFollow(p *broker.Profile) bool {
 			return false
 		}
 	}
-	isPlain := o.Side != "" && !o.Amends && len(o.Attached) == 0
-	return isPlain && !o.isElsewhere && p.Account.FollowsOrders(o.List)
+	return o.Side != "" && !o.Amends && len(o.Attached) == 0 && p.Account.FollowsOrders(o.List)
 }
 
 func (a *admission) ledgerOrder(o *order, side string) ledger.Order {

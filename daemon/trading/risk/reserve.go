@@ -90,8 +90,6 @@ type order struct {
 	// needsNoSymbol lets the order pass the symbols and markets of the limit that is being checked.
 	needsNoSymbol bool
 	lacksPrice    bool // it would be the amendment of an exit if it stated both the price and the trigger
-	// isElsewhere means that the request names an account that is not known to be the one that Warder reads.
-	isElsewhere bool
 }
 
 // cancelledID returns the ID of the order that the broker cancels for this one, or "".

@@ -7,27 +7,20 @@ import (
 	"warder/internal/testkit/stubexchange/engine"
 )
 
-// These exits have endpoints and lists of their own. The bot moves one, and it fills beside the owner's coins.
+// BingX's OCO sales have an endpoint and a list of their own. The bot moves one, and it fills beside the owner's coins.
 //
 //suite:slow
-func TestPairsAndConditionalSalesAreCounted(t *testing.T) {
+func TestPairsAtBingXAreCounted(t *testing.T) {
 	t.Parallel()
 	cancelPair := &call{"POST /openApi/spot/v1/oco/cancel", map[string]any{"orderId": "$id"}}
-	cancelConditional := &call{"POST /v2/algo-orders/cancellation", map[string]any{"clientOrderIds": []any{"$old_client_id"}}}
 	for _, c := range sample(t, []struct {
-		name, exchange, kind string
-		cancellation         *call
-		move                 float64
-	}{
-		{"stop of a pair", "bingx", "pair", cancelPair, 0.935},
-		{"profit of a pair", "bingx", "pair", cancelPair, 1.04},
-		{"conditional at the market", "htx", "market-stop", cancelConditional, 0.935},
-		{"conditional with a limit", "htx", "conditional", cancelConditional, 0.935},
-	}) {
+		name string
+		move float64
+	}{{"stop", 0.935}, {"profit", 1.04}}) {
 		t.Run(c.name, func(t *testing.T) {
-			inMarkets(t, at(c.exchange), func(t *testing.T, w *twin) {
+			inMarkets(t, at("bingx"), func(t *testing.T, w *twin) {
 				w.giveCoins(20 * budget)
-				request, before := exitKinds(t, w.twinMarket)[c.kind], w.account.Holding(w.instrument)
+				request, before := exitKinds(t, w.twinMarket)["pair"], w.account.Holding(w.instrument)
 				place := func() engine.Order {
 					time.Sleep(3 * time.Second)
 					o := w.sale(1)
@@ -37,7 +30,7 @@ func TestPairsAndConditionalSalesAreCounted(t *testing.T) {
 				first := place()
 				time.Sleep(time.Minute)
 				w.mustRefuse("a second sale of the coins", w.Exit, w.sale(1))
-				if !w.cancel(c.cancellation, first.ID) {
+				if !w.cancel(cancelPair, first.ID) {
 					t.Fatal(w.failures)
 				}
 				place()

@@ -98,7 +98,7 @@ func htxAnswer(r *Request, result any, err error) Response {
 	case errors.Is(err, errNoEndpoint), isV2 && r.Host == bitTradeHost:
 		return notFound(r)
 	case err != nil && isV2:
-		code := cmp.Or(map[string]int{"api-signature-not-valid": 1003, errHTXNoRecord.code: 1007}[toHTXError(err).code], 2002)
+		code := cmp.Or(map[string]int{"api-signature-not-valid": 1003}[toHTXError(err).code], 2002)
 		return Response{http.StatusOK, object{"code": code, "message": err.Error()}}
 	case err != nil:
 		return toHTXError(err).response()

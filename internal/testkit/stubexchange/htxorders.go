@@ -51,8 +51,6 @@ func (c htxCall) trade(endpoint string) (any, error) {
 		return c.cancelConditional(), nil
 	case "GET /v2/algo-orders/opening":
 		return c.openConditional(), nil
-	case "GET /v2/algo-orders/specific":
-		return c.lookUpConditional()
 	}
 	return nil, errNoEndpoint
 }
@@ -325,15 +323,6 @@ func (c htxCall) openConditional() Response {
 	return Response{http.StatusOK, answer}
 }
 
-func (c htxCall) lookUpConditional() (any, error) {
-	hasID := func(o engine.Order) bool { return htxConditionalID(o) == c.query.text("clientOrderId") }
-	found := c.Orders(engine.Filter{List: htxConditional, Match: hasID})
-	if len(found) == 0 {
-		return nil, errHTXNoRecord
-	}
-	return htxConditionalOrder(found[len(found)-1]), nil
-}
-
 func htxConditionalOrder(o engine.Order) object {
 	row := object{
 		"accountId": htxAccountOf(o).id, "source": "api", "clientOrderId": htxConditionalID(o), "symbol": o.Symbol, "orderSide": o.Side,
@@ -341,11 +330,6 @@ func htxConditionalOrder(o engine.Order) object {
 	}
 	if o.Price > 0 {
 		row["orderType"] = "limit"
-	}
-	if o.Successor != 0 {
-		row["orderStatus"], row["orderId"] = "triggered", strconv.Itoa(o.Successor)
-	} else if !o.IsOpen() {
-		row["orderStatus"] = "canceled"
 	}
 	put(row, "orderPrice", o.Price)
 	put(row, "orderSize", o.Qty)

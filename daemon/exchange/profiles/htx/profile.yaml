@@ -1,11 +1,12 @@
 # HTX, and BitTrade, which has HTX's older API. www.htx.com/en-us/opend/newApiPages (authentication)
 name: htx
 title: HTX
-order_id: [/data/order_id_str, /data, /data/clientOrderId, /data/order_id, /data/0/order-id, /data/0/order_id, /data/0/algo_id, /data/success/0/order_id_str, /data/tp_order/order_id_str, /data/sl_order/order_id_str]
+order_id: [/data/order_id_str, /data, /data/order_id, /data/0/order-id, /data/0/order_id, /data/0/algo_id, /data/success/0/order_id_str, /data/tp_order/order_id_str, /data/sl_order/order_id_str]
 hosts: [api.huobi.pro, api-aws.huobi.pro, api.hbdm.com, api.hbdm.vn, api-cloud.bittrade.co.jp]
 secret_fields: {api_key: utf8, secret: utf8}
 controls: [markets, no-borrowing]
 spot_needs_coins: true
+entry_forms: {spot: a conditional order at /v2/algo-orders}
 rate_limits: # HTX's spot API reference, "New Version Rate limit Rule"
   - hosts: [api.huobi.pro, api-aws.huobi.pro]
     per: endpoint
@@ -55,7 +56,8 @@ attributes:
     borrows: ends_with(path, '/auto/place')
     trigger: if(contains('type', 'stop-limit'), param('stop-price'), '')
     trigger_when: lookup(param('operator'), 'unknown', 'gte', 'rises', 'lte', 'falls')
-  # Only the account's ID shows whether a conditional order is for margin. It fires when the market reaches its stop price.
+  # Warder follows no conditional order: its only ID is the one that the bot chooses, and may repeat or take from another order.
+  # It fires when the market reaches its stop price.
   spot_algo:
     symbol: param('symbol')
     side: param('orderSide')
@@ -65,9 +67,7 @@ attributes:
     qty_in_coins: yes
     market: "'spot'"
     at_market: is('orderType', 'market')
-    client_id: param('clientOrderId')
     listed_in: "'conditional'"
-    in_account: param('accountId')
     trigger: if(all(on('trailingRate'), is('orderSide', 'sell')), 'trailing', param('stopPrice'))
     no_value: all(on('trailingRate'), is('orderValue', ''))
   futures:
@@ -541,8 +541,7 @@ account: # the branch v1_en of github.com/huobiapi/docs
   rejected: >-
     any(single(field('/err-code', '/data/0/err-code'), '^(account-|api-signature-|base-symbol-|invalid-|validation-|order-(limit|market|value|order|etp|stop|price|holding|amount|account))'),
       is('/err-code', 'bad-request', 'base-argument-unsupported', 'base-operation-forbidden', 'base-request-exceed-frequency-limit', 'rate-too-many-requests',
-        'order-disabled', 'order-invalid-price', 'order-source-invalid', 'order-type-invalid'),
-      single(field('/code'), '^(100[1236]|200[23]|300[2-9]|3010|3100)$'))
+        'order-disabled', 'order-invalid-price', 'order-source-invalid', 'order-type-invalid'))
   key_rejected: all(is('/err-code', 'api-signature-not-valid'), not(contains('/err-msg', 'time')))
   key: # only a request of the main user says whether a key may withdraw
     - request: {url: "https://api.huobi.pro/v1/account/accounts", row: ""}
@@ -565,18 +564,6 @@ account: # the branch v1_en of github.com/huobiapi/docs
         <<: *place
         body: '{"account-id":"{account_id}","symbol":"{symbol}","type":"sell-ioc","amount":"{qty}","price":"{price}","client-order-id":"{client_id}"}'
     stops:
-      - list: conditional
-        if: all(is('/orderType', 'market'), not(on('/trailingRate')))
-        <<: &place_conditional {method: POST, url: "https://api.huobi.pro/v2/algo-orders"}
-        body: >-
-          {"accountId":"{field:/accountId}","symbol":"{symbol}","orderSide":"sell","orderType":"market","orderSize":"{qty}",
-          "stopPrice":"{trigger}","clientOrderId":"{client_id}"}
-      - list: conditional
-        if: is('/orderType', 'limit')
-        <<: *place_conditional
-        body: >-
-          {"accountId":"{field:/accountId}","symbol":"{symbol}","orderSide":"sell","orderType":"limit","orderSize":"{qty}",
-          "orderPrice":"{price}","stopPrice":"{trigger}","clientOrderId":"{client_id}"}
       - list: spot
         if: contains('/type', 'stop-limit')
         <<: *place
@@ -606,7 +593,6 @@ account: # the branch v1_en of github.com/huobiapi/docs
       open: {url: "https://api.huobi.pro/v2/algo-orders/opening?limit=500", rows: /data, next_page: {cursor: field('/nextId'), param: fromId}}
       order:
         id: field('/clientOrderId')
-        client_id: field('/clientOrderId')
         symbol: field('/symbol')
         side: field('/orderSide')
         qty: field('/orderSize')
@@ -614,11 +600,6 @@ account: # the branch v1_en of github.com/huobiapi/docs
         price: if(is('/orderType', 'limit'), field('/orderPrice'), '')
         trigger: field('/stopPrice')
         created: field('/orderOrigTime')
-        ended: any(on('/orderId'), is('/orderStatus', 'canceled', 'rejected'))
-        successor: field('/orderId')
-        successor_list: "'spot'"
-      # There is no recent: a bot can repeat a client ID, and a search that finds no new order must not free the coins.
-      lookup: {url: "https://api.huobi.pro/v2/algo-orders/specific?clientOrderId={id}", row: /data, not_found: "is('/code', '1007')"}
       cancel: {method: POST, url: "https://api.huobi.pro/v2/algo-orders/cancellation", body: '{"clientOrderIds":[{orders}]}', order: '"{id}"', batch: 50}
     - name: spot # with the orders of the margin accounts
       market: spot

@@ -30,21 +30,6 @@ func (l *Ledger) KeyOf(of credential.Handle) book.Key {
 	return r.current().Key
 }
 
-// IsForAccount reports whether a credential's book describes the account with an ID. It asks no exchange.
-func (l *Ledger) IsForAccount(ctx context.Context, of credential.Handle, id string) bool {
-	r := l.replica(of)
-	if r.current().Key.Account == "" { // a node that has just started has no copy yet
-		_ = r.reload(ctx)
-	}
-	return r.current().Key.Account == accountDigest(of, id)
-}
-
-// accountDigest returns the [book.Key.Account] for an account's ID.
-func accountDigest(of credential.Handle, id string) string {
-	digest := sha256.Sum256([]byte(of.String() + " " + id))
-	return hex.EncodeToString(digest[:12])
-}
-
 // followKey is identifyKey for an order, which waits only if the book could describe another account.
 func (r *replica) followKey(ctx context.Context) error {
 	if r.current().Key.Account == "" {
@@ -73,8 +58,8 @@ func (r *replica) identifyKey(ctx context.Context) error {
 			return fmt.Errorf("the account of the new key: %w", err)
 		}
 		next := book.Key{Revision: revision}
-		if id != "" {
-			next.Account = accountDigest(r.of, id)
+		if digest := sha256.Sum256([]byte(r.of.String() + " " + id)); id != "" {
+			next.Account = hex.EncodeToString(digest[:12])
 		}
 		r.NoteChange(r.of)
 		return r.update(ctx, func(b *book.Book) error { b.SetKey(next, r.now()); return nil })

@@ -49,10 +49,6 @@ bingx-spot:
     at: POST /openApi/spot/v1/oco/order
     params: {symbol: $symbol, side: SELL, quantity: $qty, limitPrice: $profit, triggerPrice: $stop, orderPrice: $stop_limit}
 htx-spot:
-  market-stop:
-    at: POST /v2/algo-orders
-    params: &htx {accountId: "#100009", symbol: $symbol, orderSide: sell, orderType: market, orderSize: $qty, stopPrice: $stop, clientOrderId: $client_id}
-  conditional: {at: POST /v2/algo-orders, params: {<<: *htx, orderType: limit, orderPrice: $stop_limit}}
   trigger-profit:
     at: POST /v1/order/orders/place
     params: {account-id: "100009", symbol: $symbol, amount: $qty, type: sell-stop-limit, stop-price: $profit, price: $profit, operator: gte}
