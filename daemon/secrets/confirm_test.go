@@ -55,6 +55,8 @@ var askingCalls = []askingCall{
 	{call: "key destroy shop/boot 1"},
 	{call: "firmware reset shop/boot", then: "firmware reset"},
 	{call: "signer confirm shop/ssh", before: []string{"signer put shop/ssh --ssh"}},
+	{call: "signer put shop/cloud --issuer-url https://new.example.com",
+		before: []string{"signer put shop/cloud --issuer-url https://old.example.com"}},
 	{call: "signer drop shop/ssh none", then: "reason"},
 	{call: "signer delete shop/ssh"},
 	{call: "identity groups workload:shop/build"},

@@ -51,7 +51,7 @@ func TestDeletedFileOfSecretAllowIsPruned(t *testing.T) {
 		f.Warder("secret allow shop/db workload:shop/web")
 		f.Warder("secret allow mail/db group:mail/apps") // the only object of its namespace
 		f.Warder("export $DIR/config shop mail")
-		f.Warder("secret allow shop/later workload:shop/web")
+		f.Warder("secret allow shop/later workload:shop/web --no-check")
 		f.Warder("apply $DIR/config --prune --check", "no changes")
 		for _, namespace := range []string{"shop", "mail"} {
 			f.Check(os.RemoveAll(filepath.Join(f.Dir, "config", namespace, "policies")))

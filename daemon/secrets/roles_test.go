@@ -209,7 +209,7 @@ func TestAFolderFollowsGrants(t *testing.T) {
 		f.Warder("identity create operator:shop/ann")
 		f.Warder("policy grant group:shop/team viewer")
 		f.Warder("policy grant operator:shop/ann reader --for 2h")
-		f.Warder("secret allow shop/db operator:shop/ann --for 2h")
+		f.Warder("secret allow shop/db operator:shop/ann --for 2h --no-check")
 		f.Warder("export $DIR/config shop", "grant-viewer-team", "!timed")
 		f.Warder("apply $DIR/config --check", "skip policy shop/timed-reader-ann.* ends by itself at 2", "skip policy shop/timed-db-ann")
 		f.Warder("policy grant operator:shop/ann editor")

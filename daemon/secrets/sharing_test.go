@@ -55,7 +55,9 @@ func TestAllowAndDisallow(t *testing.T) {
 		f.Fails("secret allow vendor/db workload:shop/web", "a forbid keeps workload:shop/web from reading")
 		f.Warder("policy list --namespace vendor", "!allow-db-web-")
 		f.Fails("secret allow shop/db workload:shop/wbe", "does not exist", "!exist.*exist")
-		f.Warder("secret allow shop/db group:shop/none", "group:shop/none may read") // a permit may precede the first member
+		f.Fails("secret allow shop/bd workload:shop/web", "not done", "not found: shop/bd")
+		f.Says("secret allow shop/db group:shop/none", "no identity is in") // a permit may precede the first member
+		f.Says("policy grant group:shop/aps reader", "did you mean shop/apps")
 		f.Fails("secret allow shop/db device:shop/web", "invalid identity or group")
 	})
 }

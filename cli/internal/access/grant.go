@@ -141,7 +141,7 @@ func showGrantText(c *session.Client, g grant.Grant) error {
 func storeGrant(c *session.Client, g grant.Grant) error {
 	c.DescribesOwnEffects = true
 	request := &warderv1.PutPolicyRequest{Namespace: g.PolicyNamespace, Name: g.PolicyName, Text: g.Text}
-	reply, err := c.Policies.PutPolicy(c.Context(), request)
+	reply, err := grant.Put(c, request)
 	if err != nil {
 		return failure.WithHint(err, client.ErrPermissionDenied, "ask somebody who may write the policies of "+g.PolicyNamespace)
 	}

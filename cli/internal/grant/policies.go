@@ -10,7 +10,23 @@ import (
 	"warder/cli/internal/output"
 	"warder/cli/internal/review"
 	"warder/cli/internal/session"
+	"warder/internal/lazy"
+	"warder/internal/slicesx"
 )
+
+var position = lazy.Regexp(`^\d+:\d+: `)
+
+// Put stores a policy that a command has written, and prints the node's doubts about it. For example, Warder cannot know whether a group
+// without members is mistyped, or gets members later.
+func Put(c *session.Client, request *warderv1.PutPolicyRequest) (*warderv1.PutPolicyResponse, error) {
+	reply, err := c.Policies.PutPolicy(c.Context(), request)
+	var warnings []string
+	for _, warning := range reply.GetWarnings() {
+		warnings = slicesx.AppendNew(warnings, position().ReplaceAllString(warning, "")) // the user has not seen the text
+	}
+	c.LogWarnings(warnings)
+	return reply, err
+}
 
 // Delete deletes those of some policies that exist, and returns their full names.
 func Delete(c *session.Client, namespace string, names ...string) (deleted []string, _ error) {

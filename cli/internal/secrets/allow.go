@@ -23,7 +23,7 @@ import (
 
 func newSecretAllowCmd(sess *session.Session) *cobra.Command {
 	var ends grant.EndFlags
-	var stopsPrograms bool
+	var stopsPrograms, skipsCheck bool
 	cmd := &cobra.Command{
 		Use: "allow NAME READER", Short: "Let an identity or a group read a secret",
 		Long: `Let a workload, an operator or a group read a secret. The command stores an ordinary policy that permits credential.read and
@@ -37,12 +37,27 @@ With --for, the access ends by itself, and the reader's programs then stop. Perm
   warder secret allow shop/db operator:shop/ann --for 2h
   warder secret allow vendors/cards group:shop/backend`,
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
+			if !skipsCheck && isOperator(c) { // a workload would need a token for the check
+				if err := checkExists(c, namespace, name); err != nil {
+					return err
+				}
+			}
 			return allow(c, namespace, name, &ends, stopsPrograms)
 		}),
 	}
 	ends.Add(cmd)
 	session.AddStopProgramsFlag(cmd, &stopsPrograms)
+	cmd.Flags().BoolVar(&skipsCheck, "no-check", false, "accept a secret that does not exist yet")
 	return cmd
+}
+
+// checkExists refuses a mistyped name. A caller who may not read the secret learns nothing, and passes.
+func checkExists(c *session.Client, namespace, name string) error {
+	request := &warderv1.GetCredentialRequest{Namespace: namespace, Name: name}
+	if _, err := c.Credentials.GetCredential(client.Linearizable(c.Context()), request); errors.Is(err, client.ErrNotFound) {
+		return failure.Refusal("correct the name, store the secret first, or add --no-check", "not done: %s", failure.Summary(err))
+	}
+	return nil
 }
 
 func allow(c *session.Client, namespace, name string, ends *grant.EndFlags, stopsPrograms bool) error {
@@ -70,7 +85,7 @@ func allow(c *session.Client, namespace, name string, ends *grant.EndFlags, stop
 			return err
 		}
 	}
-	reply, err := c.Policies.PutPolicy(c.Context(), request)
+	reply, err := grant.Put(c, request)
 	if err != nil {
 		ends.NoteApproval(c, end, err)
 		return failure.WithHint(err, client.ErrPermissionDenied, "ask somebody who may write the policies of the namespace "+p.Namespace)

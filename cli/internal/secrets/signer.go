@@ -2,6 +2,7 @@ package secrets
 
 import (
 	"cmp"
+	"errors"
 	"maps"
 	"os"
 	"path/filepath"
@@ -11,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/proto"
 
+	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/certfile"
 	"warder/cli/internal/command"
@@ -34,16 +36,20 @@ func newSignerCmd(sess *session.Session) *cobra.Command {
 
 func newSignerPutCmd(sess *session.Session) *cobra.Command {
 	var settings warderv1.SignerSettings
+	var yes bool
 	cmd := &cobra.Command{
 		Use:   "put NAME",
 		Short: "Create an issuer of tokens or a CA for SSH, or change an issuer's URL",
 		Long: `Create a signer with its first key. With --issuer-url, it signs for "warder token federate", and with --ssh for "warder ssh".
 Nobody can use it until a permit names the action token.federate or ssh.sign. A signer that exists keeps its keys.
-After you change its URL, verifiers that trust the earlier one refuse the new tokens.`,
+A new URL needs confirmation, because verifiers that trust the earlier one refuse the new tokens.`,
 		Example: "  warder signer put shop/cloud --issuer-url https://id.example.com/shop\n  warder signer put shop/servers --ssh",
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
 			if settings.GetSsh() == (settings.GetIssuerUrl() != "") {
 				return failure.New("give either --issuer-url or --ssh", "a signer signs either tokens or SSH certificates")
+			}
+			if err := confirmNewURL(c, namespace, name, settings.GetIssuerUrl(), yes); err != nil {
+				return err
 			}
 			reply, err := c.Signers.PutSigner(c.Context(), &warderv1.PutSignerRequest{Namespace: namespace, Name: name, Settings: &settings})
 			return showSigner(c, reply, err, exportStep(namespace, name))
@@ -51,7 +57,24 @@ After you change its URL, verifiers that trust the earlier one refuse the new to
 	}
 	cmd.Flags().StringVar(&settings.IssuerUrl, "issuer-url", "", "sign tokens; you publish the exported files at this `URL`")
 	cmd.Flags().BoolVar(&settings.Ssh, "ssh", false, "sign SSH certificates")
+	command.AddYesFlag(cmd, &yes)
 	return cmd
+}
+
+// confirmNewURL asks before a stored signer gets another issuer's URL.
+func confirmNewURL(c *session.Client, namespace, name, url string, yes bool) error {
+	stored, err := c.Signers.ListSigners(client.Linearizable(c.Context()), &warderv1.ListSignersRequest{Namespace: namespace})
+	if err != nil && !errors.Is(err, client.ErrPermissionDenied) {
+		return err
+	}
+	for _, s := range stored.GetSigners() {
+		earlier := s.GetSettings().GetIssuerUrl()
+		changesURL := earlier != "" && url != "" && earlier != url
+		if s.GetName() == name && changesURL {
+			return c.ConfirmChange(yes, "change the URL, so that verifiers that trust %s refuse the new tokens", output.Safe(earlier))
+		}
+	}
+	return nil
 }
 
 func exportStep(namespace, name string) string {

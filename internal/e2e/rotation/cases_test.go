@@ -461,9 +461,10 @@ func TestCasePoolerAdmitsByName(t *testing.T) {
 		rules := filepath.Join(filepath.Dir(f.server.caFile), "pooler_hba.conf")
 		f.Check(os.WriteFile(rules, []byte("host all legacy 127.0.0.1/32 scram-sha-256\n"), 0o644)) //nolint:gosec // another user reads it
 		pooler := f.server.postgres.StartPgBouncer(f.T, "auth_user = postgres", "auth_type = hba", "auth_hba_file = "+rules)
-		f.Warder(putRole + "--address " + pooler.Address)
+		f.Fails(putRole+"--address "+pooler.Address, "admits no such login")
+		f.Warder(putRole + "--no-check --address " + pooler.Address)
 		f.putLegacy()
-		f.Warder(setSource)
+		f.Warder(setSource + " --no-check")
 		f.Fails("rotation start shop/db --timeout 3m", "auth_hba_file", "the old value stays active")
 	})
 }

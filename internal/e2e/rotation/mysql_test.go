@@ -250,9 +250,10 @@ func TestCaseOldMySQL(t *testing.T) {
 	})
 }
 
-func TestCaseAnonymousAccountIsAWarningAtAKnownServer(t *testing.T) {
+func TestCaseAnonymousAccountIsRefusedAtAKnownServer(t *testing.T) {
 	withRole(t, "mariadb", func(f *caseFixture) {
 		f.sql("CREATE USER ''@localhost", "RENAME USER warder TO warder@localhost", "FLUSH PRIVILEGES")
-		f.Warder(f.putDatabase(f.server.address)+"--format json", "an anonymous account")
+		f.Fails(f.putDatabase(f.server.address), "an anonymous account", "--no-check")
+		f.Warder(f.putDatabase(f.server.address) + "--no-check")
 	})
 }
