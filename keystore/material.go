@@ -42,11 +42,16 @@ func Material(tx *kv.Tx, ref Ref, number uint32) (Secret, Version, error) {
 	if err != nil {
 		return Secret{}, Version{}, err
 	}
-	version, err := entry.usableVersion(number)
+	return entry.Material(tx, number)
+}
+
+// Material is like the function [Material], for an entry that tx has returned.
+func (e Entry) Material(tx *kv.Tx, number uint32) (Secret, Version, error) {
+	version, err := e.usableVersion(number)
 	if err != nil {
 		return Secret{}, Version{}, err
 	}
-	secret, err := openMaterial(tx, ref, version.Number)
+	secret, err := openMaterial(tx, e.Ref, version.Number)
 	if err != nil {
 		return Secret{}, Version{}, err
 	}

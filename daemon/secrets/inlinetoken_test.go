@@ -16,6 +16,7 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/requests/access"
 	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/seedtest"
 	"warder/internal/testkit/testnode"
@@ -62,7 +63,9 @@ type randomReads struct {
 	readers    map[string]randomReader
 	auditor    *client.Client
 	nextRecord uint64
-	transcript []string // all that the workloads and an operator have seen
+	// tokenRecords counts the permitted tokens that have an audit record of their own.
+	tokenRecords int
+	transcript   []string // all that the workloads and an operator have seen
 }
 
 var randomReaderNames = []string{"shop/ann", "shop/ben", "bank/cem"}
@@ -116,19 +119,34 @@ func (r *randomReads) noteCommand(command string) {
 	r.note("%s: exit code %d\n%s", command, code, stdout)
 }
 
-// noteRecords adds the workloads' new audit records to the transcript.
+// noteRecords adds the workloads' new audit records to the transcript, with each permitted token as a note of its read.
 func (r *randomReads) noteRecords() {
 	found, err := r.auditor.Audit.SearchAudit(r.T.Context(), &warderv1.SearchAuditRequest{FromIndex: r.nextRecord, Limit: 1000})
 	r.Check(err)
+	tokenPermits := ""
 	for _, entry := range found.GetEntries() {
 		r.nextRecord = entry.GetIndex() + 1
-		if record := entry.GetRecord(); record.GetPrincipal().GetKind() == warderv1.PrincipalKind_PRINCIPAL_KIND_WORKLOAD {
-			hasToken, hasCertificate := record.GetTokenId() != "", record.GetCertificateSha256() != nil
-			record.NodeId, record.RemoteAddress, record.TokenId, record.CertificateSha256 = "", "", "", nil
-			text, err := protojson.Marshal(record)
-			r.Check(err)
-			r.note("record %s, token: %t, certificate: %t", text, hasToken, hasCertificate)
+		record := entry.GetRecord()
+		if record.GetPrincipal().GetKind() != warderv1.PrincipalKind_PRINCIPAL_KIND_WORKLOAD {
+			continue
 		}
+		if record.GetAction() == "token.issue" && record.GetDecision() == warderv1.Decision_DECISION_ALLOW {
+			tokenPermits = strings.Join(record.GetPolicies(), " ")
+			r.tokenRecords++
+			continue
+		}
+		record.Context = slices.DeleteFunc(record.Context, func(fact *warderv1.ContextAttribute) bool {
+			if fact.GetName() == access.NoteTokenPermits {
+				tokenPermits = fact.GetStringValue()
+			}
+			return fact.GetName() == access.NoteTokenPermits
+		})
+		hasToken, hasCertificate := record.GetTokenId() != "", record.GetCertificateSha256() != nil
+		record.NodeId, record.RemoteAddress, record.TokenId, record.CertificateSha256 = "", "", "", nil
+		text, err := protojson.Marshal(record)
+		r.Check(err)
+		r.note("record %s, token: %t, by %.100s, certificate: %t", text, hasToken, tokenPermits, hasCertificate)
+		tokenPermits = ""
 	}
 }
 
@@ -143,7 +161,7 @@ func (r *randomReads) round() {
 	since := time.Now().UTC().Format(time.RFC3339)
 	for range 20 {
 		who, path := r.pick(randomReaderNames...), r.pick("", "", "", "secret/prod/x")
-		name := r.pick("shop/a", "shop/a", "shop/b", "shop/b", "bank/a", "shop/missing", "shop/Invalid", "shop")
+		name := r.pick("shop/a", "shop/a", "shop/b", "shop/b", "bank/a", "shop/missing")
 		r.noteRead(who, name, path)
 	}
 	r.noteRecords()
@@ -152,9 +170,10 @@ func (r *randomReads) round() {
 	r.noteCommand("policy replay shop/random $DIR/shop --since " + since)
 	r.noteCommand("policy review --namespace shop --since " + since)
 	r.noteCommand("identity exposure workload:" + r.pick(randomReaderNames...))
+	r.noteCommand("alert list --namespace shop")
 }
 
-func transcriptOfRandomReads(t *testing.T, seed uint64, read readFunc) (transcript []string) {
+func transcriptOfRandomReads(t *testing.T, seed uint64, read readFunc) (transcript []string, tokenRecords int) {
 	memnet.Test(t, func(t *testing.T) {
 		r := &randomReads{Fixture: testnode.NewOperatorFixture(t), random: rand.New(rand.NewPCG(seed, 0)), read: read}
 		r.readers = map[string]randomReader{}
@@ -165,7 +184,6 @@ func transcriptOfRandomReads(t *testing.T, seed uint64, read readFunc) (transcri
 			r.Warder("identity create workload:" + fullName + " --out $DIR/" + folder)
 			config := programFixture{r.Fixture}.configOf(folder)
 			r.readers[fullName] = randomReader{config, testnode.Dial(t, config)}
-			_, _ = r.readers[fullName].client.ReadCredential(t.Context(), "shop/a") // even a refusal shows what the node offers
 		}
 		for _, fullName := range []string{"shop/cem", "bank/ann", "bank/ben"} { // a random forbid can name them
 			r.Warder("identity create workload:" + fullName)
@@ -179,17 +197,20 @@ func transcriptOfRandomReads(t *testing.T, seed uint64, read readFunc) (transcri
 		for range seedtest.Size(2, 100) {
 			r.round()
 		}
-		transcript = r.transcript
+		transcript, tokenRecords = r.transcript, r.tokenRecords
 	})
-	return transcript
+	return transcript, tokenRecords
 }
 
 //suite:slow
 func TestReadInOneRequestIsDecidedAndCountedLikeATokenAndARead(t *testing.T) {
 	t.Parallel()
 	seed := seedtest.Rand(t).Uint64()
-	want := transcriptOfRandomReads(t, seed, readWithToken)
-	got := transcriptOfRandomReads(t, seed, readInOneRequest)
+	want, ofTwoRequests := transcriptOfRandomReads(t, seed, readWithToken)
+	got, ofOneRequest := transcriptOfRandomReads(t, seed, readInOneRequest)
+	if ofTwoRequests == 0 || ofOneRequest != 0 {
+		t.Errorf("permitted tokens have %d records with two requests, and %d with one; want some, and none", ofTwoRequests, ofOneRequest)
+	}
 	for i := range min(len(got), len(want)) {
 		if got[i] != want[i] {
 			t.Fatalf("with one request:\n%s\nwith two:\n%s", got[i], want[i])

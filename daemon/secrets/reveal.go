@@ -3,6 +3,7 @@ package secrets
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -15,6 +16,7 @@ import (
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"
+	"warder/keystore/kv"
 )
 
 // This file has the part of CredentialService that returns values.
@@ -25,82 +27,100 @@ const (
 	servedHeader = "Warder-Served"
 )
 
-// authorizedRead is the object of a request for a value.
-type authorizedRead struct {
-	consumer.Read     // as its audit record has it
-	vaultPath     any // the path that the policies have seen, or nil
+// secretRead is the object of a request for a value. It implements [access.Read].
+type secretRead struct {
+	consumer.Read // as its audit record has it
+	request       *warderv1.RevealCredentialRequest
+	versions      *consumer.Versions
 	getsTag       bool
-	response      *warderv1.RevealCredentialResponse
-	err           error
+	needsPath     bool   // a policy reads the path in Vault
 	end           func() // see [consumer.Tracker.BeginRead]
+
+	found    credential.Found
+	response *warderv1.RevealCredentialResponse
+	err      error
 }
 
-// revealTarget resolves a request for a value. Its audit record gets the version, but only if the policies permit it.
+// revealTarget resolves a request for a value. It reads nothing that is stored.
 func (s credentialService) revealTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
-	target, err := s.targetWithVaultPath(ctx, caller, message)
+	resource, err := rpc.NamedResource(policy.Credential, message)
+	target := access.Target{Resource: resource, MayKnowError: func(access.Caller) bool { return true }}
 	if err != nil {
 		return target, err
 	}
-	h := credential.Handle{Namespace: target.Resource.Namespace, Name: target.Resource.Name}
-	read, notes := &authorizedRead{vaultPath: target.Object}, map[string]string{}
+	read := &secretRead{request: message.(*warderv1.RevealCredentialRequest), versions: s.consumers.Versions}
 	header := rpc.HeaderOf(ctx, consumerHeader)
-	read.Read, err = consumer.NewRead(caller.Principal, h, header)
-	read.getsTag = header != "" || message.(*warderv1.RevealCredentialRequest).GetForCopy()
+	read.Read, err = consumer.NewRead(caller.Principal, credential.Handle{Namespace: resource.Namespace, Name: resource.Name}, header)
+	if err != nil {
+		return target, err
+	}
 	if rpc.HeaderOf(ctx, servedHeader) != "" && caller.Principal.Kind != identity.Operator { // a person's read would block no rotation
 		read.IsByProgram = false
 	}
-	target.Object, target.Notes, target.MayKnowError = read, notes, func(access.Caller) bool { return true }
-	target.Check = func(access.Caller) error {
-		read.end = s.consumers.BeginRead(ctx) // the node may still refuse the request, and then calls no handler
-		read.response, read.err = s.prepare(ctx, message.(*warderv1.RevealCredentialRequest), read)
-		if s.policies.Current().Decide(caller.PolicyRequest(policy.CredentialReveal, target.Resource, target.Context)).Denied() {
-			return access.ErrDenied // a key may have taken the name of a shared secret meanwhile
-		}
-		read.Describe(notes)
-		return nil
-	}
-	return target, err
+	read.getsTag, read.needsPath = header != "" || read.request.GetForCopy(), s.policies.Latest(ctx).ReadsVaultPath()
+	read.end = s.consumers.BeginRead(ctx) // before the snapshot, so that no all-clear overlooks a read of the version that it has
+	read.Time = s.clock()
+	target.Object, target.Read = read, read
+	return target, nil
 }
 
+// Facts implements [access.Read]. If the request names a path in Vault, policies see that one, and Load returns no value with another.
+func (r *secretRead) Facts(tx *kv.Tx) (_ access.Facts, err error) {
+	r.found = credential.Find(tx, r.Secret)
+	path := r.request.GetVaultPath()
+	if path == "" && r.needsPath {
+		path, _, err = credential.VaultPathIn(tx, r.Secret, r.request.GetVersion())
+	}
+	return access.Facts{Context: contextOfPath(path), IsAboutKey: r.found.IsKey()}, err
+}
+
+// Load implements [access.Read].
+func (r *secretRead) Load(tx *kv.Tx) map[string]string {
+	r.response, r.err = r.newResponse(tx)
+	notes := map[string]string{}
+	r.Describe(notes)
+	return notes
+}
+
+// Abandon implements [access.Read].
+func (r *secretRead) Abandon() { r.end() }
+
+func (r *secretRead) newResponse(tx *kv.Tx) (*warderv1.RevealCredentialResponse, error) {
+	values, version, err := r.found.Reveal(tx, r.request.GetVersion(), r.Time)
+	if err != nil {
+		return nil, err
+	}
+	defer values.Wipe()
+	if path := r.request.GetVaultPath(); path != "" && path != values.Origin().FullPath() {
+		return nil, fmt.Errorf("%w: %s", credential.ErrNotFound, r.Secret)
+	}
+	r.Version = consumer.NewVersion(version.Number, version.Created)
+	response := &warderv1.RevealCredentialResponse{Version: version.Number, State: versionStates.Wire(version.State)}
+	if r.getsTag {
+		tags, err := r.versions.TagsOf(r.Identity)
+		if err != nil {
+			return nil, err
+		}
+		response.Tag, response.CreatedAt = tags.Issue(r.Secret, r.Version), rpc.Timestamp(version.Created)
+	}
+	if !version.Destroyed.IsZero() {
+		response.EndsIn = durationpb.New(version.Destroyed.Sub(r.Time))
+	}
+	response.Fields = fromValues(values)
+	return response, nil
+}
+
+// RevealCredential returns what [secretRead.Load] has read. The audit log has that version by now.
 func (s credentialService) RevealCredential(
 	ctx context.Context, _ *warderv1.RevealCredentialRequest,
 ) (*warderv1.RevealCredentialResponse, error) {
-	read := rpc.AuthorizedObject[*authorizedRead](ctx)
+	read := rpc.AuthorizedObject[*secretRead](ctx)
 	defer read.end()
 	if read.err != nil {
 		return nil, read.err
 	}
 	s.consumers.Note(read.Read)
 	return read.response, ctx.Err() // once the request has ended, an all-clear no longer waits for it
-}
-
-// prepare reads a version before the audit record is written, so that no rotation can come between the two.
-func (s credentialService) prepare(
-	ctx context.Context, request *warderv1.RevealCredentialRequest, read *authorizedRead,
-) (*warderv1.RevealCredentialResponse, error) {
-	read.Time = s.clock()
-	values, version, err := s.credentials.Reveal(ctx, read.Secret, request.GetVersion(), read.Time)
-	if err != nil {
-		return nil, err
-	}
-	defer values.Wipe()
-	if err := checkAuthorizedPath(read, request, values); err != nil {
-		return nil, err
-	}
-	read.Version = consumer.NewVersion(version.Number, version.Created)
-	response := &warderv1.RevealCredentialResponse{Version: version.Number, State: versionStates.Wire(version.State)}
-	if read.getsTag {
-		tags, err := s.consumers.Versions.TagsOf(read.Identity)
-		if err != nil {
-			return nil, err
-		}
-		response.Tag, response.CreatedAt = tags.Issue(read.Secret, read.Version), rpc.Timestamp(version.Created)
-	}
-	if !version.Destroyed.IsZero() {
-		response.EndsIn = durationpb.New(version.Destroyed.Sub(read.Time))
-	}
-	response.Fields = fromValues(values)
-	return response, nil
 }
 
 // mayReveal reports whether the caller may read a version now, and whether it may at least after a second factor or approvals.

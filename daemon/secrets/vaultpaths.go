@@ -19,35 +19,24 @@ import (
 // VaultPathContext returns what policies see about a credential's version, or about its active one if number is 0. It is nil without a path.
 func VaultPathContext(ctx context.Context, credentials *credential.Store, of policy.Resource, number uint32) (map[string]any, error) {
 	path, err := credentials.VaultPath(ctx, credential.Handle{Namespace: of.Namespace, Name: of.Name}, number)
-	if path == "" {
-		return nil, err
-	}
-	return map[string]any{policy.VaultPathAttribute: path}, err
+	return contextOfPath(path), err
 }
 
-// targetWithVaultPath resolves a request for one credential. The target's Object is the path that policies see, or nil if none reads it.
+// contextOfPath returns the context for policies that has a path, or nil for "".
+func contextOfPath(path string) map[string]any {
+	if path == "" {
+		return nil
+	}
+	return map[string]any{policy.VaultPathAttribute: path}
+}
+
+// targetWithVaultPath resolves a request for the metadata of one credential. It looks up the path only if a policy reads it.
 func (s credentialService) targetWithVaultPath(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
 	target, err := rpc.TargetByName(policy.Credential)(ctx, caller, message)
-	reveal, _ := message.(*warderv1.RevealCredentialRequest)
-	switch {
-	case reveal.GetVaultPath() != "":
-		target.Context, target.Object = map[string]any{policy.VaultPathAttribute: reveal.GetVaultPath()}, reveal.GetVaultPath()
-	case err == nil && s.policies.Latest(ctx).ReadsVaultPath():
-		target.Context, err = VaultPathContext(ctx, s.credentials, target.Resource, reveal.GetVersion())
-		target.Object, _ = target.Context[policy.VaultPathAttribute].(string)
+	if err == nil && s.policies.Latest(ctx).ReadsVaultPath() {
+		target.Context, err = VaultPathContext(ctx, s.credentials, target.Resource, 0)
 	}
 	return target, err
-}
-
-// checkAuthorizedPath returns an error unless the values have the path that the policies have seen.
-func checkAuthorizedPath(read *authorizedRead, request *warderv1.RevealCredentialRequest, values credential.Values) error {
-	switch path, isSeen := read.vaultPath.(string); {
-	case !isSeen || path == values.Origin().FullPath():
-		return nil
-	case request.GetVaultPath() != "":
-		return fmt.Errorf("%w: %s", credential.ErrNotFound, read.Secret)
-	}
-	return fmt.Errorf("%w: %s; try again", credential.ErrBusy, read.Secret)
 }
 
 func vaultFolderTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {

@@ -120,7 +120,7 @@ func keptFields(tx *kv.Tx, h Handle, change Change, now time.Time) (Values, erro
 	if !change.Keep {
 		return Values{}, nil
 	}
-	material, _, err := usableMaterial(tx, h, change.From, now)
+	material, _, err := Find(tx, h).usableMaterial(tx, change.From, now)
 	if errors.Is(err, keystore.ErrNoActiveVersion) && len(change.Remove) == 0 { // a leaked key is destroyed before its successor is stored
 		return Values{}, nil
 	}
@@ -342,29 +342,6 @@ func FromEntry(entry keystore.Entry) (Credential, error) {
 		return Credential{}, err
 	}
 	return fromEntry(Handle{namespace, name}, entry)
-}
-
-// Reveal returns the secret fields of a version, or of the active version if number is 0. The caller must have checked the action
-// credential.reveal, and must wipe the values after use. After a version's grace period, Reveal returns [ErrOnlyKept] or
-// keystore.ErrDestroyed, even if Sweep has not destroyed the version yet.
-func (s *Store) Reveal(ctx context.Context, h Handle, number uint32, now time.Time) (values Values, version keystore.Version, err error) {
-	err = s.db.View(ctx, func(tx *kv.Tx) error {
-		material, found, err := usableMaterial(tx, h, number, now)
-		hasLeft := errors.Is(err, keystore.ErrDestroyed) || errors.Is(err, keystore.ErrNoVersion)
-		if hasLeft && isRestorable(tx, h, number, now) {
-			return fmt.Errorf("%w: version %d", ErrOnlyKept, number)
-		} else if err != nil {
-			return err
-		}
-		if isUnconfirmed(found) {
-			material.Wipe()
-			return errUnconfirmed
-		}
-		version = found
-		values, err = decode(material)
-		return err
-	})
-	return values, version, h.wrapError(err)
 }
 
 // Namespaces returns the namespaces that have credentials, sorted.

@@ -3,7 +3,6 @@ package credential
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -100,16 +99,6 @@ func (s *Store) destroyExpiredVersions(ctx context.Context, ref keystore.Ref, no
 		return 0, err
 	}
 	return destroyed, nil
-}
-
-// usableMaterial is like [keystore.Material], but treats a version as destroyed when its grace period has ended.
-func usableMaterial(tx *kv.Tx, h Handle, number uint32, now time.Time) (keystore.Secret, keystore.Version, error) {
-	material, version, err := keystore.Material(tx, h.ref(), number)
-	if err == nil && gracePeriodEnded(version, now) {
-		material.Wipe()
-		err = fmt.Errorf("%w: version %d", keystore.ErrDestroyed, version.Number)
-	}
-	return material, version, err
 }
 
 // gracePeriodEnded reports whether a version is retired and its grace period has ended.

@@ -22,7 +22,7 @@ func (s *Set) CouldPermit(r Request) bool {
 // gives one of the actions on that credential to the request's principal.
 func (s *Set) MayPermitIn(r Request, actions ...Action) func(name identity.Name) bool {
 	namespace, named := r.Resource.Namespace, map[string]bool{}
-	r.Resource, r.IsAboutKey, r.isLookedUp = placeholderResource(Credential, namespace), false, true
+	r.Resource, r.IsAboutKey, r.IsLookedUp = placeholderResource(Credential, namespace), false, true
 	for _, r.Action = range actions {
 		r.Context = r.Action.Spec().placeholderContext()
 		q, err := s.newQuery(r)

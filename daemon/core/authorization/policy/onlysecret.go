@@ -54,10 +54,10 @@ func (s statement) isForNamespacesSecrets() bool {
 
 // namesKey looks up, once for each request, whether a permit for a secret names the resource although it is a key.
 func (s *Set) namesKey(r *Request) bool {
-	if r.IsAboutKey || r.isLookedUp {
+	if r.IsAboutKey || r.IsLookedUp {
 		return r.IsAboutKey
 	}
-	r.isLookedUp = true
+	r.IsLookedUp = true
 	if r.Resource.Type != Credential || s.isKey == nil {
 		return false
 	}

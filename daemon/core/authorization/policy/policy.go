@@ -109,10 +109,9 @@ type Request struct {
 	Destroys *bool
 	// Approves means that the action stands for the right to approve another caller's request. It is then reserved: see provider.go.
 	Approves bool
-	// IsAboutKey means that the request stores, changes or lists an exchange's key. A set looks a stored key up by itself too.
-	IsAboutKey bool
-
-	isLookedUp bool // see [Set.namesKey]
+	// IsAboutKey means that the request stores, changes or lists an exchange's key. A set looks a stored key up by itself too,
+	// unless IsLookedUp says that IsAboutKey already describes the stored credential.
+	IsAboutKey, IsLookedUp bool
 }
 
 // Decision is the result of evaluating a request.

@@ -91,7 +91,8 @@ func (n *Node) Exposure(ctx context.Context, who identity.Principal) (shown []*w
 
 func (n *Node) trailOf(ctx context.Context, who identity.Principal) (Trail, error) {
 	name, uses := who.String(), map[Use]*Use{}
-	err := n.Log.Scan(ctx, audit.ScanOptions{Since: n.Since, Containing: name, Progress: n.Progress}, func(record *audit.Record) error {
+	options := audit.ScanOptions{Since: n.Since, Containing: name, Progress: n.Progress}
+	err := n.scanRequests(ctx, options, func(record *audit.Record) error {
 		if record.Principal != name || record.Decision != verify.Allow {
 			return nil
 		}

@@ -92,7 +92,7 @@ func (s *scan) noteHolding(record *audit.Record) {
 // addRecordedHoldings follows [scan.run]. It searches the log before the period for certificates, tokens and leases that are still valid.
 func (s *scan) addRecordedHoldings(ctx context.Context) error {
 	options := audit.ScanOptions{Since: s.Coverage.GetUntil().AsTime().Add(-maxTTL), Progress: s.Progress}
-	err := s.Log.Scan(ctx, options, func(record *audit.Record) error {
+	err := s.scanRequests(ctx, options, func(record *audit.Record) error {
 		if !record.Time.Before(s.Since) {
 			return errPeriodBegins
 		}

@@ -111,7 +111,7 @@ type entry struct {
 func (s *scan) run(ctx context.Context) error {
 	s.distinct, s.held, s.onlyCounted = map[string]*entry{}, map[Holding]time.Time{}, map[[2]string]bool{}
 	options := audit.ScanOptions{Since: s.Since, Progress: s.Progress}
-	err := s.Log.Scan(ctx, options, func(record *audit.Record) error { return s.count(ctx, record) })
+	err := s.scanRequests(ctx, options, func(record *audit.Record) error { return s.count(ctx, record) })
 	if err != nil {
 		return err
 	}
@@ -218,7 +218,7 @@ func (n *Node) parse(record *audit.Record) *request {
 	}
 	r := n.newRequest(who, method, policy.Action(record.Action), on)
 	r.row = n.rowOf(record.Method)
-	r.also, r.reason, r.statements = inputOf(record, access.NoteAlso).Text, record.Reason, record.Policies
+	r.also, r.reason, r.statements = inputOf(record, access.NoteAlso).Text, record.Reason, slices.Clone(record.Policies)
 	r.MayGrantMore = !n.Policies.AreOnlyForSecrets(record.Policies)
 	if r.Action != "" && !r.Action.Exists() {
 		n.addGap("this release does not know the recorded action " + record.Action)

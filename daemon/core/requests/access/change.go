@@ -213,6 +213,9 @@ func (g *Grant) loosens() bool { return g.Effects().Loosens() }
 func (g *Grant) policyRequest(needed Permission) policy.Request {
 	asked := g.caller.PolicyRequest(needed.Action, needed.Resource, needed.Context)
 	asked.Approves = g.target.Approves
+	if g.stored != nil && needed.Resource == g.target.Resource {
+		asked.IsAboutKey, asked.IsLookedUp = g.stored.IsAboutKey, true
+	}
 	if g.change != nil && needed.Resource == g.target.Resource {
 		asked.IsAboutKey = g.change.IsAboutKey
 	}

@@ -4,6 +4,7 @@
 //	slot → node ready? → authenticate → limit rate → validate → node up to date? → find target → judge → authorize → record → Grant
 //
 // Some requests have further steps. Before validation, the pipeline marks single-use evidence as used: see [SingleUseAuthenticator].
+// Before it finds the target, it decides about an [InlineToken]. A [Read] takes its value from the snapshot that the policies have seen.
 // A [Judge] says whether a change loosens. Policies can then demand a second factor, also one for each change, or [Approvals].
 //
 // A package that receives requests, such as rpc, has a table of its operations.

@@ -54,6 +54,9 @@ func (g *Grant) auditAttributes() map[string]any {
 			}
 		}
 	}
+	if inline, ok := g.caller.Scope.(*inlineScope); ok {
+		note(NoteTokenPermits, strings.Join(inline.permits, " "))
+	}
 	for name, text := range g.target.Notes {
 		note(name, text)
 	}

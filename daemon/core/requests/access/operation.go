@@ -143,6 +143,8 @@ type Target struct {
 	Renewal bool
 	// Check, if set, can refuse a request that the policies permit, or that needs no policy. It changes nothing.
 	Check func(Caller) error
+	// Read is set if the response has stored data. It then supplies Context and Notes.
+	Read Read
 	// Try, if set, makes the change in a view that discards it. After its error, nobody is asked for an approval.
 	Try func(context.Context, *kv.Tx) error
 	// MayKnowError, if set, reports whether Resolve's error may be shown to a caller without read permission on the resource.
@@ -153,6 +155,23 @@ type Target struct {
 	Trades bool
 	// BrokerMethod and BrokerPath describe a broker request in the audit log.
 	BrokerMethod, BrokerPath string
+}
+
+// Read is the part of a request that returns stored data. The pipeline calls Facts, asks the policies, and calls Load, all with one
+// snapshot of the store. The handler gets what Load has kept only after the decision is in the audit log.
+type Read interface {
+	// Facts returns what policies must know about the stored data. Its error refuses the request, like that of [Operation.Resolve].
+	Facts(tx *kv.Tx) (Facts, error)
+	// Load decrypts the data, and keeps it or its error for the handler. It returns the notes that tell the audit log what was read.
+	Load(tx *kv.Tx) (notes map[string]string)
+	// Abandon is called instead of Load if the request is refused.
+	Abandon()
+}
+
+// Facts are what policies see of a stored resource.
+type Facts struct {
+	Context    map[string]any
+	IsAboutKey bool // see [policy.Request]
 }
 
 // Permission is an action on a resource.

@@ -92,8 +92,8 @@ type Request struct {
 	Describe func(message any) string
 	// Within, if set, is the granted request for which the node makes this one. What it has met is not demanded again.
 	Within *Grant
-	// InlineToken, if set, limits the caller like a token that it has presented: see [Pipeline.AuthorizeInlineToken].
-	InlineToken Scope
+	// InlineToken, if set, is the token that the request asks for instead of presenting one.
+	InlineToken *InlineToken
 }
 
 // Grant is the permission to serve one request. Only [Pipeline.Authorize] and [Decision.Grant] return grants, after the decision
@@ -117,8 +117,7 @@ type Grant struct {
 	plan            *Grant              // the request of which this one is a step, or nil
 	isDryRun        bool                // see [Pipeline.DryRun]
 	rehearsal       *Rehearsal          // see [Pipeline.Rehearse]
-
-	isForInlineToken bool // see [Pipeline.AuthorizeInlineToken]
+	stored          *Facts              // what [Target.Read] has found, or nil
 }
 
 // Caller returns who sent the request.
@@ -228,6 +227,9 @@ func (p *Pipeline) decide(ctx context.Context, g *Grant) error {
 	if err := p.enforceConsistency(ctx, g); err != nil {
 		return err
 	}
+	if err := p.authorizeInlineToken(ctx, g); err != nil {
+		return err
+	}
 	if err := p.resolveAndAuthorize(ctx, g); err != nil {
 		return err
 	}
@@ -274,7 +276,32 @@ func (p *Pipeline) resolveAndAuthorize(ctx context.Context, g *Grant) error {
 	if err := p.judge(ctx, g); err != nil {
 		return err
 	}
+	if target.Read != nil {
+		return p.authorizeAndRead(ctx, g)
+	}
 	return p.authorize(ctx, g)
+}
+
+// authorizeAndRead asks the policies about what one snapshot of the store has, and then reads the answer from that same snapshot.
+// So no change can come between the decision and the value.
+func (p *Pipeline) authorizeAndRead(ctx context.Context, g *Grant) error {
+	read := g.target.Read
+	err := p.DB.View(ctx, func(tx *kv.Tx) error {
+		facts, err := read.Facts(tx)
+		if err != nil {
+			return p.maskNotFound(g, err)
+		}
+		g.stored, g.target.Context = &facts, facts.Context
+		if err := p.authorize(ctx, g); err != nil || g.isDryRun {
+			return err
+		}
+		g.target.Notes = read.Load(tx)
+		return nil
+	})
+	if err != nil {
+		read.Abandon()
+	}
+	return err
 }
 
 // authenticate finds out who the caller is. Failed attempts are rate-limited by IP address, so that nobody can guess tokens
@@ -342,30 +369,34 @@ func (p *Pipeline) identifyCaller(ctx context.Context, g *Grant, evidence Eviden
 	if err == nil {
 		connlimit.MarkAuthenticated(ctx)
 	}
-	if err == nil && g.request.InlineToken != nil {
-		caller.Method, caller.Scope = TokenMethod, g.request.InlineToken
-	}
+	caller.kind = method.Proves()
 	if caller.Method != "" {
-		caller.kind = method.Proves()
 		if caller.hasSignInFacts() {
 			caller.authenticated = p.Clock()
 		}
 		g.caller = caller
 	}
-	if err == nil && method.Proves()&g.operation.Callers == 0 {
+	if err != nil {
+		return err
+	}
+	return p.checkCaller(g, &caller)
+}
+
+// checkCaller returns an error if the operation is not for the kind of caller that has authenticated, or not for its kind of proof.
+func (p *Pipeline) checkCaller(g *Grant, caller *Caller) error {
+	operation := g.operation
+	hasToken := caller.Scope != nil || g.request.InlineToken != nil
+	switch {
+	case caller.kind&operation.Callers == 0:
 		return ErrUnauthenticated
-	}
-	if err == nil && !caller.Admits(caller.SignIn) {
+	case !caller.Admits(caller.SignIn):
 		return registry.ErrOnlyAtProvider
-	}
-	if err == nil && g.operation.Open && caller.Scope != nil {
+	case operation.Open && hasToken:
 		return ErrTokenNotAllowed
-	}
-	if err == nil && g.operation.NeedsToken && caller.Scope == nil && caller.Principal.Kind != identity.Operator {
+	case operation.NeedsToken && !hasToken && caller.Principal.Kind != identity.Operator:
 		return ErrTokenNeeded
-	}
-	if err == nil && caller.Principal.Kind == identity.Device {
+	case caller.Principal.Kind == identity.Device:
 		return p.Products.Check(product.Devices)
 	}
-	return err
+	return nil
 }

@@ -60,7 +60,7 @@ func (p *Pipeline) recordDecision(ctx context.Context, g *Grant, refused error) 
 		record.Decision, record.Reason = verify.Deny, p.Reason(refused)
 	}
 	if err == nil && hasRecord {
-		err = p.appendRecord(ctx, g, record)
+		_, err = p.Audit.Append(context.WithoutCancel(ctx), record) // a caller that disconnects must not prevent its record
 	} else if err == nil {
 		err = p.Audit.CountRefusal(record)
 	}
@@ -80,16 +80,6 @@ func (p *Pipeline) recordDecision(ctx context.Context, g *Grant, refused error) 
 		refusal.Policies = g.policies
 	}
 	return refusal
-}
-
-// appendRecord writes the record of a decision.
-func (p *Pipeline) appendRecord(ctx context.Context, g *Grant, record audit.Record) error {
-	ctx = context.WithoutCancel(ctx) // a caller that disconnects must not prevent its record
-	if g.isForInlineToken && record.Decision == verify.Allow {
-		return p.Audit.AppendAsync(ctx, record)
-	}
-	_, err := p.Audit.Append(ctx, record)
-	return err
 }
 
 // newRecord returns an audit record that allows the request. It has no policies and no attributes.
@@ -229,7 +219,7 @@ func AuditAttributeKinds() map[string]verify.Kind {
 		verify.NoteDatabaseUser: verify.Text, verify.NoteSerial: verify.Text, NoteAlso: verify.Text, verify.NoteTurnover: verify.Text,
 		verify.NoteVersion: verify.Text, verify.NoteStored: verify.Text, verify.NoteConsumer: verify.Text, NoteNoCertificate: verify.Text,
 		NoteSignerKey: verify.Text, NoteSSHKey: verify.Text, NoteForwards: verify.Text, verify.NoteSignInRun: verify.Text,
-		NoteEndpoint:     verify.Text,
+		NoteEndpoint: verify.Text, NoteTokenPermits: verify.Text,
 		verify.NoteAlert: verify.Text, verify.NoteAlertKind: verify.Text, verify.NoteAlertResponse: verify.Text, verify.NoteAlertIdentity: verify.Text,
 		verify.NoteDeletedFrom: verify.Number, verify.NoteDeletedTo: verify.Number, verify.NoteRetention: verify.Text, verify.NoteArchived: verify.Flag,
 	}

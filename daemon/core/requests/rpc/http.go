@@ -148,13 +148,11 @@ func (s *Server) authorize(ctx context.Context, procedure string, message any) e
 		}
 		return s.checker.Check(content)
 	}
-	var err error
 	if operation.InlineTokenFor != "" && s.issueToken != nil && asksForInlineToken(header) {
-		err = s.addInlineToken(ctx, operation, request)
+		request.InlineToken = s.newInlineToken(operation, message.(namedRequest))
 	}
-	if err == nil {
-		call.grant, err = s.Access.Authorize(ctx, operation, request)
-	}
+	var err error
+	call.grant, err = s.Access.Authorize(ctx, operation, request)
 	call.auditFailed = errors.Is(err, access.ErrAudit)
 	call.recorded = !call.auditFailed
 	return err
