@@ -213,7 +213,7 @@ func (s alertService) SetAlertResponse(ctx context.Context, request *warderv1.Se
 	if rule.Selector, err = s.toSelector(ctx, request.GetKind(), request.GetIdentity(), rule.Response == ""); err != nil {
 		return nil, err
 	}
-	return &warderv1.SetAlertResponseResponse{}, s.alerts.SetRule(rpc.Rejudging(ctx), namespaceOf(ctx), rule)
+	return &warderv1.SetAlertResponseResponse{}, s.alerts.SetRule(ctx, namespaceOf(ctx), rule)
 }
 
 func (s alertService) SetDecoy(ctx context.Context, request *warderv1.SetDecoyRequest) (*warderv1.SetDecoyResponse, error) {

@@ -94,7 +94,7 @@ func fromReceiver(r *notify.Receiver) *warderv1.Receiver {
 }
 
 func (s notificationService) PutReceiver(ctx context.Context, _ *warderv1.PutReceiverRequest) (*warderv1.PutReceiverResponse, error) {
-	r, err := s.notifier.Put(rpc.Rejudging(ctx), rpc.AuthorizedObject[notify.Receiver](ctx), s.sender.CheckAddress)
+	r, err := s.notifier.Put(ctx, rpc.AuthorizedObject[notify.Receiver](ctx), s.sender.CheckAddress)
 	if err != nil {
 		return nil, err
 	}

@@ -41,7 +41,7 @@ func (s acmeService) CreateACMEKey(ctx context.Context, request *warderv1.Create
 	if err != nil {
 		return nil, err
 	}
-	key, err := s.store.Bind(rpc.Rejudging(ctx), rpc.CallerAsTokenCreator(ctx), workload, profile, request.GetTtl().AsDuration())
+	key, err := s.store.Bind(ctx, rpc.CallerAsTokenCreator(ctx), workload, profile, request.GetTtl().AsDuration())
 	return &warderv1.CreateACMEKeyResponse{
 		DirectoryUrl: fmt.Sprintf("%s/acme/%s/%s/directory", s.url, workload.Namespace, profile),
 		KeyId:        key.ID, HmacKey: base64.RawURLEncoding.EncodeToString(key.Secret), ExpiresAt: rpc.Timestamp(key.Expires),

@@ -166,7 +166,7 @@ func (s caService) PutDeviceProfile(ctx context.Context, request *warderv1.PutDe
 	if err != nil && !errors.Is(err, ca.ErrNoProfile) {
 		return nil, err
 	}
-	if err := s.cas.PutProfile(rpc.Rejudging(ctx), p, request.GetMoveServersNow(), request.GetNoCheck()); err != nil {
+	if err := s.cas.PutProfile(ctx, p, request.GetMoveServersNow(), request.GetNoCheck()); err != nil {
 		return nil, err
 	}
 	warnings := s.cas.ReviewServers(ctx, p.Namespace, p.Name)

@@ -55,7 +55,7 @@ func (s deviceService) CreateEnrolmentToken(ctx context.Context, request *warder
 	invited := rpc.AuthorizedObject[invitation](ctx)
 	token := invited.token
 	lacksProfile := token.Profile.IsZero() && s.fleet.HasProfiles(ctx, token.Device.Namespace)
-	text, expires, err := s.fleet.Invite(rpc.Rejudging(ctx), rpc.CallerAsTokenCreator(ctx), token,
+	text, expires, err := s.fleet.Invite(ctx, rpc.CallerAsTokenCreator(ctx), token,
 		request.GetTtl().AsDuration(), invited.options)
 	response := &warderv1.CreateEnrolmentTokenResponse{
 		Token: text, ExpiresAt: rpc.Timestamp(expires), LacksProfile: lacksProfile,

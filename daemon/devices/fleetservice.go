@@ -139,7 +139,7 @@ func (s fleetService) SetDeviceState(ctx context.Context, request *warderv1.SetD
 		To: state, ID: request.GetId(), MayResume: mayResume(ctx, state), KeepsReadings: request.GetKeepReadings(),
 		By: rpc.CallerOf(ctx).Principal,
 	}
-	if err := s.devices.SetState(rpc.Rejudging(ctx), device, transition); err != nil {
+	if err := s.devices.SetState(ctx, device, transition); err != nil {
 		return nil, err
 	}
 	found, err := s.devices.Get(ctx, fleet.Principal(at.Namespace, at.Name))
@@ -177,7 +177,7 @@ func (s fleetService) deletionTarget(ctx context.Context, caller access.Caller, 
 func (s fleetService) DeleteDevice(ctx context.Context, _ *warderv1.DeleteDeviceRequest) (*warderv1.DeleteDeviceResponse, error) {
 	at := rpc.AuthorizedResource(ctx)
 	device := fleet.Principal(at.Namespace, at.Name)
-	if err := s.devices.Delete(rpc.Rejudging(ctx), device, needsResume(ctx)); err != nil {
+	if err := s.devices.Delete(ctx, device, needsResume(ctx)); err != nil {
 		return nil, err
 	}
 	return &warderv1.DeleteDeviceResponse{Warnings: s.devices.WarnOfForgotten(ctx, device)}, nil

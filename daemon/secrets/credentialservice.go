@@ -140,7 +140,7 @@ func (s credentialService) PutCredential(ctx context.Context, request *warderv1.
 	if source := request.GetCopiedFrom(); len(source.GetPresentTag()) > 0 {
 		return &warderv1.PutCredentialResponse{}, s.recordCopy(ctx, source, first)
 	}
-	stored, err := s.credentials.CreateIn(rpc.Rejudging(ctx), h, request.GetProfile(), request.GetEnvironment(), first, s.clock())
+	stored, err := s.credentials.CreateIn(ctx, h, request.GetProfile(), request.GetEnvironment(), first, s.clock())
 	if err != nil {
 		return nil, s.explainTakenName(ctx, values.Origin(), err)
 	}
@@ -253,9 +253,9 @@ func (s credentialService) RotateCredential(ctx context.Context, request *warder
 	case change.From != 0 && !change.Keep:
 		err = fmt.Errorf("%w: keep_from_version needs keep_other_fields", rpc.ErrField)
 	case request.GetCheckKey() || change.NeedsProof:
-		rotated, err = s.checks.Rotate(rejudgingIf(ctx, request), AuthorizedCredential(ctx), change)
+		rotated, err = s.checks.Rotate(withCondition(ctx, request), AuthorizedCredential(ctx), change)
 	default:
-		rotated.Credential, err = s.credentials.AddVersion(rejudgingIf(ctx, request), AuthorizedCredential(ctx), change, s.clock())
+		rotated.Credential, err = s.credentials.AddVersion(withCondition(ctx, request), AuthorizedCredential(ctx), change, s.clock())
 	}
 	if err != nil {
 		return nil, explainRefusal(ctx, change.Ending, err)
@@ -278,7 +278,7 @@ func (s credentialService) RotateCredential(ctx context.Context, request *warder
 }
 
 func (s credentialService) SetCredentialEnvironment(ctx context.Context, request *warderv1.SetCredentialEnvironmentRequest) (*warderv1.SetCredentialEnvironmentResponse, error) {
-	stored, err := s.credentials.SetEnvironment(rpc.Rejudging(ctx), AuthorizedCredential(ctx), request.GetEnvironment())
+	stored, err := s.credentials.SetEnvironment(ctx, AuthorizedCredential(ctx), request.GetEnvironment())
 	return &warderv1.SetCredentialEnvironmentResponse{Credential: s.fromCredential(ctx, stored)}, err
 }
 
@@ -287,7 +287,7 @@ func (s credentialService) DestroyCredentialVersion(
 ) (*warderv1.DestroyCredentialVersionResponse, error) {
 	ending := s.newEnding(ctx, request)
 	ending.WithSharing = request.GetWithSharingVersions()
-	stored, err := s.credentials.Destroy(rpc.Rejudging(ctx), AuthorizedCredential(ctx), selectorOf(request), ending, s.clock())
+	stored, err := s.credentials.Destroy(ctx, AuthorizedCredential(ctx), selectorOf(request), ending, s.clock())
 	if err != nil {
 		return nil, explainRefusal(ctx, ending, err)
 	}
@@ -310,7 +310,7 @@ func (s credentialService) DeleteCredential(
 		last, _ = rotation.Load(tx, AuthorizedCredential(ctx)) // a damaged source is deleted too
 		return last.Keep()
 	}
-	until, err := s.credentials.Delete(rejudgingIf(ctx, request), AuthorizedCredential(ctx), how, s.clock())
+	until, err := s.credentials.Delete(withCondition(ctx, request), AuthorizedCredential(ctx), how, s.clock())
 	if err != nil && !errors.Is(err, credential.ErrNotFound) {
 		return nil, explainRefusal(ctx, how.Ending, err)
 	}

@@ -93,7 +93,7 @@ func (s encryptionService) CreateEncryptionKey(ctx context.Context, request *war
 
 func (s encryptionService) SetMinKeyVersion(ctx context.Context, request *warderv1.SetMinKeyVersionRequest) (*warderv1.SetMinKeyVersionResponse, error) {
 	at := rpc.AuthorizedResource(ctx)
-	key, err := s.keys.SetMinVersion(rpc.Rejudging(ctx), at.Namespace, at.Name, request.GetMinVersion())
+	key, err := s.keys.SetMinVersion(ctx, at.Namespace, at.Name, request.GetMinVersion())
 	return &warderv1.SetMinKeyVersionResponse{Key: fromKey(key)}, err
 }
 

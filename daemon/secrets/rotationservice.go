@@ -139,7 +139,7 @@ func (s rotationService) addSources(ctx context.Context, namespace string, respo
 func (s rotationService) SetDatabaseSchedule(
 	ctx context.Context, request *warderv1.SetDatabaseScheduleRequest,
 ) (*warderv1.SetDatabaseScheduleResponse, error) {
-	d, err := s.sources.store.Databases.SetSchedule(rpc.Rejudging(ctx), beginAtDatabase(ctx), request.GetEvery().AsDuration())
+	d, err := s.sources.store.Databases.SetSchedule(ctx, beginAtDatabase(ctx), request.GetEvery().AsDuration())
 	return &warderv1.SetDatabaseScheduleResponse{Schedule: s.fromDatabaseSchedule(d)}, err
 }
 

@@ -124,7 +124,7 @@ func (s secretService) GetSecretHistory(
 func (s secretService) AnnotateSecret(
 	ctx context.Context, request *warderv1.AnnotateSecretRequest,
 ) (*warderv1.AnnotateSecretResponse, error) {
-	stored, err := s.credentials.Annotate(rpc.Rejudging(ctx), AuthorizedCredential(ctx), toMetadata(request.GetMetadata()), request.IfRevision)
+	stored, err := s.credentials.Annotate(ctx, AuthorizedCredential(ctx), toMetadata(request.GetMetadata()), request.IfRevision)
 	return &warderv1.AnnotateSecretResponse{Credential: s.fromCredential(ctx, stored)}, err
 }
 
@@ -140,7 +140,7 @@ func (s secretService) RestoreSecret(ctx context.Context, request *warderv1.Rest
 		}
 		return err
 	}
-	stored, earlier, err := s.credentials.Restore(rpc.Rejudging(ctx), AuthorizedCredential(ctx), selectorOf(request), change, s.clock())
+	stored, earlier, err := s.credentials.Restore(ctx, AuthorizedCredential(ctx), selectorOf(request), change, s.clock())
 	return &warderv1.RestoreSecretResponse{
 		Credential: s.fromCredential(ctx, stored), Source: fromCredentialVersion(earlier), RestorableUntil: s.replacedUntil(ctx, stored),
 		Warnings: warnings,
@@ -157,8 +157,7 @@ func (s secretService) GetRecoveryWindow(
 func (s secretService) SetRecoveryWindow(
 	ctx context.Context, request *warderv1.SetRecoveryWindowRequest,
 ) (*warderv1.SetRecoveryWindowResponse, error) {
-	rejudge := func(tx *kv.Tx) error { return rpc.GrantOf(ctx).Rejudge(ctx, tx) }
-	err := s.credentials.SetRecoveryWindow(ctx, request.GetWindow().AsDuration(), s.node.SteadyClock(), rejudge)
+	err := s.credentials.SetRecoveryWindow(ctx, request.GetWindow().AsDuration(), s.node.SteadyClock())
 	return &warderv1.SetRecoveryWindowResponse{Window: request.GetWindow()}, err
 }
 

@@ -98,7 +98,7 @@ func (s signerService) PutSigner(ctx context.Context, request *warderv1.PutSigne
 			return nil, fmt.Errorf("%w: each export would replace the keys of another signer in %s", errIssuerTaken, e.Namespace)
 		}
 	}
-	stored, err := s.store.Put(rpc.Rejudging(ctx), id, settings)
+	stored, err := s.store.Put(ctx, id, settings)
 	if err != nil {
 		return nil, err
 	}
@@ -128,7 +128,7 @@ func (s signerService) ExportSigner(ctx context.Context, _ *warderv1.ExportSigne
 }
 
 func (s signerService) update(ctx context.Context, change func(*signer.Signer) error) (*warderv1.Signer, error) {
-	stored, err := s.store.Update(rpc.Rejudging(ctx), signerID(rpc.AuthorizedResource(ctx)), change)
+	stored, err := s.store.Update(ctx, signerID(rpc.AuthorizedResource(ctx)), change)
 	if err != nil {
 		return nil, err
 	}
@@ -156,7 +156,7 @@ func (s signerService) ConfirmSigner(ctx context.Context, _ *warderv1.ConfirmSig
 }
 
 func (s signerService) DeleteSigner(ctx context.Context, _ *warderv1.DeleteSignerRequest) (*warderv1.DeleteSignerResponse, error) {
-	return &warderv1.DeleteSignerResponse{}, s.store.Delete(rpc.Rejudging(ctx), signerID(rpc.AuthorizedResource(ctx)))
+	return &warderv1.DeleteSignerResponse{}, s.store.Delete(ctx, signerID(rpc.AuthorizedResource(ctx)))
 }
 
 func fromSigner(s *signer.Signer) *warderv1.Signer {

@@ -136,7 +136,7 @@ func (s sourceService) put(
 	ctx context.Context, triesFirst bool, fieldNotes func(context.Context, *rotation.Record) []string,
 ) (*warderv1.PutSourceResponse, error) {
 	settings := rpc.AuthorizedObject[rotation.Settings](ctx)
-	r, warnings, err := s.store.Put(rpc.Rejudging(ctx), AuthorizedCredential(ctx), settings, s.createMissing(ctx), triesFirst)
+	r, warnings, err := s.store.Put(ctx, AuthorizedCredential(ctx), settings, s.createMissing(ctx), triesFirst)
 	if err != nil {
 		return nil, err
 	}
@@ -160,7 +160,7 @@ func (s sourceService) SetSecretSchedule(
 			return nil, err
 		}
 	}
-	r, err := s.store.SetSchedule(rpc.Rejudging(ctx), AuthorizedCredential(ctx), request.GetEvery().AsDuration(), window)
+	r, err := s.store.SetSchedule(ctx, AuthorizedCredential(ctx), request.GetEvery().AsDuration(), window)
 	if err != nil {
 		return nil, err
 	}
@@ -187,7 +187,7 @@ func (s sourceService) scheduleWarnings(ctx context.Context, r *rotation.Record)
 }
 
 func (s sourceService) DeleteSource(ctx context.Context, _ *warderv1.DeleteSourceRequest) (*warderv1.DeleteSourceResponse, error) {
-	r, err := s.store.Delete(rpc.Rejudging(ctx), AuthorizedCredential(ctx))
+	r, err := s.store.Delete(ctx, AuthorizedCredential(ctx))
 	if err != nil {
 		return nil, err
 	}
@@ -226,7 +226,7 @@ func (s sourceService) StartRotation(ctx context.Context, request *warderv1.Star
 	if err != nil {
 		return nil, err
 	}
-	r, err := s.store.Start(rpc.Rejudging(ctx), AuthorizedCredential(ctx), rotation.Request{
+	r, err := s.store.Start(ctx, AuthorizedCredential(ctx), rotation.Request{
 		ExposedTo: exposedTo, RevokeAfter: request.GetRevokeAfter().AsDuration(), AcceptsLosses: request.GetAcceptLosses(),
 	})
 	return &warderv1.StartRotationResponse{Source: s.fromSource(ctx, r)}, err
@@ -248,7 +248,7 @@ func (s sourceService) ChangeRotation(
 		warderv1.RotationChange_ROTATION_CHANGE_FINISH: s.store.Finish, warderv1.RotationChange_ROTATION_CHANGE_CANCEL: s.store.Cancel,
 		warderv1.RotationChange_ROTATION_CHANGE_CONFIRM: s.store.Confirm,
 	}[request.GetChange()]
-	r, err := change(rpc.Rejudging(ctx), AuthorizedCredential(ctx))
+	r, err := change(ctx, AuthorizedCredential(ctx))
 	return &warderv1.ChangeRotationResponse{Source: s.fromSource(ctx, r)}, err
 }
 

@@ -52,14 +52,9 @@ func (s credentialService) conditionalTarget(ctx context.Context, caller access.
 	return target, err
 }
 
-// rejudgingIf is [rpc.Rejudging], and also checks the request's condition in the transaction.
-func rejudgingIf(ctx context.Context, message any) context.Context {
-	return kv.WithCheck(ctx, func(tx *kv.Tx) error {
-		if err := conditionOf(message).Check(tx, AuthorizedCredential(ctx)); err != nil {
-			return err
-		}
-		return rpc.GrantOf(ctx).Rejudge(ctx, tx)
-	})
+// withCondition returns a context whose transactions check the request's condition.
+func withCondition(ctx context.Context, message any) context.Context {
+	return kv.WithCheck(ctx, func(tx *kv.Tx) error { return conditionOf(message).Check(tx, AuthorizedCredential(ctx)) })
 }
 
 // continueOrigin gives the values the active version's origin, and returns what Vault's clients see added to a version's number.

@@ -128,7 +128,7 @@ func (s factorService) factorProofTarget(ctx context.Context, caller access.Call
 
 func (s factorService) CreateInvitation(ctx context.Context, request *warderv1.CreateInvitationRequest) (*warderv1.CreateInvitationResponse, error) {
 	operator := rpc.AuthorizedObject[identity.Principal](ctx)
-	created, err := s.factors.Invite(rpc.Rejudging(ctx), rpc.CallerAsTokenCreator(ctx), operator, request.GetTtl().AsDuration())
+	created, err := s.factors.Invite(ctx, rpc.CallerAsTokenCreator(ctx), operator, request.GetTtl().AsDuration())
 	if err != nil {
 		return nil, err
 	}

@@ -166,7 +166,7 @@ func (s issuerService) AddIssuer(ctx context.Context, request *warderv1.AddIssue
 		}
 		put = s.issuers.Replace
 	}
-	added, err := put(rpc.Rejudging(ctx), rpc.AuthorizedObject[issuer.Issuer](ctx))
+	added, err := put(ctx, rpc.AuthorizedObject[issuer.Issuer](ctx))
 	if mapped, ok := errors.AsType[policy.MappedGroupError](err); ok && rpc.Permits(ctx, policy.PolicyRead, mapped.Policy) {
 		return nil, mapped.WithStatement()
 	}
@@ -231,7 +231,7 @@ func (s issuerService) RemoveIssuer(ctx context.Context, _ *warderv1.RemoveIssue
 
 func (s issuerService) LinkAccount(ctx context.Context, request *warderv1.LinkAccountRequest) (*warderv1.LinkAccountResponse, error) {
 	who := rpc.AuthorizedObject[identity.Principal](ctx)
-	return &warderv1.LinkAccountResponse{}, s.issuers.Link(rpc.Rejudging(ctx), authorizedIssuer(ctx), request.GetAccount(), who)
+	return &warderv1.LinkAccountResponse{}, s.issuers.Link(ctx, authorizedIssuer(ctx), request.GetAccount(), who)
 }
 
 func (s issuerService) UnlinkAccount(ctx context.Context, _ *warderv1.UnlinkAccountRequest) (*warderv1.UnlinkAccountResponse, error) {

@@ -124,7 +124,7 @@ func (s secretIDService) AddSecretID(ctx context.Context, request *warderv1.AddS
 		return nil, fmt.Errorf("%w: say when this secret ID expires, or that it never does", issuer.ErrInvalid)
 	}
 	secret := cmp.Or(request.GetSecret(), response.GetSecret())
-	added, err := s.issuers.AddSecretID(rpc.Rejudging(ctx), role, secret, ttl, rpc.CallerOf(ctx).Principal)
+	added, err := s.issuers.AddSecretID(ctx, role, secret, ttl, rpc.CallerOf(ctx).Principal)
 	response.SecretId = fromSecretID(added)
 	return response, err
 }

@@ -149,7 +149,7 @@ func (s riskService) SetLimit(ctx context.Context, request *warderv1.SetLimitReq
 	if account, err = s.keepExits(ctx, request, new(limit.WithPairs()), &previous, profile, account); err != nil {
 		return nil, err
 	}
-	stored, err := s.controls.Limits.Set(rpc.Rejudging(ctx), limit, request.ExpectedRevision)
+	stored, err := s.controls.Limits.Set(ctx, limit, request.ExpectedRevision)
 	if err != nil {
 		return nil, err
 	}
@@ -225,7 +225,7 @@ func (s riskService) GetLimit(ctx context.Context, _ *warderv1.GetLimitRequest) 
 
 func (s riskService) DeleteLimit(ctx context.Context, _ *warderv1.DeleteLimitRequest) (*warderv1.DeleteLimitResponse, error) {
 	of := secrets.AuthorizedCredential(ctx)
-	if err := s.controls.Limits.Delete(rpc.Rejudging(ctx), of, rpc.AuthorizedObject[identity.Principal](ctx)); err != nil {
+	if err := s.controls.Limits.Delete(ctx, of, rpc.AuthorizedObject[identity.Principal](ctx)); err != nil {
 		return nil, s.selectors.ExplainMissingLimit(ctx, of, err)
 	}
 	return &warderv1.DeleteLimitResponse{Remaining: s.describeLimits(ctx, s.controls.Rules.LimitsOf(of))}, nil

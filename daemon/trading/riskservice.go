@@ -237,7 +237,7 @@ func (s riskService) ResumeTrading(ctx context.Context, request *warderv1.Resume
 		changed, err = s.controls.Halts.AllowExits(ctx, scope)
 		response.Halt = fromHalt(changed)
 	} else {
-		err = s.controls.Halts.Resume(rpc.Rejudging(ctx), scope)
+		err = s.controls.Halts.Resume(ctx, scope)
 	}
 	if errors.Is(err, risk.ErrNotFound) && request.GetResetPeak() {
 		response.Halt, err = nil, nil

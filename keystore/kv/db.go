@@ -114,13 +114,19 @@ func (db *DB) Version() (uint64, error) {
 // Update proposes nothing if fn returns an error or changes nothing. Errors of the log are returned unchanged; they say whether
 // the change may have been made.
 func (db *DB) Update(ctx context.Context, fn func(*Tx) error) error {
-	fn = afterCheck(ctx, fn)
+	checks := checkOf(ctx)
+	checked := func(tx *Tx) error {
+		if err := checks.apply(tx); err != nil {
+			return err
+		}
+		return fn(tx)
+	}
 	var last error
 	for range maxAttempts {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		again, err := db.tryUpdate(ctx, fn)
+		again, err := db.tryUpdate(ctx, checked)
 		if !again {
 			return err
 		}

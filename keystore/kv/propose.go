@@ -41,8 +41,8 @@ func (tx *Tx) encode(encryptions *atomic.Int64) ([]byte, error) {
 func (tx *Tx) interpretResult(r Result) (again bool, err error) {
 	switch r.Status {
 	case StatusOK:
-		if tx.onCommit != nil {
-			tx.onCommit(r.Revision)
+		for _, notify := range tx.onCommit {
+			notify(r.Revision)
 		}
 		return false, nil
 	case StatusConflict:

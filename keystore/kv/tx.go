@@ -24,7 +24,7 @@ type Tx struct {
 	writes   map[Target]*pendingWrite
 	written  []Target // the keys of writes, in the order of the first write
 	adds     []Add
-	onCommit func(revision uint64)
+	onCommit []func(revision uint64)
 }
 
 // pendingWrite is a pending change of one row. It deletes the row if value and sealed are nil.
@@ -33,6 +33,8 @@ type pendingWrite struct {
 	value  []byte // will be encrypted
 	sealed []byte // will be written as it is
 }
+
+func (w *pendingWrite) isDeletion() bool { return w.value == nil && w.sealed == nil }
 
 // newTx returns a Tx without the maps that only Update needs. The caller must release the Tx's view.
 //
@@ -135,9 +137,9 @@ func (tx *Tx) ExpectRevision(k Key, rev uint64) {
 	tx.expects = append(tx.expects, Precondition{Target: t, Revision: rev})
 }
 
-// OnCommit sets a function that Update calls after the change was made. revision is the new revision of everything that the Tx
+// OnCommit adds a function that Update calls after the change was made. revision is the new revision of everything that the Tx
 // has written.
-func (tx *Tx) OnCommit(fn func(revision uint64)) { tx.onCommit = fn }
+func (tx *Tx) OnCommit(fn func(revision uint64)) { tx.onCommit = append(tx.onCommit, fn) }
 
 // Keyring returns the sealed keyring and its revision, or nil and 0 if none was stored yet. It also works on a sealed node.
 func (tx *Tx) Keyring() (sealed []byte, rev uint64, err error) {

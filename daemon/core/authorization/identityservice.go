@@ -98,7 +98,7 @@ func (s identityService) CreateIdentity(
 		answer.Certificate, keys = certificate, append(keys, key)
 	}
 	// The certificate is returned only after its identity was registered.
-	created, err := s.identities.Create(rpc.Rejudging(ctx), principal, groups, keys...)
+	created, err := s.identities.Create(ctx, principal, groups, keys...)
 	if err != nil {
 		return nil, err
 	}
@@ -171,7 +171,7 @@ func (s identityService) SetIdentityGroups(
 	if err != nil {
 		return nil, err
 	}
-	changed, err := s.identities.SetGroups(rpc.Rejudging(ctx), rpc.AuthorizedObject[identity.Principal](ctx), groups)
+	changed, err := s.identities.SetGroups(ctx, rpc.AuthorizedObject[identity.Principal](ctx), groups)
 	return &warderv1.SetIdentityGroupsResponse{Identity: FromIdentity(s.trustDomain, changed)}, err
 }
 
@@ -184,7 +184,7 @@ func (s identityService) IssueCertificate(
 		return nil, err
 	}
 	ttl := certificateTTL(request.GetTtl())
-	message, err := issueAndBindCertificate(rpc.Rejudging(ctx), s.authority, s.identities, known, request.GetCsr(), ttl)
+	message, err := issueAndBindCertificate(ctx, s.authority, s.identities, known, request.GetCsr(), ttl)
 	return &warderv1.IssueCertificateResponse{Certificate: message}, err
 }
 
@@ -214,10 +214,10 @@ func (s identityService) DisableIdentity(
 func (s identityService) EnableIdentity(ctx context.Context, _ *warderv1.EnableIdentityRequest) (*warderv1.EnableIdentityResponse, error) {
 	who := rpc.AuthorizedObject[identity.Principal](ctx)
 	if rpc.IsStep(ctx) {
-		changed, err := s.identities.UndoPruning(rpc.Rejudging(ctx), who)
+		changed, err := s.identities.UndoPruning(ctx, who)
 		return &warderv1.EnableIdentityResponse{Identity: FromIdentity(s.trustDomain, changed)}, err
 	}
-	changed, err := s.identities.SetState(rpc.Rejudging(ctx), who, registry.Enabled)
+	changed, err := s.identities.SetState(ctx, who, registry.Enabled)
 	return &warderv1.EnableIdentityResponse{Identity: FromIdentity(s.trustDomain, changed)}, err
 }
 

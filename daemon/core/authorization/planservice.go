@@ -206,14 +206,9 @@ func (s planService) run(ctx context.Context, requests []proto.Message) (warning
 		}
 		return [][]string{nil}, nil
 	}
-	var grants []*access.Grant
-	for i, request := range requests {
-		step, err := rpc.AuthorizeStep(ctx, request)
-		if err != nil {
-			return nil, policy.WriteError{Err: err, Index: i}
-		}
-		rpc.Release(step)
-		grants = append(grants, rpc.GrantOf(step))
+	ctx, grants, err := rpc.AuthorizeTogether(ctx, requests)
+	if err != nil {
+		return nil, policy.WriteError{Err: err, Index: len(grants)}
 	}
 	responses, err := s.write(ctx, rpc.AuthorizedObject[*plan](ctx), grants...)
 	return rpc.ConvertAll(responses, (*warderv1.PutPolicyResponse).GetWarnings), err

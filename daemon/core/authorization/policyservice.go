@@ -146,13 +146,7 @@ func (s policyService) write(ctx context.Context, within *plan, grants ...*acces
 	if len(invalid) > 0 {
 		return nil, invalid
 	}
-	rejudging := kv.WithCheck(ctx, func(tx *kv.Tx) (err error) {
-		for i := 0; i < len(grants) && err == nil; i++ {
-			err = grants[i].Rejudge(ctx, tx)
-		}
-		return err
-	})
-	if err := s.policies.Write(rejudging, writes...); err != nil {
+	if err := s.policies.Write(ctx, writes...); err != nil {
 		return nil, err
 	}
 	for i, write := range writes {

@@ -65,7 +65,7 @@ func judgeProduct(_ context.Context, _ *kv.Tx, change *access.Change) error {
 func (s productService) SetProduct(ctx context.Context, request *warderv1.SetProductRequest) (*warderv1.SetProductResponse, error) {
 	const maxNamed = 20
 	name := request.GetProduct()
-	return &warderv1.SetProductResponse{}, s.db.Update(rpc.Rejudging(ctx), func(tx *kv.Tx) error {
+	return &warderv1.SetProductResponse{}, s.db.Update(ctx, func(tx *kv.Tx) error {
 		if err := product.Set(tx, name, request.GetOn()); err != nil || request.GetOn() {
 			return err
 		}

@@ -278,7 +278,7 @@ func (s *Store) endActive(ctx context.Context, tx *kv.Tx, h Handle, staying []va
 
 // finishEnding removes the last trace of the ended values. [Store.ForgetCopies] repeats what fails.
 func (s *Store) finishEnding(ctx context.Context, e *Ending, now time.Time) {
-	_ = s.forgetCopies(kv.WithCheck(ctx, func(*kv.Tx) error { return nil }), e.marks, now)
+	_ = s.forgetCopies(ctx, e.marks, now)
 }
 
 // endAll finds the copies of all values under a name, before they are destroyed.

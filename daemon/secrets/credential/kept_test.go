@@ -46,7 +46,7 @@ func (f *secretFixture) check(_ any, err error) {
 }
 
 func (f *secretFixture) setWindow(window time.Duration) {
-	f.check(nil, f.SetRecoveryWindow(f.t.Context(), window, f.now, func(*kv.Tx) error { return nil }))
+	f.check(nil, f.SetRecoveryWindow(f.t.Context(), window, f.now))
 }
 
 func (f *secretFixture) put(value string) {

@@ -41,13 +41,12 @@ func (s *Store) RecoveryWindow(ctx context.Context) (time.Duration, error) {
 	})
 }
 
-// SetRecoveryWindow sets the window, and destroys what is past it at now, the time of the steady clock. Only the transaction that sets it
-// calls check.
-func (s *Store) SetRecoveryWindow(ctx context.Context, window time.Duration, now time.Time, check func(*kv.Tx) error) error {
+// SetRecoveryWindow sets the window, and destroys what is past it at now, the time of the steady clock.
+func (s *Store) SetRecoveryWindow(ctx context.Context, window time.Duration, now time.Time) error {
 	if err := s.destroyPastWindow(ctx, now); err != nil { // a longer window must bring nothing back
 		return err
 	}
-	err := s.db.Update(kv.WithCheck(ctx, check), func(tx *kv.Tx) error {
+	err := s.db.Update(ctx, func(tx *kv.Tx) error {
 		return kvjson.Put(tx, windowKey(), windowRecord{window})
 	})
 	if err != nil {

@@ -138,7 +138,6 @@ func (c *Checker) Rotate(ctx context.Context, h credential.Handle, change creden
 			fmt.Sprintf("the new key works in the environment %s, but the old one worked in %s", result.Environment, old.Environment))
 	}
 	// The rotation is done. Without this record, the leader only checks the key again.
-	ctx = kv.WithCheck(ctx, func(*kv.Tx) error { return nil }) // the caller's check was about the former version
 	_, _ = c.record(ctx, r.Credential, func(known *KeyCheck) {
 		known.Accepted, known.Environment, known.Rights = result.Accepted, result.Environment, result.Rights
 	})

@@ -91,7 +91,6 @@ func (s *Store) Replace(ctx context.Context, next Issuer) (*Issuer, error) {
 	if err != nil {
 		return nil, err
 	}
-	ctx = kv.WithCheck(ctx, func(*kv.Tx) error { return nil }) // the caller's check was about the former settings
 	return stored, kv.WrapPostCommitReadError(s.FinishChangesOf(ctx, next.ID))
 }
 

@@ -237,9 +237,13 @@ func (g *Grant) Effects() effect.List {
 func (g *Grant) HasJudge() bool { return g.operation.Judge != nil }
 
 // Rejudge judges the request again in the transaction that makes the change. It returns [kv.ErrConflict] if the change now loosens in
-// another way than was authorized, replaces something else than was approved, or needs another action.
+// another way than was authorized, replaces something else than was approved, or needs another action. Package rpc calls it in each
+// transaction of a handler.
 func (g *Grant) Rejudge(ctx context.Context, tx *kv.Tx) error {
 	if g.change == nil || g.caller.Local() {
+		return nil
+	}
+	if g.change.IsPlan { // its steps have grants of their own
 		return nil
 	}
 	now, err := g.judgeIn(ctx, tx)

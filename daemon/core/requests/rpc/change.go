@@ -14,7 +14,6 @@ import (
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/effect"
 	"warder/daemon/core/requests/problem"
-	"warder/keystore/kv"
 )
 
 // Announcer tells people about the changes that loosen. It is called before a change is made, while the receivers still have their old
@@ -98,13 +97,6 @@ func mayHaveChanged(err error) bool {
 	unknown := []warderv1.Reason{problem.OutcomeUnknown, problem.Canceled, problem.DeadlineExceeded, problem.ShuttingDown, warderv1.Reason_REASON_INTERNAL}
 	_, isPartlyDone := errors.AsType[partlyDoneError](err)
 	return isPartlyDone || slices.Contains(unknown, ReasonOf(err))
-}
-
-// Rejudging returns the context for the one transaction with which a handler makes its change, if the row's Judge compares the old state
-// with the new one. The transaction then fails with a conflict if the change would loosen more than was authorized.
-func Rejudging(ctx context.Context) context.Context {
-	grant := GrantOf(ctx)
-	return kv.WithCheck(ctx, func(tx *kv.Tx) error { return grant.Rejudge(ctx, tx) })
 }
 
 // FromEffects converts effects for the API.

@@ -36,7 +36,7 @@ func NewFastPath[Request, Response any](name string, method func(context.Context
 		}
 		var response *Response
 		if err = s.beginUnary(ctx, procedure, message); err == nil {
-			response, err = method(ctx, message)
+			response, err = method(callFromContext(ctx).judgingWrites(ctx), message)
 		}
 		if err := s.endUnary(ctx, err); err != nil {
 			return nil, err

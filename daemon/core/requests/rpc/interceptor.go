@@ -7,10 +7,11 @@ import (
 
 	"warder/api/reason"
 	warderv1 "warder/api/warder/v1"
+	"warder/keystore/kv"
 )
 
 // intercept is Connect's interceptor. It authorizes and records each request when the generated handler receives it, so before the
-// method runs.
+// method runs, and judges the method's writes again.
 func (s *Server) intercept(next connect.ServerFunc) connect.ServerFunc {
 	return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
 		call := callFromContext(ctx)
@@ -18,15 +19,28 @@ func (s *Server) intercept(next connect.ServerFunc) connect.ServerFunc {
 		if spec.StreamType != connect.StreamTypeUnary || info.Protocol != connect.ProtocolNameConnect {
 			call.trailer = info.ResponseTrailer()
 		}
+		ofMethod := call.judgingWrites(ctx)
 		if spec.StreamType == connect.StreamTypeUnary {
 			unary := &authorizedUnary{ServerStream: stream, ctx: ctx, call: call, procedure: spec.Procedure}
-			return unary.respond(next(ctx, spec, unary))
+			return unary.respond(next(ofMethod, spec, unary))
 		}
-		if err := next(ctx, spec, &authorizedStream{ServerStream: stream, ctx: ctx, call: call, procedure: spec.Procedure}); err != nil {
+		authorized := &authorizedStream{ServerStream: stream, ctx: ctx, call: call, procedure: spec.Procedure}
+		if err := next(ofMethod, spec, authorized); err != nil {
 			return s.toClientError(ctx, err)
 		}
 		return nil
 	}
+}
+
+// judgingWrites returns the context for the code that serves a call. Each transaction with it judges the request again, and fails with a
+// conflict if the change would now do more than was authorized: see [access.Grant.Rejudge]. The call need not be authorized yet.
+func (c *callState) judgingWrites(ctx context.Context) context.Context {
+	return kv.WithCheck(ctx, func(tx *kv.Tx) error {
+		if c.grant == nil { // the handler writes before it has received its request
+			return errMethodUnknown
+		}
+		return c.grant.Rejudge(context.WithoutCancel(ctx), tx) // a handler may finish its change after the caller has gone
+	})
 }
 
 // authorizedUnary is a call with one request and one response. It holds the response back until the handler has returned.

@@ -70,7 +70,22 @@ func AuthorizeStep(ctx context.Context, message proto.Message) (_ context.Contex
 		return nil, errMethodUnknown
 	}
 	call.grant, err = call.server.Access.Authorize(ctx, operation, &call.request)
-	return ctx, err
+	return call.judgingWrites(ctx), err
+}
+
+// AuthorizeTogether is [AuthorizeStep] for the steps of one transaction. It returns the context for that transaction, and the grants.
+// After an error, grants has those of the earlier steps.
+func AuthorizeTogether(plan context.Context, messages []proto.Message) (ctx context.Context, grants []*access.Grant, _ error) {
+	ctx = plan
+	for _, message := range messages {
+		step, err := AuthorizeStep(plan, message)
+		if err != nil {
+			return nil, grants, err
+		}
+		Release(step)
+		ctx, grants = callFromContext(step).judgingWrites(ctx), append(grants, GrantOf(step)) //nolint:fatcontext // one check for each step
+	}
+	return ctx, grants, nil
 }
 
 // RunStep runs the handler of a step. In a rehearsal, the response is nil.
