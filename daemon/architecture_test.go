@@ -3,6 +3,9 @@ package daemon_test
 import (
 	"encoding/json"
 	"errors"
+	"go/ast"
+	"go/parser"
+	"go/token"
 	"io"
 	"maps"
 	"os/exec"
@@ -263,6 +266,37 @@ func TestLayeringRulesStateTheOrderOfProducts(t *testing.T) {
 		for _, later := range order[i+1:] {
 			if len(brokenRules("daemon/"+earlier, "daemon/"+later+"/any")) == 0 {
 				t.Errorf("no rule forbids that %s imports %s", earlier, later)
+			}
+		}
+	}
+}
+
+// TestAccessNamesNoProduct looks for the words of products in the types of package access, and in their fields and methods.
+func TestAccessNamesNoProduct(t *testing.T) {
+	files, err := filepath.Glob(filepath.Join(moduleRoot(t), "daemon/core/requests/access/*.go"))
+	if err != nil || len(files) == 0 {
+		t.Fatalf("the test no longer finds package access: %v", err)
+	}
+	ofProduct := regexp.MustCompile(`(?i)broker|exchange|trad(e|ing)|order|exit|bot($|[^h])|vault|device|firmware|alert|database`)
+	for _, file := range slices.DeleteFunc(files, func(file string) bool { return strings.HasSuffix(file, "_test.go") }) {
+		parsed, err := parser.ParseFile(token.NewFileSet(), file, nil, parser.SkipObjectResolution)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for node := range ast.Preorder(parsed) {
+			var names []*ast.Ident
+			switch node := node.(type) {
+			case *ast.TypeSpec:
+				names = []*ast.Ident{node.Name}
+			case *ast.FuncDecl:
+				names = []*ast.Ident{node.Name}
+			case *ast.Field:
+				names = node.Names
+			}
+			for _, name := range names {
+				if ofProduct.MatchString(name.Name) {
+					t.Errorf("%s declares %s; a product supplies its facts through Operation.Resolve", filepath.Base(file), name)
+				}
 			}
 		}
 	}

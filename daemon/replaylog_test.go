@@ -65,7 +65,7 @@ func nodeWithLog(t testing.TB, count int, request func(i int) (who, action strin
 	return &review.Node{
 		Log: log, Identities: withoutGroups{}, Sources: []review.Source{path},
 		Policies:  policy.Compile(nil, nil).After(shopPolicy(permitEverything)),
-		Rows:      map[string]*access.Operation{"/warder.v1.CredentialService/RevealCredential": {HasVaultPath: true}},
+		Rows:      map[string]*access.Operation{"/warder.v1.CredentialService/RevealCredential": {OmitsUnreadFacts: true}},
 		Namespace: identity.MustName("shop"), Sees: func(identity.Name) bool { return true }, Coverage: &warderv1.ReviewCoverage{},
 	}
 }

@@ -76,8 +76,9 @@ func outcomeOfRefusal(refusal error) detect.Outcome {
 
 // SawCredentialRequest implements [access.Watcher].
 func (w *Observer) SawCredentialRequest(r access.CredentialRequest) {
+	class, _ := r.Context["class"].(string)
 	// The caller sends a signed request by itself, and may do so later.
-	canMoveMoney := r.Action == policy.CredentialSign || r.Class == string(broker.ClassTransfer) || r.Class == string(broker.ClassWithdraw)
+	canMoveMoney := r.Action == policy.CredentialSign || class == string(broker.ClassTransfer) || class == string(broker.ClassWithdraw)
 	if canMoveMoney && r.Refusal == nil && w.transfers.NoteTransfer(r.Resource.Namespace) {
 		wait.Wake(w.wake)
 	}

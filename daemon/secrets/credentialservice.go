@@ -64,8 +64,9 @@ func NewCredentialService(
 	s := credentialService{exchanges, credentials, policies, tokens, checks, consumers, sources, clock, rpc.NewLister()}
 	return rpc.NewService[warderv1connect.CredentialServiceHandler](warderv1connect.RegisterCredentialServiceHandler, s, rpc.Rows{
 		"PutCredential": {
-			Action: policy.CredentialWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: newSecretTarget, HasVaultPath: true,
-			Judge: access.Both(judgeProfile, judgeVaultPath), JudgedFields: 17, Asks: access.Asks{access.Shows: {policy.CredentialRead}},
+			Action: policy.CredentialWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: newSecretTarget,
+			OmitsUnreadFacts: true, Asks: access.Asks{access.Shows: {policy.CredentialRead}},
+			Judge: access.Both(judgeProfile, judgeVaultPath), JudgedFields: 17,
 		},
 		"ListCredentials": {
 			Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: rpc.NamespaceTarget,
@@ -76,16 +77,16 @@ func NewCredentialService(
 		},
 		"GetCredential": {
 			Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: s.targetWithVaultPath,
-			HasVaultPath: true,
+			OmitsUnreadFacts: true,
 		},
 		"RevealCredential": {
 			Action: policy.CredentialReveal, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: s.revealTarget,
-			HasVaultPath: true, InlineTokenFor: policy.Credential,
+			OmitsUnreadFacts: true, InlineTokenFor: policy.Credential,
 		},
 		"RotateCredential": {
 			Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.conditionalTarget,
 			Judge: access.Both(access.Both(rotatesSecret, judgeKeptExpiry(clock)), withPresent(clock, judgeReplacement)), JudgedFields: 26,
-			HasVaultPath: true, Asks: access.Asks{
+			OmitsUnreadFacts: true, Asks: access.Asks{
 				access.Shows: {policy.CredentialRead}, access.Prepares: {policy.CredentialReveal}, access.MayNeed: {policy.CredentialRotate},
 			},
 		},
@@ -104,8 +105,8 @@ func NewCredentialService(
 		},
 		"DeleteCredential": {
 			Action: policy.CredentialDelete, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.conditionalTarget,
-			HasVaultPath: true,
-			Judge:        access.Both(judgeDeletion(clock), judgeDeletedSource), JudgedFields: 8,
+			OmitsUnreadFacts: true,
+			Judge:            access.Both(judgeDeletion(clock), judgeDeletedSource), JudgedFields: 8,
 			Asks: access.Asks{
 				access.MayNeed: {rotationConfigure}, access.Shows: {policy.CredentialRead}, access.Prepares: {policy.CredentialReveal},
 			},

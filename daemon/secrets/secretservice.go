@@ -61,7 +61,7 @@ func secretParts(
 		},
 		"GetSecretHistory": {
 			Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: s.targetWithVaultPath,
-			HasVaultPath: true,
+			OmitsUnreadFacts: true,
 		},
 		"ListSecretReaders": {Action: policy.PolicyTest, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
 		"AnnotateSecret": {

@@ -19,15 +19,7 @@ import (
 // VaultPathContext returns what policies see about a credential's version, or about its active one if number is 0. It is nil without a path.
 func VaultPathContext(ctx context.Context, credentials *credential.Store, of policy.Resource, number uint32) (map[string]any, error) {
 	path, err := credentials.VaultPath(ctx, credential.Handle{Namespace: of.Namespace, Name: of.Name}, number)
-	return contextOfPath(path), err
-}
-
-// contextOfPath returns the context for policies that has a path, or nil for "".
-func contextOfPath(path string) map[string]any {
-	if path == "" {
-		return nil
-	}
-	return map[string]any{policy.VaultPathAttribute: path}
+	return credential.ContextOfPath(path), err
 }
 
 // targetWithVaultPath resolves a request for the metadata of one credential. It looks up the path only if a policy reads it.

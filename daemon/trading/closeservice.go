@@ -74,8 +74,7 @@ func (t *Trading) closingParts(n *feature.Node, node identity.Principal, watcher
 }
 
 func closeTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
-	target, err := haltTarget(ctx, caller, message)
-	target.MayExit = true
+	target, err := stopTarget(ctx, caller, message)
 	if request := message.(*warderv1.ClosePositionsRequest); request.GetDryRun() {
 		target.Notes = map[string]string{verify.NoteDryRun: "true"}
 	} else if request.GetReason() != "" {

@@ -49,11 +49,11 @@ func NewRiskService(
 	s := riskService{controls, credentials, selectors, cancelOpen, leadership, accounts, policies}
 	return rpc.NewService[warderv1connect.RiskServiceHandler](warderv1connect.RegisterRiskServiceHandler, s, rpc.Rows{
 		"HaltTrading": {
-			Action: policy.TradingHalt, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: haltTarget,
+			Action: policy.TradingHalt, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: stopTarget,
 			WithoutQuorum: isRoot, Judge: judgeHalt, JudgedFields: 11,
 		},
 		"CancelOpenOrders": {
-			Action: policy.TradingHalt, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: haltTarget,
+			Action: policy.TradingHalt, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: stopTarget,
 			WithoutQuorum: isRoot, Judge: cancelsOrders, JudgedFields: 9,
 		},
 		"ResumeTrading": {
@@ -93,6 +93,13 @@ func NewRiskService(
 
 func profileOf(ctx context.Context, credentials *exchangekey.Store, of credential.Handle) (*broker.Profile, error) {
 	return selector.Resolver{Credentials: credentials, CallerOf: rpc.CallerOf}.ProfileOf(ctx, of)
+}
+
+// stopTarget is [haltTarget] for a request that stops trading, which a full disk must not delay.
+func stopTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+	target, err := haltTarget(ctx, caller, message)
+	target.Priority = access.Urgent
+	return target, err
 }
 
 // haltTarget returns the authorization target of a halt request. The resource is the first of these that the scope sets: the credential, the namespace, the

@@ -45,8 +45,8 @@ func (s Exchanges) SigningTarget(ctx context.Context, _ access.Caller, message a
 		return access.Target{}, err
 	}
 	found := access.Target{Resource: wanted}
-	found.BrokerMethod = strings.TrimPrefix(request.GetRequest().GetMethod().String(), "HTTP_METHOD_")
-	found.BrokerPath = access.PathForAudit(request.GetRequest().GetUrl())
+	found.Upstream.Method = strings.TrimPrefix(request.GetRequest().GetMethod().String(), "HTTP_METHOD_")
+	found.Upstream.Path = access.PathForAudit(request.GetRequest().GetUrl())
 	var call *broker.Call
 	var name string
 	profile, err := s.Profile(ctx, credential.Handle{Namespace: wanted.Namespace, Name: wanted.Name})

@@ -84,8 +84,16 @@ func (s *Store) FirstOrigin(ctx context.Context, h Handle, given vaultorigin.Ori
 	return given, err
 }
 
-// VaultPathOf is [VaultPathIn] for the active version of a resource.
-func VaultPathOf(tx *kv.Tx, secret policy.Resource) (string, error) {
+// PolicyContext returns what policies see of a credential's active version.
+func PolicyContext(tx *kv.Tx, secret policy.Resource) (map[string]any, error) {
 	path, _, err := VaultPathIn(tx, Handle{Namespace: secret.Namespace, Name: secret.Name}, 0)
-	return path, err
+	return ContextOfPath(path), err
+}
+
+// ContextOfPath returns the context for policies that has a path in Vault, or nil for "".
+func ContextOfPath(path string) map[string]any {
+	if path == "" {
+		return nil
+	}
+	return map[string]any{policy.VaultPathAttribute: path}
 }

@@ -28,11 +28,11 @@ func (o *order) noteChanges(decision access.Decision) {
 	orders, changes := o.call.Orders(), o.changes()
 	isBatch := o.batch != nil || len(orders) > 1
 	if isBatch && len(changes) == len(orders) {
-		decision.NoteOrders(describeOrders(orders, changes))
+		decision.NoteParts(describeOrders(orders, changes))
 		return
 	}
 	if isBatch {
-		decision.NoteOrders(describeOrders(orders, nil))
+		decision.NoteParts(describeOrders(orders, nil))
 	}
 	text := strings.Join(slices.DeleteFunc(changes, func(change string) bool { return change == "" }), "; ")
 	parts, _ := verify.EncodeFreeText(verify.NoteChanged, text) // the record keeps the beginning of a longer text

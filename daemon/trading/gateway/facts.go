@@ -16,15 +16,22 @@ import (
 
 // addFacts adds to the target what the policies and the audit log see of a request.
 func addFacts(target *access.Target, call *broker.Call) {
-	target.Context, target.Orders = call.PolicyContext(), describeBatch(call.Orders())
+	target.Context, target.PartNotes = call.PolicyContext(), describeBatch(call.Orders())
 	if class := call.Class(); class == broker.ClassTrade || class == broker.ClassCancel {
-		target.Parts, target.Trades = call.BatchPolicyContexts(), class == broker.ClassTrade
-		target.MayExit = class == broker.ClassCancel || call.Effect() == trade.Stops ||
-			slices.ContainsFunc(call.Orders(), func(o trade.OrderFacts) bool { return mayExit(&o, call) })
+		target.Parts, target.Priority = call.BatchPolicyContexts(), priorityOfTrading(call)
 	}
 	if orders := call.Orders(); len(orders) == 1 && orders[0].ClientID+orders[0].Trigger != "" { // after a crash, the client ID finds the order
 		target.Notes = map[string]string{verify.NoteClientID: orders[0].ClientID, verify.NoteTrigger: orders[0].Trigger}
 	}
+}
+
+// priorityOfTrading returns the priority of a request that trades or cancels. It is urgent if it cancels, or may reduce a position.
+func priorityOfTrading(call *broker.Call) access.Priority {
+	stops := call.Class() == broker.ClassCancel || call.Effect() == trade.Stops
+	if stops || slices.ContainsFunc(call.Orders(), func(o trade.OrderFacts) bool { return mayExit(&o, call) }) {
+		return access.Urgent
+	}
+	return access.Important
 }
 
 // mayExit reports whether the trading limits could accept an order as an exit, perhaps after adding the broker's flag for exits or its ID.

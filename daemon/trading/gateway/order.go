@@ -10,6 +10,7 @@ import (
 	"time"
 
 	protocol "warder/api/gateway"
+	"warder/api/verify"
 	"warder/cluster"
 	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/requests/access"
@@ -306,15 +307,20 @@ func isCutShort(err error, waited time.Duration) bool {
 // recordOutcome adds the result to the audit log, except for a read that has reached the transport. If that fails, the bot must still get the
 // broker's response.
 func (o *order) recordOutcome(ctx context.Context, grant *access.Grant, result *Result) {
-	outcome := access.Outcome{Outcome: string(result.Outcome), Status: result.Status, OrderID: o.settlement.OrderID, Result: string(o.verdict)}
+	status := result.Status
+	var atNode, atBroker time.Duration
 	if !o.sentAt.IsZero() {
 		if o.call.Class() == broker.ClassRead {
 			return
 		}
-		outcome.BeforeSending, outcome.AtBroker = o.sentAt.Sub(o.arrived), o.answered.Sub(o.sentAt)
+		atNode, atBroker = o.sentAt.Sub(o.arrived), o.answered.Sub(o.sentAt)
 	}
 	if result.Outcome != protocol.Answered && o.entry.FailureStatus != nil {
-		outcome.Status = o.entry.FailureStatus(&o.request, *result)
+		status = o.entry.FailureStatus(&o.request, *result)
+	}
+	outcome := map[string]any{
+		"outcome": string(result.Outcome), "status": int64(status), "order_id": o.settlement.OrderID, verify.NoteResult: string(o.verdict),
+		"node_us": atNode.Microseconds(), "broker_us": atBroker.Microseconds(),
 	}
 	if err := grant.RecordOutcome(ctx, outcome); err != nil {
 		o.cfg.Logger.Error("cannot write the outcome of an exchange request to the audit log", "request", o.request.ID, "error", err)

@@ -95,7 +95,8 @@ func (p *Path) newOwnOrder(by *access.Request, account Account, call broker.Leas
 func resolveOwnRequest(_ context.Context, _ access.Caller, message any) (access.Target, error) {
 	o := message.(*order)
 	target := access.Target{
-		Resource: o.credential.Resource(), BrokerMethod: o.call.Method(), BrokerPath: access.PathForAudit("https://" + o.call.Host() + o.call.Path()),
+		Resource: o.credential.Resource(),
+		Upstream: access.Upstream{Method: o.call.Method(), Path: access.PathForAudit("https://" + o.call.Host() + o.call.Path())},
 	}
 	addFacts(&target, o.call.Call)
 	return target, nil

@@ -175,7 +175,7 @@ func (p *Path) resolve(ctx context.Context, caller access.Caller, message any) (
 	o.credential.Namespace, o.credential.Name = scope.Credential()
 	o.caller, o.sender, o.certificate = caller, caller.Principal, caller.CertificateHash
 	target := access.Target{
-		Resource: o.credential.Resource(), BrokerMethod: o.request.Method, BrokerPath: access.PathForAudit(o.request.URL),
+		Resource: o.credential.Resource(), Upstream: access.Upstream{Method: o.request.Method, Path: access.PathForAudit(o.request.URL)},
 		MayKnowError: func(access.Caller) bool { return true }, // the caller has a lease for the credential
 	}
 	var err error
@@ -200,7 +200,7 @@ func (p *Path) resolve(ctx context.Context, caller access.Caller, message any) (
 	}
 	if m := o.request.Message; m != nil {
 		if name := o.call.MessageName(); name != "" {
-			target.BrokerPath = access.PathForAudit(o.request.URL + ":" + name)
+			target.Upstream.Path = access.PathForAudit(o.request.URL + ":" + name)
 		}
 		if err := o.checkSessionKey(); err != nil {
 			return target, err

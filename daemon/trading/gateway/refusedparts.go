@@ -76,9 +76,9 @@ func (o *order) concludeBatch(ctx context.Context, result *Result) {
 	for _, g := range o.batch.refused {
 		var target access.Target
 		addFacts(&target, g.call.Call)
-		target.Orders = describeOrders(g.call.Orders(), nil)
+		target.PartNotes = describeOrders(g.call.Orders(), nil)
 		cause := g.parts[0].refusal
-		if err := o.grant.RecordRefusedOrders(ctx, target, risk.Summarize(risk.Reservation{}, cause), cause); err != nil {
+		if err := o.grant.RecordRefusedParts(ctx, target, risk.Summarize(risk.Reservation{}, cause), cause); err != nil {
 			o.cfg.Logger.Error("cannot write the refused orders of a batch to the audit log", "request", o.request.ID, "error", err)
 		}
 	}

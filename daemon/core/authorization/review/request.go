@@ -34,7 +34,9 @@ var (
 	// withToken stands for a [Holding] whose renewal needs a token.
 	withToken = &access.Operation{NeedsToken: true}
 	// earlierRead stands for a [Read].
-	earlierRead = &access.Operation{HasVaultPath: true, NeedsToken: true, Asks: access.Asks{access.MayNeedElsewhere: {policy.CredentialRead}}}
+	earlierRead = &access.Operation{
+		OmitsUnreadFacts: true, NeedsToken: true, Asks: access.Asks{access.MayNeedElsewhere: {policy.CredentialRead}},
+	}
 )
 
 // check is one question that a request asks the policies.

@@ -243,7 +243,7 @@ func (s *scan) addRead(ctx context.Context, read Read) error {
 // addPath gives a request the path that its credential has today, if the record has none.
 func (s *scan) addPath(ctx context.Context, r *request) error {
 	const path = policy.VaultPathAttribute
-	if !s.isRead[path] || r.Context[path] != nil || !r.row.HasVaultPath {
+	if !s.isRead[path] || r.Context[path] != nil || !r.row.OmitsUnreadFacts {
 		return nil
 	}
 	facts, err := s.factsOf(ctx, r.Resource)

@@ -250,7 +250,7 @@ func (g *Grant) checkPermission(policies *policy.Set, needed Permission) (refusi
 	if err := checkScope(policies, &g.caller, needed.Action, needed.Resource); err != nil {
 		return nil, err
 	}
-	needed.Context = g.withVaultPath(context.Background(), needed)
+	needed.Context = g.withStoredContext(context.Background(), needed)
 	g.noteCheck(needed)
 	decision := policies.Decide(g.policyRequest(needed))
 	if decision.Denied() {

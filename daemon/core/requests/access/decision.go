@@ -35,13 +35,13 @@ func (d Decision) Note(name, text string) {
 	target.Notes[name] = EscapeNonASCII(text)
 }
 
-// NoteOrders replaces the orders of a batch in the audit record, because further checks have refused the others.
-func (d Decision) NoteOrders(orders []string) { d.grant.target.Orders = orders }
+// NoteParts replaces the [Target.PartNotes] of a batch, because further checks have changed or refused some parts.
+func (d Decision) NoteParts(notes []string) { d.grant.target.PartNotes = notes }
 
-// RecordRefusedOrders records that further checks have refused some orders of a granted batch. It does not wait for the disk. On a disk that is
-// almost full, the refusal is only counted.
-func (g *Grant) RecordRefusedOrders(ctx context.Context, refused Target, limits string, cause error) error {
-	refused.Resource, refused.BrokerMethod, refused.BrokerPath = g.target.Resource, g.target.BrokerMethod, g.target.BrokerPath
+// RecordRefusedParts records that further checks have refused some parts of a granted batch. It does not wait for the disk. On a disk
+// that is almost full, the refusal is only counted.
+func (g *Grant) RecordRefusedParts(ctx context.Context, refused Target, limits string, cause error) error {
+	refused.Resource, refused.Upstream = g.target.Resource, g.target.Upstream
 	p, part := g.pipeline, &Grant{operation: g.operation, request: g.request, caller: g.caller, target: refused, limits: limits}
 	if p.Audit.IsDiskAlmostFull() || p.Audit.UsesReserve() {
 		counted := p.newRecord(&Grant{operation: g.operation, request: g.request})

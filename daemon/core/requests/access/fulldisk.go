@@ -22,8 +22,8 @@ func (p *Pipeline) chargeReserve(g *Grant, record audit.Record, refused error) (
 		return false, refused
 	}
 	share := audit.Share{Urgent: g.caller.Local()}
-	if g.target.BrokerMethod != "" && !share.Urgent {
-		share = audit.Share{Bot: record.Principal, Urgent: g.target.MayExit || g.target.Trades}
+	if g.target.Upstream.Method != "" && !share.Urgent {
+		share = audit.Share{Bot: record.Principal, Urgent: g.target.Priority != Routine}
 	}
 	if !p.Audit.Charge(share, record) {
 		return false, ErrDiskFull

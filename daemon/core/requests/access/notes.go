@@ -22,13 +22,13 @@ const NoteNoCertificate = "note_no_certificate"
 // NoteEndpoint names the workload that has made a request for the caller.
 const NoteEndpoint = "note_endpoint"
 
-// maxNotedOrders is the maximum number of orders that one audit record describes for a batch request.
-const maxNotedOrders = 16
+// maxNotedParts is the maximum number of parts that one audit record describes for a batch request.
+const maxNotedParts = 16
 
 // maxAttributes is how many attributes package verify allows in one audit record.
 const maxAttributes = 32
 
-func orderNoteName(i int) string { return fmt.Sprintf("%s%02d", verify.NoteOrder, i+1) }
+func partNoteName(i int) string { return fmt.Sprintf("%s%02d", verify.NoteOrder, i+1) }
 
 // auditAttributes returns the request's attributes for its audit record, with notes for those who read the log. Policies do not see the notes.
 func (g *Grant) auditAttributes() map[string]any {
@@ -83,11 +83,11 @@ func (g *Grant) auditAttributes() map[string]any {
 	if g.caller.SignIn.IsThroughEndpoint() && len(all) < maxAttributes-1 {
 		note(NoteEndpoint, g.caller.SignIn.Endpoint.String())
 	}
-	if orders := g.target.Orders; len(orders) > 0 { // last, because the orders fill the remaining room
-		all[verify.NoteBatchSize] = int64(len(orders))
+	if parts := g.target.PartNotes; len(parts) > 0 { // last, because the parts fill the remaining room
+		all[verify.NoteBatchSize] = int64(len(parts))
 		room := max(0, maxAttributes-len(all))
-		for i, order := range orders[:min(len(orders), maxNotedOrders, room)] {
-			all[orderNoteName(i)] = sanitizeForAudit(EscapeNonASCII(order))
+		for i, part := range parts[:min(len(parts), maxNotedParts, room)] {
+			all[partNoteName(i)] = sanitizeForAudit(EscapeNonASCII(part))
 		}
 	}
 	return all

@@ -74,8 +74,9 @@ type Operation struct {
 	Asks Asks
 	// ControlsIdentity means that Resolve can set [Target.Control].
 	ControlsIdentity bool
-	// HasVaultPath means that Resolve adds the secret's path to the context, but only while a policy reads it.
-	HasVaultPath bool
+	// OmitsUnreadFacts means that the context has the resource's stored facts only while a policy reads them. An audit record may then
+	// lack them, so a review uses today's.
+	OmitsUnreadFacts bool
 	// OnAsk, if set, learns of each action about which a handler, Resolve or Judge asks the policies for the caller.
 	OnAsk func(policy.Action)
 	// Approvals stores the requests for which policies demand approvals. If it is nil, such requests are denied.
@@ -108,7 +109,8 @@ func (o *Operation) Lane(local, linearizable bool) ratelimit.Lane {
 	return ratelimit.Local
 }
 
-// Target is the resource that a request is about, with the facts about the request that policies can read.
+// Target is the resource that a request is about, with the facts that the policies and the audit log get. A product supplies all of them
+// through [Operation.Resolve].
 type Target struct {
 	Resource policy.Resource
 	Context  map[string]any
@@ -119,8 +121,8 @@ type Target struct {
 	// Parts, if set, are the contexts of the parts of a request, such as the orders of a batch. Policies must then permit each part, and do not
 	// see Context. The audit log gets Context, or the context of the part that was refused.
 	Parts []map[string]any
-	// Orders describes each order of a batch to those who read the audit log. Policies do not see it.
-	Orders []string
+	// PartNotes describe each part of a batch to those who read the audit log. Policies do not see them.
+	PartNotes []string
 	// Notes are further texts for the audit log, by the names that [AuditAttributeKinds] lists. Policies do not see them.
 	Notes map[string]string
 	// Approval, if set, names the request for approval that the audit record is about.
@@ -149,13 +151,26 @@ type Target struct {
 	Try func(context.Context, *kv.Tx) error
 	// MayKnowError, if set, reports whether Resolve's error may be shown to a caller without read permission on the resource.
 	MayKnowError func(Caller) bool
-	// MayExit means that the request cancels orders or may reduce a position. The node never throttles it.
-	MayExit bool
-	// Trades means that the request places an order or changes a setting of trading.
-	Trades bool
-	// BrokerMethod and BrokerPath describe a broker request in the audit log.
-	BrokerMethod, BrokerPath string
+	// Priority says whether the node still serves the request when its disk fills up.
+	Priority Priority
+	// Upstream is set if the node sends or signs a request to another service for the caller.
+	Upstream Upstream
 }
+
+// Priority ranks requests for a disk that is almost full, or full.
+type Priority uint8
+
+// The priorities.
+const (
+	Routine Priority = iota
+	// Important requests with an [Upstream] have a share of the audit log's reserve that the caller's routine requests cannot use up.
+	Important
+	// Urgent requests stop something, or limit a loss. They are important, and the node never throttles them.
+	Urgent
+)
+
+// Upstream describes an HTTP request to another service in the audit log. Path is a result of [PathForAudit].
+type Upstream struct{ Method, Path string }
 
 // Read is the part of a request that returns stored data. The pipeline calls Facts, asks the policies, and calls Load, all with one
 // snapshot of the store. The handler gets what Load has kept only after the decision is in the audit log.

@@ -43,8 +43,8 @@ type Config struct {
 	// IsMigrated reports whether the cluster uses the formats that this program writes without asking. It may be nil.
 	IsMigrated func() bool
 	Watcher    Watcher // may be nil
-	// VaultPath returns a credential's path in Vault, or "". It may be nil.
-	VaultPath func(*kv.Tx, policy.Resource) (string, error)
+	// StoredContext returns what policies see of a stored secret in every request that changes it. It may be nil.
+	StoredContext func(*kv.Tx, policy.Resource) (map[string]any, error)
 
 	// Reason returns the name of an error's reason for the audit log, such as "not_found". It is "internal" for unknown errors.
 	Reason func(error) string
@@ -269,7 +269,7 @@ func (p *Pipeline) resolveAndAuthorize(ctx context.Context, g *Grant) error {
 		g.target.Context = nil // invalid facts may be too long for the audit log
 		return p.maskNotFound(g, err)
 	}
-	g.target.Context = g.withVaultPath(ctx, Permission{g.operation.Action, target.Resource, target.Context})
+	g.target.Context = g.withStoredContext(ctx, Permission{g.operation.Action, target.Resource, target.Context})
 	if err := g.checkRehearsable(); err != nil {
 		return err
 	}

@@ -483,7 +483,8 @@ func TestNotesOnOrdersFillOnlyTheRemainingRoom(t *testing.T) {
 		}
 		operation := reveal()
 		operation.Resolve = func(context.Context, access.Caller, any) (access.Target, error) {
-			return access.Target{Resource: credential, Context: facts, Parts: []map[string]any{nil}, Orders: slices.Repeat([]string{"buy 1 BTCUSDT"}, 20)}, nil
+			orders := slices.Repeat([]string{"buy 1 BTCUSDT"}, 20)
+			return access.Target{Resource: credential, Context: facts, Parts: []map[string]any{nil}, PartNotes: orders}, nil
 		}
 		_, err := v.ask(t, operation, v.header)
 		expect(t, "a long batch", err, nil)

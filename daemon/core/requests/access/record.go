@@ -8,7 +8,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 	"unicode"
 	"unicode/utf8"
 
@@ -87,7 +86,7 @@ func (p *Pipeline) newRecord(g *Grant) audit.Record {
 	record := audit.Record{
 		Time: p.Clock(), RequestID: g.request.ID, Authn: cmp.Or(g.caller.Method, "none"), Method: g.operation.Name, Action: string(g.operation.Action),
 		Decision: verify.Allow, Certificate: g.caller.CertificateHash, Remote: g.request.Remote,
-		BrokerMethod: g.target.BrokerMethod, BrokerPath: g.target.BrokerPath,
+		BrokerMethod: g.target.Upstream.Method, BrokerPath: g.target.Upstream.Path,
 	}
 	if g.caller.Principal != (identity.Principal{}) {
 		record.Principal = g.caller.Principal.String()
@@ -104,26 +103,13 @@ func (p *Pipeline) newRecord(g *Grant) audit.Record {
 // outcomeSuffix is added to an operation's name in the record of its outcome.
 const outcomeSuffix = "/outcome"
 
-// Outcome says what became of a granted request that went to another service, such as a broker.
-type Outcome struct {
-	Outcome       string
-	Status        int    // of the service's HTTP response
-	OrderID       string // at the broker; empty if there is none
-	Result        string // see [verify.NoteResult]; can be empty
-	BeforeSending time.Duration
-	AtBroker      time.Duration // from sending the request until the response arrived
-}
-
-// RecordOutcome writes a second audit record for a granted request, with the broker's result and the latencies.
-// It does not wait for the disk.
-func (g *Grant) RecordOutcome(ctx context.Context, o Outcome) error {
-	facts := map[string]any{"outcome": o.Outcome, "status": int64(o.Status), "node_us": o.BeforeSending.Microseconds(), "broker_us": o.AtBroker.Microseconds()}
-	if o.OrderID != "" && isRecordable(o.OrderID) {
-		facts["order_id"] = o.OrderID
-	}
-	if o.Result != "" {
-		facts[verify.NoteResult] = o.Result
-	}
+// RecordOutcome writes a second audit record for a granted request, with what became of its [Upstream] request. [AuditAttributeKinds]
+// must have the names of the facts. It removes the texts that are empty, or that the log cannot store. It does not wait for the disk.
+func (g *Grant) RecordOutcome(ctx context.Context, facts map[string]any) error {
+	maps.DeleteFunc(facts, func(_ string, value any) bool {
+		text, isText := value.(string)
+		return isText && (text == "" || !isRecordable(text))
+	})
 	inputs, err := verify.Inputs(facts)
 	if err != nil {
 		return err
@@ -179,11 +165,11 @@ func EscapeNonASCII(text string) string {
 	return string(escaped)
 }
 
-// maxRecordedPath is the longest path of a broker request that the audit log stores, in bytes.
+// maxRecordedPath is the longest path of an upstream request that the audit log stores, in bytes.
 const maxRecordedPath = 255
 
-// PathForAudit returns the path of a broker request's URL for the audit log, even if the URL is malformed. It leaves out the query, because
-// that may contain secrets.
+// PathForAudit returns the path of an upstream request's URL for the audit log, even if the URL is malformed. It leaves out the query,
+// because that may contain secrets.
 func PathForAudit(url string) string {
 	_, rest, _ := strings.Cut(url, "://")
 	if end := strings.IndexAny(rest, "?#"); end >= 0 {
@@ -229,8 +215,8 @@ func AuditAttributeKinds() map[string]verify.Kind {
 			inputs[name] = verify.Text
 		}
 	}
-	for i := range maxNotedOrders {
-		inputs[orderNoteName(i)] = verify.Text
+	for i := range maxNotedParts {
+		inputs[partNoteName(i)] = verify.Text
 	}
 	for i := range maxChangeParts {
 		inputs[verify.ChangePartName(i)] = verify.Text

@@ -129,9 +129,14 @@ func (g *Grant) approvalRequest() ApprovalRequest {
 	return request
 }
 
+// usesUpApproval reports whether the request needs approvals or a confirmation, each of which serves only once.
+func (g *Grant) usesUpApproval() bool {
+	return g.required.FactorForEachChange || len(g.required.Approvals) > 0
+}
+
 // redeem uses up the confirmation and the approvals that an authorized request needs. Neither is lost because the other is missing.
 func (p *Pipeline) redeem(ctx context.Context, g *Grant) error {
-	if !g.required.FactorForEachChange && len(g.required.Approvals) == 0 {
+	if !g.usesUpApproval() {
 		return nil
 	}
 	if err := p.prepareToRedeem(ctx, g); err != nil {

@@ -11,7 +11,7 @@ import (
 const stepSuffix = "/step"
 
 // RecordStep writes a further audit record for a granted request, for something that the node does on its behalf. The record has the
-// step's resource, its request to a broker, and its context. No policy decides about it.
+// step's resource, its upstream request, and its context. No policy decides about it.
 func (g *Grant) RecordStep(ctx context.Context, step Target) (err error) {
 	record := g.pipeline.newRecord(&Grant{operation: g.operation, request: g.request, caller: g.caller, target: step})
 	if record.Method += stepSuffix; step.Context["outcome"] != nil {

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"time"
 
-	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/requests/problem"
 	"warder/daemon/core/requests/ratelimit"
 )
@@ -19,13 +18,13 @@ func throttledRates() ratelimit.Rates {
 	return ratelimit.Rates{ratelimit.Read: rate, ratelimit.Write: rate, ratelimit.Admin: rate, ratelimit.Unauthenticated: rate}
 }
 
-// throttle returns ErrThrottled if a decision may not have an audit record of its own. It never refuses a permitted halt, cancellation or
-// exit, nor a request on the local socket, nor one that has used up its approvals.
+// throttle returns ErrThrottled if a decision may not have an audit record of its own. It never refuses a permitted request that is
+// [Urgent], nor a request on the local socket, nor one that has used up its approvals.
 func (p *Pipeline) throttle(g *Grant, refused error) error {
 	if !p.Audit.IsDiskAlmostFull() || g.caller.kind != Registered || p.isLocal(g.request.Evidence) {
 		return nil
 	}
-	if refused == nil && (g.target.MayExit || g.operation.Action == policy.TradingHalt || len(g.required.Approvals) > 0 || g.required.FactorForEachChange) {
+	if refused == nil && (g.target.Priority == Urgent || g.usesUpApproval()) {
 		return nil
 	}
 	class := g.operation.Limit

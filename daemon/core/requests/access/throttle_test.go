@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/access/accesstest"
 	"warder/daemon/core/requests/ratelimit"
@@ -44,11 +43,11 @@ func TestThrottlingNearAFullDisk(t *testing.T) {
 		}
 		exit := func(o *access.Operation) {
 			o.Resolve = func(context.Context, access.Caller, any) (access.Target, error) {
-				return access.Target{Resource: credential, MayExit: true}, nil
+				return access.Target{Resource: credential, Priority: access.Urgent}, nil
 			}
 		}
-		if count := throttled(exit) + throttled(func(o *access.Operation) { o.Action, o.NeedsToken = policy.TradingHalt, false }); count > 0 {
-			t.Errorf("%d exits and halts were throttled", count)
+		if count := throttled(exit); count > 0 {
+			t.Errorf("%d urgent requests were throttled", count)
 		}
 		expect(t, "another class", ask(func(o *access.Operation) { o.Limit = ratelimit.Write }), nil)
 		_, err := v.Authorize(t.Context(), reveal(), &access.Request{ID: "one", Evidence: accesstest.CallerNamed(identity.Operator, "default", "quiet")})

@@ -25,8 +25,8 @@ type CredentialRequest struct {
 	Certificate [sha256.Size]byte // its hash; zero without one, and for a session of an endpoint
 	Action      policy.Action
 	Resource    policy.Resource
-	Class       string // of the request to a broker, if there is one
-	Refusal     error  // nil if the request is allowed
+	Context     map[string]any // as the policies have seen it; it must not be modified
+	Refusal     error          // nil if the request is allowed
 }
 
 func (p *Pipeline) checkWatcher(g *Grant) error {
@@ -47,10 +47,9 @@ func (p *Pipeline) tellWatcher(g *Grant, refused error) {
 	}
 	tell := func(asked Permission) {
 		if asked.Resource.Type == policy.Credential {
-			class, _ := asked.Context["class"].(string)
 			p.Watcher.SawCredentialRequest(CredentialRequest{
 				ID: g.request.ID, Remote: g.request.Remote, Principal: g.caller.Principal, Certificate: certificate,
-				Action: asked.Action, Resource: asked.Resource, Class: class, Refusal: refused,
+				Action: asked.Action, Resource: asked.Resource, Context: asked.Context, Refusal: refused,
 			})
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/ratelimit"
@@ -128,6 +129,22 @@ func TestReflectionHasALowRate(t *testing.T) {
 			procedure := "/grpc.reflection." + version + ".ServerReflection/ServerReflectionInfo"
 			if rate := ratelimit.DefaultRates()[newServer(t).RPC.Operations()[procedure].Limit]; rate.PerSecond <= 0 || rate.PerSecond > 100 {
 				t.Errorf("%s: %v requests per second", procedure, rate.PerSecond)
+			}
+		}
+	})
+}
+
+func TestAFullDiskDelaysNoHalt(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		table := newServer(t).RPC.Operations()
+		for procedure, want := range map[string]access.Priority{
+			warderv1connect.RiskServiceHaltTradingProcedure:      access.Urgent,
+			warderv1connect.RiskServiceCancelOpenOrdersProcedure: access.Urgent,
+			warderv1connect.RiskServiceResumeTradingProcedure:    access.Routine,
+		} {
+			request := &warderv1.HaltTradingRequest{Scope: &warderv1.HaltScope{Namespace: "desk"}} // all three read only the scope
+			if target, err := table[procedure].Resolve(t.Context(), access.Caller{}, request); err != nil || target.Priority != want {
+				t.Errorf("%s has the priority %d, %v; want %d", procedure, target.Priority, err, want)
 			}
 		}
 	})
