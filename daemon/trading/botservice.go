@@ -18,6 +18,7 @@ import (
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/core/requests/rpc"
+	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/exchange/wire"
@@ -215,7 +216,7 @@ func (s botService) checkAtBroker(ctx context.Context, of gateway.Account, state
 	switch {
 	case errors.Is(err, account.ErrUnsupported):
 		response.Key = warderv1.KeyCheck_KEY_CHECK_NOT_SUPPORTED
-	case err != nil && of.Profile.UsesWallet() && strings.Contains(err.Error(), `"role"`): // the answer names the wallet's role, so it is no outage
+	case errors.Is(err, accountspec.ErrKeyRejected) && of.Profile.UsesWallet():
 		return fmt.Errorf("%w: %s (%s) has not accepted the key: private_key must be the key of an approved API wallet of the address in api_key; "+
 			"check both, or approve an API wallet there (%s)", rpc.ErrField, of.Profile.Title, environment.Name, strings.ToValidUTF8(err.Error(), "?"))
 	case err != nil:
