@@ -26,7 +26,7 @@ func (c *Client) awaitApproval(ctx context.Context, err error) error {
 	if !ok || refusal.Approval == "" {
 		return err
 	}
-	ctx = context.WithValue(withoutCallInfo{ctx}, withoutTokenKey{}, true) // the checks must not use up a token
+	ctx = WithoutToken(withoutCallInfo{ctx}) // the checks must not use up a token
 	backoff := wait.Backoff{First: firstApprovalDelay, Max: maxApprovalDelay}
 	for delay := backoff.First; wait.Sleep(ctx, delay) == nil; delay = backoff.Next(delay) {
 		reply, err := c.Approvals.GetApproval(ctx, &warderv1.GetApprovalRequest{Hash: refusal.Approval})

@@ -65,7 +65,7 @@ func (c *Client) reconnectIfReady(ctx context.Context, e *endpoint) {
 func (c *Client) askIfReady(ctx context.Context, e *endpoint, network http.RoundTripper) error {
 	ctx, cancel := context.WithTimeout(ctx, c.config.AttemptTimeout)
 	defer cancel()
-	ctx, a := withAttempt(context.WithValue(ctx, withoutTokenKey{}, true), e)
+	ctx, a := withAttempt(WithoutToken(ctx), e)
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://endpoint.invalid/readyz", nil)
 	if err != nil {
 		return err

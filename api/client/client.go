@@ -43,9 +43,11 @@ type Client struct {
 	config    Config
 	endpoints []*endpoint
 	transport *transport
+	overHTTP  connect.Transport
 	once      *connect.Client // sends one attempt of a unary call
 	rpcs      *connect.Client // for the generated clients
-	preferred atomic.Uint32   // index of the endpoint that last answered
+	longPolls longPoller
+	preferred atomic.Uint32 // index of the endpoint that last answered
 	// leader has taken the last request to a broker. It is nil if one of the configured endpoints has.
 	leader atomic.Pointer[endpoint]
 }
@@ -58,7 +60,8 @@ func Dial(config Config) (*Client, error) {
 		return nil, err
 	}
 	c := &Client{config: config, endpoints: endpoints, transport: newTransport(config)}
-	c.once, c.rpcs = newRPCs(c)
+	c.overHTTP = newRPCTransport(c)
+	c.once, c.rpcs, c.longPolls = connect.NewClient(c.overHTTP), c.newRPCs(nil), c
 	c.System = Service(c, warderv1connect.NewSystemServiceClient)
 	c.Cluster = Service(c, warderv1connect.NewClusterServiceClient)
 	c.Diagnosis = Service(c, warderv1connect.NewDiagnosisServiceClient)
@@ -113,12 +116,10 @@ func At(ctx context.Context, endpoint string) context.Context {
 	return context.WithValue(ctx, endpointKey{}, endpoint)
 }
 
-type linearizableKey struct{}
-
 // Linearizable returns a context for calls whose answer includes every change that any node acknowledged before the call. The
 // node asks a majority of the cluster first. Answers to other calls may be out of date by the nodes' staleness bound.
 func Linearizable(ctx context.Context) context.Context {
-	return context.WithValue(ctx, linearizableKey{}, true)
+	return withHeader(ctx, consistencyHeader, "linearizable")
 }
 
 // anyEndpoint is the index that stands for "no single endpoint requested".

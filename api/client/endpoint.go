@@ -7,11 +7,9 @@ import (
 
 // This file has what an endpoint needs to make the calls of other workloads. See warder.v1.EndpointService.
 
-type sessionKey struct{}
-
 // InSession returns a context for calls in a session that began through the client's own identity. certificate is the session's, in DER.
 func InSession(ctx context.Context, certificate []byte) context.Context {
-	return context.WithValue(ctx, sessionKey{}, base64.StdEncoding.EncodeToString(certificate))
+	return withHeader(ctx, sessionHeader, base64.StdEncoding.EncodeToString(certificate))
 }
 
 // WithToken returns a context for calls with this token, instead of the one from [Config].Token.
@@ -21,5 +19,5 @@ func WithToken(ctx context.Context, token string) context.Context {
 
 // WithInlineToken returns a context for calls of RevealCredential in which the node also decides about a token for that read alone.
 func WithInlineToken(ctx context.Context) context.Context {
-	return context.WithValue(ctx, inlineTokenKey{}, true)
+	return withHeader(ctx, inlineTokenHeader, "true")
 }

@@ -6,12 +6,6 @@ import (
 	warderv1 "warder/api/warder/v1"
 )
 
-// inlineTokenHeader asks a node to decide about a token and about a read with it, in one request.
-const inlineTokenHeader = "Warder-Inline-Token"
-
-// inlineTokenKey marks the context of a request that has the header.
-type inlineTokenKey struct{}
-
 // revealWithNewToken reads with a token for that read alone.
 func (c *Client) revealWithNewToken(
 	ctx context.Context, request *warderv1.RevealCredentialRequest,

@@ -20,7 +20,7 @@ func (c *Client) WhyNotReady(ctx context.Context) (string, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, c.config.AttemptTimeout)
 	defer cancel()
-	ctx, a := withAttempt(context.WithValue(ctx, withoutTokenKey{}, true), c.endpoints[c.firstEndpoint(requested)])
+	ctx, a := withAttempt(WithoutToken(ctx), c.endpoints[c.firstEndpoint(requested)])
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "/readyz", nil)
 	if err != nil {
 		return "", err

@@ -99,9 +99,6 @@ func (c *call) giveUp(failed failures) *Error {
 	return failure
 }
 
-// longPollKey is the key of a function that prepares a request before each attempt, and returns how long the node may let it wait.
-type longPollKey struct{}
-
 // exchangeWait is a node's default time for a request. The RPCs in waitsForExchange can need it, because they read an account.
 const exchangeWait = 30 * time.Second
 
@@ -118,8 +115,8 @@ func (c *call) attempt(ctx context.Context, at *endpoint) *Error {
 	if c.idempotent() {
 		var cancel context.CancelFunc
 		timeout := c.client.config.AttemptTimeout
-		if prepare, isLongPoll := ctx.Value(longPollKey{}).(func() time.Duration); isLongPoll {
-			timeout += prepare()
+		if poll := c.unary.poll; poll != nil {
+			timeout += poll.prepare()
 		} else if slices.Contains(waitsForExchange, c.unary.spec.Procedure) {
 			timeout = max(timeout, min(timeout+exchangeWait, c.shareOfTime(ctx)))
 		}
@@ -131,7 +128,9 @@ func (c *call) attempt(ctx context.Context, at *endpoint) *Error {
 	if err == nil {
 		info, _ := connect.CallInfoForClientContext(ctx) // Connect has added it for the generated client
 		c.client.reportLoosening(info.ResponseHeader())
-		noteReportDelay(ctx, info.ResponseHeader())
+		if poll := c.unary.poll; poll != nil {
+			poll.answered(info.ResponseHeader())
+		}
 		return nil
 	}
 	failure := newError(err, c.unary.spec.Procedure, a)
@@ -248,7 +247,8 @@ func (c *call) backoff(failure *Error) time.Duration {
 }
 
 // patienceKey is the key of the longest delay for a call that thousands of programs make at once. With the usual delays, their
-// handshakes would keep an overloaded node from recovering.
+// handshakes would keep an overloaded node from recovering. It is in the context, because it must also reach the calls that
+// [Config].Token makes.
 type patienceKey struct{}
 
 func (c *call) patientBackoff(failure *Error, longest time.Duration) time.Duration {

@@ -37,7 +37,7 @@ func (c *Client) Fetch(ctx context.Context, path string, body []byte) (answer []
 func (c *Client) fetchAt(ctx context.Context, at *endpoint, path string, body []byte) (answer []byte, status int, err error) {
 	ctx, cancel := context.WithTimeout(ctx, c.config.Timeout)
 	defer cancel()
-	ctx, _ = withAttempt(context.WithValue(ctx, withoutTokenKey{}, true), at)
+	ctx, _ = withAttempt(WithoutToken(ctx), at)
 	method := http.MethodGet
 	if body != nil {
 		method = http.MethodPost

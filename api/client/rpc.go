@@ -11,23 +11,27 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// newRPCs returns the Connect clients of c. once sends a unary request a single time. repeating serves the generated clients.
-func newRPCs(c *Client) (once, repeating *connect.Client) {
+// newRPCTransport returns what carries the calls of c's Connect clients.
+func newRPCTransport(c *Client) connect.Transport {
 	const placeholder = "https://endpoint.invalid" // the transport replaces this URL with the endpoint of each attempt
-	overHTTP := connecthttp.NewTransport(c.transport, placeholder,
+	return connecthttp.NewTransport(c.transport, placeholder,
 		connecthttp.WithCodecs(&binaryCodec{}),
 		connecthttp.WithCompressors(),
 		connecthttp.WithReadMaxBytes(c.config.MaxResponse),
 	)
-	return connect.NewClient(overHTTP), connect.NewClient(overHTTP, c.intercept)
+}
+
+// newRPCs returns a Connect client for the generated clients. poll is nil unless the calls are long polls.
+func (c *Client) newRPCs(poll *longPoll) *connect.Client {
+	return connect.NewClient(c.overHTTP, func(next connect.ClientFunc) connect.ClientFunc { return c.intercept(next, poll) })
 }
 
 // intercept is Connect's interceptor. From the outside in, it waits for approvals, presents a second factor, and tries other nodes.
-func (c *Client) intercept(next connect.ClientFunc) connect.ClientFunc {
+func (c *Client) intercept(next connect.ClientFunc, poll *longPoll) connect.ClientFunc {
 	openStream := c.streamWithApproval(c.streamWithSecondFactor(c.streamWithFailover(next)))
 	return func(ctx context.Context, spec connect.Spec) (connect.ClientStream, error) {
 		if spec.StreamType == connect.StreamTypeUnary {
-			return &unaryCall{client: c, ctx: ctx, spec: spec}, nil
+			return &unaryCall{client: c, ctx: ctx, spec: spec, poll: poll}, nil
 		}
 		return openStream(ctx, spec)
 	}
@@ -38,6 +42,7 @@ type unaryCall struct {
 	client            *Client
 	ctx               context.Context //nolint:containedctx // the context has the same lifetime as the call
 	spec              connect.Spec
+	poll              *longPoll // nil for other calls
 	request, response any
 }
 

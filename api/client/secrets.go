@@ -138,7 +138,7 @@ func (s *SecretStore) Add(ctx context.Context, name string) error {
 	}
 	began := time.Now()
 	ctx, endRead := s.usage.beginRead(ctx, name)
-	entry, err := s.read(Linearizable(ctx), name, secretEntry{})
+	entry, err := s.read(Linearizable(ctx), name, secretEntry{}, nil)
 	defer wait.Wake(s.usage.changed)
 	defer endRead(entry.tag)
 	if err != nil {
@@ -202,8 +202,8 @@ func (s *SecretStore) UsableFor(ctx context.Context, name string, version uint32
 		}
 		return 0
 	}
-	ctx = context.WithValue(ctx, consumerKey{}, s.usage.id+"/0") // the store discards the value
-	response, err := s.client.reveal(Linearizable(ctx), name, &warderv1.RevealCredentialRequest{Version: version})
+	ctx = withHeader(ctx, consumerHeader, s.usage.id+"/0") // the store discards the value
+	response, err := s.client.reveal(Linearizable(ctx), name, &warderv1.RevealCredentialRequest{Version: version}, nil)
 	switch {
 	case err != nil && isRevocation(err):
 		return 0

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 	"sync"
@@ -34,7 +35,9 @@ func (c *oneCredential) RevealCredential(ctx context.Context, _ *warderv1.Reveal
 	if c.hangs {
 		<-ctx.Done()
 	}
-	if c.noLeader && ctx.Value(linearizableKey{}) != nil {
+	header := http.Header{}
+	headersOf(ctx).addTo(header)
+	if c.noLeader && header.Get(consistencyHeader) == "linearizable" {
 		return nil, &Error{Reason: warderv1.Reason_REASON_NO_LEADER}
 	}
 	if c.failure != nil {
@@ -166,8 +169,10 @@ func (n *confirmingNode) ReportUse(context.Context, *warderv1.ReportUseRequest) 
 	return &warderv1.ReportUseResponse{}, nil
 }
 
-func (n *confirmingNode) WaitForSecrets(ctx context.Context, r *warderv1.WaitForSecretsRequest) (*warderv1.WaitForSecretsResponse, error) {
-	timeout := ctx.Value(longPollKey{}).(func() time.Duration)()
+func (n *confirmingNode) waitForSecrets(
+	ctx context.Context, r *warderv1.WaitForSecretsRequest, poll *longPoll,
+) (*warderv1.WaitForSecretsResponse, error) {
+	timeout := poll.prepare()
 	if n.failure != nil || len(n.readAgain) > 0 && len(r.GetSecrets()) > 0 {
 		return &warderv1.WaitForSecretsResponse{ReadAgain: n.readAgain}, n.failure
 	}
@@ -188,7 +193,7 @@ func TestReadsOfADay(t *testing.T) {
 		"own token":       {&confirmingNode{}, true, polls, polls + 6},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			cluster := &Client{Credentials: c.node, Consumers: c.node}
+			cluster := &Client{Credentials: c.node, Consumers: c.node, longPolls: c.node}
 			if c.hasToken {
 				cluster.config.Token = func(context.Context) (string, error) { return "token", nil }
 			}
@@ -210,7 +215,7 @@ func TestReadsOfADay(t *testing.T) {
 func TestOverloadedClusterIsNotPolledAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		node, failures := &confirmingNode{failure: &Error{Reason: warderv1.Reason_REASON_OVERLOADED}}, atomic.Int64{}
-		store, err := NewSecretStore(t.Context(), &Client{Credentials: node, Consumers: node},
+		store, err := NewSecretStore(t.Context(), &Client{Credentials: node, Consumers: node, longPolls: node},
 			SecretStoreConfig{Names: []string{"shop/db"}, OnError: func(error) { failures.Add(1) }})
 		if err != nil {
 			t.Fatal(err)

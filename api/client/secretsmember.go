@@ -15,7 +15,7 @@ import (
 func (s *SecretStore) ReportMember(ctx context.Context, request *warderv1.ReportMemberRequest) (*warderv1.ReportMemberResponse, error) {
 	id, host, program := s.usage.names()
 	request.Consumer, request.Host, request.Program = id, host, cmp.Or(request.GetProgram(), program)
-	return s.client.Consumers.ReportMember(context.WithValue(ctx, withoutTokenKey{}, true), request)
+	return s.client.Consumers.ReportMember(WithoutToken(ctx), request)
 }
 
 // DeclareUse replaces [SecretStore.BeginSwitch] for a program that knows the oldest version that it may use.
@@ -38,8 +38,8 @@ func (s *SecretStore) ReadEarlier(ctx context.Context, name string, version uint
 	s.usage.sequence++ // no report that was made before may replace this read
 	header := fmt.Sprintf("%s/%d", s.usage.id, s.usage.sequence)
 	s.usage.mu.Unlock()
-	ctx = Linearizable(context.WithValue(ctx, consumerKey{}, header))
-	response, err := s.client.reveal(ctx, name, &warderv1.RevealCredentialRequest{Version: version})
+	ctx = Linearizable(withHeader(ctx, consumerHeader, header))
+	response, err := s.client.reveal(ctx, name, &warderv1.RevealCredentialRequest{Version: version}, nil)
 	if err != nil {
 		return TaggedSecret{}, fmt.Errorf("read version %d of %s: %w", version, name, err)
 	}

@@ -28,7 +28,7 @@ func (s *SecretStore) RunProbes(ctx context.Context, probe func(context.Context)
 	wait.Wake(p.changed)
 	s.prober.Store(p)
 	service := Service(s.client, warderv1connect.NewProbeServiceClient)
-	calls := s.usage.patiently(context.WithValue(ctx, withoutTokenKey{}, true))
+	calls := s.usage.patiently(WithoutToken(ctx))
 	wait.OnEach(ctx, p.changed, func() {
 		if p.mustOffer.Swap(false) {
 			// The cluster takes offers only from consumers that it knows. After a failure, it says that it lacks the offer.

@@ -24,11 +24,11 @@ const maxGrants = 16
 // refresh reads some of the store's names once, and returns the errors in their order.
 func (s *SecretStore) refresh(ctx context.Context, names []string) (failures []error) {
 	for batch := range slices.Chunk(names, maxGrants) {
-		ctx := s.client.sharingToken(ctx, slices.DeleteFunc(slices.Clone(batch), IsDatabaseUser))
+		shared := s.client.shareToken(ctx, slices.DeleteFunc(slices.Clone(batch), IsDatabaseUser))
 		results := make([]error, len(batch))
 		var readers sync.WaitGroup
 		for i, name := range batch {
-			readers.Go(func() { results[i] = s.refreshOne(ctx, name) })
+			readers.Go(func() { results[i] = s.refreshOne(ctx, name, shared) })
 		}
 		readers.Wait()
 		failures = append(failures, results...)
@@ -38,15 +38,15 @@ func (s *SecretStore) refresh(ctx context.Context, names []string) (failures []e
 
 // refreshOne reads linearizably, because a follower could return a value that the store has already replaced or dropped. Only the first
 // read falls back to a follower, so that a program can start during an election.
-func (s *SecretStore) refreshOne(ctx context.Context, name string) error {
+func (s *SecretStore) refreshOne(ctx context.Context, name string, shared sharedToken) error {
 	s.mu.RLock()
 	entry, isKnown := s.entries[name]
 	s.mu.RUnlock()
 	began := time.Now()
 	ctx, endRead := s.usage.beginRead(ctx, name)
-	entry, err := s.read(Linearizable(ctx), name, entry)
+	entry, err := s.read(Linearizable(ctx), name, entry, shared)
 	if !isKnown && errors.Is(err, ErrNoLeader) {
-		entry, err = s.read(ctx, name, entry)
+		entry, err = s.read(ctx, name, entry, shared)
 	}
 	entry.err = err
 	if err == nil || errors.Is(err, errRestored) {
@@ -62,7 +62,7 @@ func (s *SecretStore) refreshOne(ctx context.Context, name string) error {
 }
 
 // read returns an entry with its current value. With an error, the entry keeps its old one.
-func (s *SecretStore) read(ctx context.Context, name string, entry secretEntry) (secretEntry, error) {
+func (s *SecretStore) read(ctx context.Context, name string, entry secretEntry, shared sharedToken) (secretEntry, error) {
 	if IsDatabaseUser(name) {
 		entry, err := s.keepDatabaseUser(ctx, name, entry)
 		if err != nil && isRevocation(err) {
@@ -72,7 +72,7 @@ func (s *SecretStore) read(ctx context.Context, name string, entry secretEntry) 
 		}
 		return entry, err
 	}
-	response, err := s.client.reveal(ctx, name, &warderv1.RevealCredentialRequest{})
+	response, err := s.client.reveal(ctx, name, &warderv1.RevealCredentialRequest{}, shared)
 	if err != nil {
 		return entry, fmt.Errorf("read credential %s: %w", name, err)
 	}
@@ -116,7 +116,7 @@ func (c *Client) ReadCredential(ctx context.Context, fullName string) (Secret, e
 
 // ReadCredentialAt is like [Client.ReadCredential]. Unless vaultPath is empty, a credential with another path in Vault gives [ErrNotFound].
 func (c *Client) ReadCredentialAt(ctx context.Context, fullName, vaultPath string) (Secret, error) {
-	response, err := c.reveal(ctx, fullName, &warderv1.RevealCredentialRequest{VaultPath: vaultPath})
+	response, err := c.reveal(ctx, fullName, &warderv1.RevealCredentialRequest{VaultPath: vaultPath}, nil)
 	if err != nil {
 		return Secret{}, err
 	}
@@ -132,11 +132,11 @@ func secretOf(response *warderv1.RevealCredentialResponse) Secret {
 }
 
 func (c *Client) reveal(
-	ctx context.Context, fullName string, request *warderv1.RevealCredentialRequest,
+	ctx context.Context, fullName string, request *warderv1.RevealCredentialRequest, shared sharedToken,
 ) (*warderv1.RevealCredentialResponse, error) {
 	request.Namespace, request.Name, _ = strings.Cut(fullName, "/")
-	if issue, isShared := ctx.Value(sharedTokenKey{}).(func() (requestToken, error)); isShared {
-		token, err := issue()
+	if shared != nil {
+		token, err := shared()
 		if err == nil {
 			return c.Credentials.RevealCredential(context.WithValue(ctx, tokenKey{}, token), request)
 		}
@@ -175,16 +175,17 @@ func (c *Client) withOwnToken(
 	return context.WithValue(ctx, tokenKey{}, token), namespace, name, err
 }
 
-type sharedTokenKey struct{}
+// sharedToken returns one token for several reads, which it requests at the first call. It is nil if the reads share none.
+type sharedToken func() (requestToken, error)
 
-// sharingToken returns a context in which the reads of some credentials share one new token, if they need any.
-func (c *Client) sharingToken(ctx context.Context, fullNames []string) context.Context {
+// shareToken returns the token for the reads of some credentials, if they are several and need any.
+func (c *Client) shareToken(ctx context.Context, fullNames []string) sharedToken {
 	if len(fullNames) < 2 || !c.needsOwnToken(ctx) {
-		return ctx
+		return nil
 	}
-	return context.WithValue(ctx, sharedTokenKey{}, sync.OnceValues(func() (requestToken, error) {
+	return sync.OnceValues(func() (requestToken, error) {
 		return c.issueToken(Linearizable(ctx), "credential.reveal", "credential", fullNames...)
-	}))
+	})
 }
 
 func (c *Client) issueToken(ctx context.Context, action, resourceType string, fullNames ...string) (requestToken, error) {
@@ -196,7 +197,7 @@ func (c *Client) issueToken(ctx context.Context, action, resourceType string, fu
 		})
 	}
 	issue := func(ctx context.Context) (string, error) {
-		issued, err := c.Tokens.IssueToken(context.WithValue(ctx, withoutTokenKey{}, true), request)
+		issued, err := c.Tokens.IssueToken(WithoutToken(ctx), request)
 		return issued.GetToken(), err
 	}
 	text, err := issue(ctx)

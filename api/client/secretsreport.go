@@ -58,7 +58,7 @@ type ConsumerConfig struct {
 // ReportTrial sends a request in the name of the store's consumer, and returns what has become of each previous version.
 func (s *SecretStore) ReportTrial(ctx context.Context, request *warderv1.ReportTrialRequest) ([]*warderv1.Trial, error) {
 	request.Consumer, request.Host, request.Program = s.usage.names()
-	response, err := s.client.Consumers.ReportTrial(context.WithValue(ctx, withoutTokenKey{}, true), request)
+	response, err := s.client.Consumers.ReportTrial(WithoutToken(ctx), request)
 	return response.GetTrials(), err
 }
 
@@ -118,22 +118,16 @@ func (s *SecretStore) ConfirmCopies(held *warderv1.HeldSecret) {
 	wait.Wake(s.usage.changed)
 }
 
-// consumerKey is the key of the header Warder-Consumer in the context of a read.
-type consumerKey struct{}
-
 // ForProgram returns a context for reads whose values go to a program that does not report. They then block a rotation's all-clear
 // even if the caller is an operator.
 func ForProgram(ctx context.Context) context.Context {
-	return context.WithValue(ctx, consumerKey{}, "none")
+	return withHeader(ctx, consumerHeader, "none")
 }
-
-// servedKey is the key of the header Warder-Served in the context of a read.
-type servedKey struct{}
 
 // ForResponse is [ForProgram] for a value that goes into a response to another program, and into no file. A source that ignores silent
 // readers also ignores such a read by a workload.
 func ForResponse(ctx context.Context) context.Context {
-	return context.WithValue(ForProgram(ctx), servedKey{}, true)
+	return withHeader(ForProgram(ctx), servedHeader, "true")
 }
 
 // usage tells the cluster which versions a store's program uses.
@@ -206,7 +200,7 @@ func (u *usage) beginRead(ctx context.Context, name string) (_ context.Context, 
 	if u.OnlyServes != nil && u.OnlyServes(name) {
 		ctx = ForResponse(ctx)
 	}
-	return context.WithValue(ctx, consumerKey{}, header), func(held []byte) {
+	return withHeader(ctx, consumerHeader, header), func(held []byte) {
 		u.mu.Lock()
 		defer u.mu.Unlock()
 		used := u.secrets[name]
@@ -282,7 +276,7 @@ func (u *usage) end(leavesValues bool) {
 }
 
 func (u *usage) send(ctx context.Context, report *warderv1.ReportUseRequest, patience time.Duration) (neighbours []string, _ error) {
-	ctx, cancel := context.WithTimeout(context.WithValue(ctx, withoutTokenKey{}, true), patience)
+	ctx, cancel := context.WithTimeout(WithoutToken(ctx), patience)
 	defer cancel()
 	report.Consumer, report.Host, report.Program = u.names()
 	report.Destination = u.Destination

@@ -255,17 +255,10 @@ func (r *refresher) waitAtNode(
 ) (response *warderv1.WaitForSecretsResponse, confirmedAt time.Time, err error) {
 	request := &warderv1.WaitForSecretsRequest{Secrets: watched, Consumer: r.usage.id, Sequence: r.usage.acknowledged.Load()}
 	request.LastQuestion = r.lastQuestion // it is empty until all nodes know the field
-	return r.WaitAtNode(context.WithValue(ctx, reportDelayKey{}, &r.reportDelay), request, timeout)
-}
-
-// reportDelayKey is the key of a *time.Duration in the context of a waiting request. It gets the header Warder-Report-After.
-type reportDelayKey struct{}
-
-func noteReportDelay(ctx context.Context, header *connect.Header) {
-	if delay, isWanted := ctx.Value(reportDelayKey{}).(*time.Duration); isWanted {
+	return r.sendLongPoll(ctx, request, timeout, func(header *connect.Header) {
 		milliseconds, _ := strconv.ParseUint(header.Get("Warder-Report-After"), 10, 16) // 0 without the header, and at most 65,535
-		*delay = time.Duration(milliseconds) * time.Millisecond
-	}
+		r.reportDelay = time.Duration(milliseconds) * time.Millisecond
+	})
 }
 
 // WaitAtNode sends a waiting request, and returns the time for which the response confirms its secrets. If a node fails
@@ -273,15 +266,23 @@ func noteReportDelay(ctx context.Context, header *connect.Header) {
 func (s *SecretStore) WaitAtNode(
 	ctx context.Context, request *warderv1.WaitForSecretsRequest, timeout time.Duration,
 ) (response *warderv1.WaitForSecretsResponse, confirmedAt time.Time, err error) {
+	return s.sendLongPoll(ctx, request, timeout, func(*connect.Header) {})
+}
+
+// sendLongPoll is [SecretStore.WaitAtNode], and passes the header of the response to answered.
+func (s *SecretStore) sendLongPoll(
+	ctx context.Context, request *warderv1.WaitForSecretsRequest, timeout time.Duration, answered func(*connect.Header),
+) (response *warderv1.WaitForSecretsResponse, confirmedAt time.Time, err error) {
 	end := time.Now().Add(max(timeout, 0))
 	ctx, cancel := context.WithDeadline(WithoutToken(s.usage.patiently(ctx)), end.Add(requestPatience))
 	defer cancel()
 	var sentAt time.Time
-	response, err = s.client.Consumers.WaitForSecrets(context.WithValue(ctx, longPollKey{}, func() time.Duration {
+	prepare := func() time.Duration {
 		sentAt = time.Now()
 		request.Timeout = durationpb.New(max(end.Sub(sentAt), 0))
 		return request.GetTimeout().AsDuration()
-	}), request)
+	}
+	response, err = s.client.longPolls.waitForSecrets(ctx, request, &longPoll{prepare, answered})
 	return response, sentAt.Add(min(response.GetWaited().AsDuration(), time.Since(sentAt))), err
 }
 

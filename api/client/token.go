@@ -80,7 +80,7 @@ func (s *TokenSource) issue(ctx context.Context, old string) (string, error) {
 		s.issuer.transport.reconnect() // its connections may present an earlier certificate
 	}
 	began := time.Now()
-	response, err := s.issuer.Tokens.IssueToken(context.WithValue(ctx, withoutTokenKey{}, true), &warderv1.IssueTokenRequest{
+	response, err := s.issuer.Tokens.IssueToken(WithoutToken(ctx), &warderv1.IssueTokenRequest{
 		Grants: s.grants, Ttl: durationpb.New(s.ttl),
 	})
 	if err != nil && old != "" {
@@ -97,7 +97,7 @@ func (s *TokenSource) issue(ctx context.Context, old string) (string, error) {
 	return s.token, nil
 }
 
-// refusedTokenKey is the key of a token that a [TokenSource] must not return again.
+// refusedTokenKey is the key of a token that a [TokenSource] must not return again. Only the context passes through [Config].Token.
 type refusedTokenKey struct{}
 
 // replaceOutdatedToken returns a context with a new token, if the attempt's token has expired, or belongs to an earlier certificate.

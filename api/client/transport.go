@@ -178,6 +178,7 @@ func (a *attempt) recordFailure(err error) {
 	a.sent.Store(!notSent)
 }
 
+// attemptKey is the key of an [attempt]. Only the context passes through Connect and net/http, to the transport and the dialer.
 type attemptKey struct{}
 
 var errNoEndpoint = errors.New("the request's context has no endpoint")
@@ -232,21 +233,7 @@ func (t *transport) send(request *http.Request, a *attempt, network http.RoundTr
 	target := *request.URL
 	target.Scheme, target.Host = a.endpoint.base.Scheme, a.endpoint.base.Host
 	request.URL, request.Host = &target, ""
-	if request.Context().Value(linearizableKey{}) != nil {
-		request.Header.Set("Warder-Consistency", "linearizable")
-	}
-	if consumer, ok := request.Context().Value(consumerKey{}).(string); ok {
-		request.Header.Set("Warder-Consumer", consumer)
-	}
-	if request.Context().Value(servedKey{}) != nil {
-		request.Header.Set("Warder-Served", "true")
-	}
-	if session, ok := request.Context().Value(sessionKey{}).(string); ok {
-		request.Header.Set("Warder-Session", session)
-	}
-	if request.Context().Value(inlineTokenKey{}) != nil {
-		request.Header.Set(inlineTokenHeader, "true")
-	}
+	headersOf(request.Context()).addTo(request.Header)
 	if err := t.addToken(request, a); err != nil {
 		return nil, err
 	}
