@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -290,4 +291,26 @@ func compareReads(t testing.TB, servers []secretServer, afterRound func()) {
 			own.medianText(perSecond), old.medianText(perSecond), other.medianText(perSecond))
 	}
 	r.publish(t)
+}
+
+// TestReadsAgainstTheLastRelease compares what a workload's read among many secrets costs a node, with the writes between the reads.
+func TestReadsAgainstTheLastRelease(t *testing.T) {
+	old, current := testcluster.BuildLastRelease(t), os.Getenv(testcluster.BinaryEnv)
+	today := newNodeSecrets(t, newCluster(t, 1, ""), current)
+	t.Setenv(testcluster.BinaryEnv, old)
+	nodes := []*nodeSecrets{newNodeSecrets(t, newCluster(t, 1, ""), old), today}
+	all := make([]rounds, len(nodes))
+	for round := range 1 + shortOrLong(1, 8) {
+		for _, i := range turns(round, len(nodes)) {
+			m := nodes[i].readWithGoClient(t, time.Duration(shortOrLong(500, 2500))*time.Millisecond)
+			if round > 0 { // the first round warms up
+				all[i] = append(all[i], m)
+			}
+		}
+	}
+	report := &table{
+		title: fmt.Sprintf("A read among %d secrets, compared with %s", secretCount(), lastRelease), columns: costColumns("client", "cost"),
+	}
+	report.addCost("the Go client", "CPU of the node, µs", all[0].values(cpu), all[1].values(cpu), mean)
+	report.publish(t)
 }
