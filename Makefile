@@ -149,7 +149,7 @@ simulate-rollouts:
 
 # The packages that start goroutines or share data between them. Package cli has the tests of the packages below cli/internal,
 # and the products test whole nodes.
-CONCURRENT = $(sort ./cli/ $(addprefix ./daemon/,alerts/ core/custody/ core/lifecycle/ devices/ secrets/ signin/ trading/ trading/gateway/rest/) $(dir $(addprefix ./,$(shell grep -rlE --include='*.go' --exclude='*_test.go' --exclude='*.pb.go' --exclude-dir=e2e --exclude-dir=testkit --exclude-dir=tools \
+CONCURRENT = $(sort ./cli/ $(addprefix ./daemon/,alerts/ core/services/custody/ core/services/lifecycle/ devices/ secrets/ signin/ trading/ trading/gateway/rest/) $(dir $(addprefix ./,$(shell grep -rlE --include='*.go' --exclude='*_test.go' --exclude='*.pb.go' --exclude-dir=e2e --exclude-dir=testkit --exclude-dir=tools \
 	'^\s*go [a-z]|"sync"|"sync/atomic"|errgroup' api cli cluster daemon hsm internal keystore))))
 
 # By default, the race detector lets each child process sleep for a second before it exits.

@@ -9,8 +9,8 @@ import (
 
 	"warder/cli/internal/vaultdraft"
 	"warder/cli/internal/vaultsource"
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/identity"
 )
 
 var webRole = []vaultsource.Role{{Name: "web", Policies: []string{"p0", "p1"}, RoleID: "web", NeedsSecretID: true, MaxTTL: 3600}}

@@ -21,8 +21,8 @@ const module = "warder"
 // The patterns match the paths of packages within the module.
 const (
 	testPackages    = `.*test|internal/(e2e|testkit)(/.*)?|hsm/wycheproof`
-	programPackages = `cli/(warder|manpages)(/.*)?`                      // they put the parts together
-	servicePackages = `daemon/[a-z]+|daemon/core/(` + coreServices + `)` // they have the constructors and the services
+	programPackages = `cli/(warder|manpages)(/.*)?`           // they put the parts together
+	servicePackages = `daemon/[a-z]+|daemon/core/services/.*` // they have the constructors and the services
 	frontEnds       = `daemon/(core/(requests/rpc|feature)|signin/oauth|trading/gateway/(rest|websocket|fix))`
 	// agentPackages are the agents and all that they may use of cli. The session and the commands are not among them.
 	agentPackages = `cli/(agent/.*|devicekey|internal/(certfile|failure|input|nodejs|output|pages|settings))`
@@ -32,17 +32,13 @@ const (
 // products are the folders of daemon. Each imports only those before it.
 const products = "core|signin|exchange|secrets|trading|devices|alerts"
 
-// coreServices are the groups of core that have services.
-const coreServices = "requests|authorization|custody|lifecycle"
+// coreLayers are the folders of daemon/core, from the bottom up. No package imports one of a higher layer.
+const coreLayers = "base storage audit custody authorization requests lifecycle feature services"
 
-// coreImports has a row for each group of core, with the packages of other groups that its logic may import.
-var coreImports = map[string]string{
-	"requests": `authorization/(approval|identity|identity/registry|policy|token)|custody/(pki|seal)|` +
-		`lifecycle/(config|product)|storage/.*`,
-	"authorization": `requests/(access|audit|effect|problem)|custody/backup|lifecycle/upgrade|storage/.*`,
-	"custody":       `requests/(audit|problem)|authorization/(identity|identity/registry|singleuse)|lifecycle/(attention|migrate)|storage/.*`,
-	"lifecycle":     `requests/(audit|problem)|authorization/(identity|identity/registry|policy)|custody/seal|storage/.*`,
-	"storage":       `requests/problem`,
+// layerOf returns the place of a package in coreLayers, or -1.
+func layerOf(name string) int {
+	isIn := func(layer string) bool { return strings.HasPrefix(name+"/", "daemon/core/"+layer+"/") }
+	return slices.IndexFunc(strings.Fields(coreLayers), isIn)
 }
 
 // exchangeOrder lists the packages below daemon/exchange. Each imports only those before it.
@@ -77,11 +73,11 @@ var layeringRules = []struct{ rule, from, exceptFrom, to, exceptTo string }{
 		rule: "the logic of a product imports no front end",
 		from: `daemon/[a-z]+/.*`, exceptFrom: servicePackages + `|daemon/core/(feature|requests/rpc/rpctest)`, to: frontEnds,
 	},
-	{rule: "no group of core imports core's constructor", from: `daemon/core/.*`, to: `daemon/core`},
-	{rule: "the services of requests use no others", from: `daemon/core/requests`, to: servicePackages},
+	{rule: "no layer of core imports core's constructor", from: `daemon/core/.*`, to: `daemon/core`},
+	{rule: "the services of requests use no others", from: `daemon/core/services/requests`, to: servicePackages},
 	{
 		rule: "the services of authorization and custody use only those of requests",
-		from: `daemon/core/(authorization|custody)`, to: servicePackages, exceptTo: `daemon/core/requests`,
+		from: `daemon/core/services/(authorization|custody)`, to: servicePackages, exceptTo: `daemon/core/services/requests`,
 	},
 	{rule: "only core uses the seal", from: within(products), exceptFrom: within("core"), to: `daemon/core/custody/seal`},
 	{rule: "rpc is a framework, and has no service", from: `daemon/core/requests/rpc`, to: `api/warder/v1/warderv1connect`},
@@ -104,13 +100,8 @@ func brokenRules(importer, imported string) (broken []string) {
 			broken = append(broken, r.rule)
 		}
 	}
-	for group, allowed := range coreImports {
-		if !matches(`daemon/core/`+group+`/.*`, importer) || matches(testPackages, importer) {
-			continue
-		}
-		if matches(within("core"), imported) && !matches(`daemon/core/(`+group+`/.*|`+allowed+`)`, imported) {
-			broken = append(broken, "of the other groups of core, the logic of "+group+" imports only "+allowed)
-		}
+	if layerOf(importer) >= 0 && layerOf(imported) > layerOf(importer) {
+		broken = append(broken, "a layer of core imports only those before it in: "+coreLayers)
 	}
 	place := func(name string) int {
 		return slices.IndexFunc(strings.Fields(exchangeOrder), func(short string) bool { return name == "daemon/exchange/"+short })
@@ -136,10 +127,8 @@ func TestLayering(t *testing.T) {
 		if short, isInExchange := strings.CutPrefix(importer, "daemon/exchange/"); isInExchange && !slices.Contains(strings.Fields(exchangeOrder), short) {
 			t.Errorf("%s has no place in exchangeOrder", importer)
 		}
-		if short, isInCore := strings.CutPrefix(importer, "daemon/core/"); isInCore && short != "feature" {
-			if group, _, _ := strings.Cut(short, "/"); coreImports[group] == "" {
-				t.Errorf("%s belongs to none of the groups in coreImports", importer)
-			}
+		if strings.HasPrefix(importer, "daemon/core/") && layerOf(importer) < 0 {
+			t.Errorf("%s belongs to none of the layers %s", importer, coreLayers)
 		}
 		for _, imported := range imports {
 			for _, rule := range brokenRules(importer, imported) {
@@ -159,10 +148,14 @@ func TestLayeringRulesRefuseWrongImports(t *testing.T) {
 		{"daemon/devices/ca", "daemon/trading/risk"},
 		{"daemon/exchange/expr", "daemon/exchange/broker"}, {"daemon/exchange/wire", "daemon/exchange/expr"}, {"daemon/exchange/broker", "daemon/exchange/catalog"},
 		{"cli", "internal/tools/stall"}, {"daemon/secrets", "daemon/core/custody/seal"}, {"daemon/secrets/credential", "daemon/exchange/broker"},
-		{"daemon/core/authorization/policy", "daemon/core/authorization"}, {"daemon/trading/risk", "daemon/core/custody"},
-		{"daemon/core/requests", "daemon/core/authorization"}, {"daemon/core/authorization", "daemon/core/lifecycle"},
-		{"daemon/core/lifecycle", "daemon/core"}, {"daemon/core/storage/kvread", "daemon/core/authorization/identity"},
-		{"daemon/core/authorization/token", "daemon/core/custody/seal"}, {"daemon/core/custody/backup", "daemon/core/requests/access"},
+		{"daemon/core/authorization/policy", "daemon/core/services/authorization"}, {"daemon/trading/risk", "daemon/core/services/custody"},
+		{"daemon/core/services/requests", "daemon/core/services/authorization"},
+		{"daemon/core/services/authorization", "daemon/core/services/lifecycle"},
+		{"daemon/core/services/lifecycle", "daemon/core"}, {"daemon/core/storage/kvread", "daemon/core/audit"},
+		{"daemon/core/custody/seal", "daemon/core/authorization/token"}, {"daemon/core/custody/backup", "daemon/core/requests/access"},
+		{"daemon/core/base/problem", "daemon/core/storage/kvread"}, {"daemon/core/audit", "daemon/core/custody/seal"},
+		{"daemon/core/authorization/policy", "daemon/core/requests/access"},
+		{"daemon/core/requests/access", "daemon/core/lifecycle/upgrade"},
 		{"cli/agent/vault", "github.com/spf13/cobra"}, {"cli/agent/files", "cli/internal/session"},
 		{"cli/internal/input", "cli/internal/command"},
 		{"daemon", "hsm/hsmtest"}, // its RSA keys are public

@@ -24,7 +24,7 @@ import (
 	"warder/api/gateway"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli"
-	"warder/daemon/core/custody/pki"
+	"warder/daemon/core/authorization/pki"
 	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubexchange"
 	"warder/internal/testkit/testnode"

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/custody/pki"
+	"warder/daemon/core/authorization/pki"
+	"warder/daemon/core/base/attention"
 	"warder/daemon/core/custody/seal"
-	"warder/daemon/core/lifecycle/attention"
 	"warder/internal/wait"
 )
 

@@ -17,7 +17,7 @@ import (
 
 	"warder/cli"
 	"warder/daemon"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/hsm"
 	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/testnode"

@@ -1,8 +1,8 @@
 package daemon
 
 import (
-	"warder/daemon/core/lifecycle"
 	"warder/daemon/core/lifecycle/upgrade"
+	"warder/daemon/core/services/lifecycle"
 	"warder/daemon/trading/outage"
 	"warder/internal/version"
 )

@@ -18,7 +18,7 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/authorization/policy"
-	"warder/daemon/core/lifecycle/config"
+	"warder/daemon/core/base/config"
 )
 
 // devDomain is the trust domain of development nodes. devListen is the default of --listen.

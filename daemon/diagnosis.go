@@ -8,12 +8,12 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/attention"
 	"warder/daemon/core/custody/seal"
-	"warder/daemon/core/lifecycle"
-	"warder/daemon/core/lifecycle/attention"
 	"warder/daemon/core/lifecycle/diagnose"
 	"warder/daemon/core/requests/rpc"
+	"warder/daemon/core/services/lifecycle"
 	"warder/daemon/core/storage/kvread"
 	"warder/internal/roca"
 )

@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"warder/daemon/core/base/config"
 	"warder/daemon/core/custody/peerproof"
-	"warder/daemon/core/lifecycle/config"
 	"warder/daemon/core/lifecycle/diagnose"
 )
 

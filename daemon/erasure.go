@@ -5,10 +5,10 @@ import (
 	"errors"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/base/attention"
 	"warder/daemon/core/custody/backup"
-	"warder/daemon/core/custody/erasure"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/lifecycle/erasure"
 )
 
 // erase removes from the files what a data rotation has replaced. The state is open, and Raft is not. A failed erasure does not prevent

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"warder/api/warder/v1/warderv1connect"
-	"warder/daemon/core/custody/pki"
+	"warder/daemon/core/authorization/pki"
 	"warder/internal/testkit/testnode"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"log/slog"
 
-	"warder/daemon/core/lifecycle/config"
+	"warder/daemon/core/base/config"
 )
 
 // Hardware returns functions that open and close the HSM of a node that does not belong to a cluster yet.

@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"time"
 
-	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/base/attention"
 	"warder/internal/wait"
 	"warder/keystore/kv"
 )

@@ -11,11 +11,11 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"warder/cluster"
+	"warder/daemon/core/base/attention"
 	"warder/daemon/core/custody/seal"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/lifecycle"
-	"warder/daemon/core/lifecycle/attention"
 	"warder/daemon/core/requests/ratelimit"
+	"warder/daemon/core/services/lifecycle"
 	"warder/daemon/core/storage/kvread"
 )
 

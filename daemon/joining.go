@@ -15,10 +15,10 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/custody/pki"
+	"warder/daemon/core/authorization/pki"
 	"warder/daemon/core/custody/seal"
-	"warder/daemon/core/lifecycle"
 	"warder/daemon/core/requests/rpc"
+	"warder/daemon/core/services/lifecycle"
 	"warder/internal/version"
 )
 

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"warder/daemon"
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/custody/backup"
 	"warder/daemon/core/custody/inventory"
 	"warder/daemon/core/feature"

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/base/attention"
 	"warder/daemon/core/lifecycle/upgrade"
 	"warder/internal/wait"
 )

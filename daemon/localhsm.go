@@ -12,9 +12,9 @@ import (
 	"strings"
 	"sync"
 
-	"warder/daemon/core/custody/pki"
+	"warder/daemon/core/authorization/pki"
+	"warder/daemon/core/base/config"
 	"warder/daemon/core/custody/seal"
-	"warder/daemon/core/lifecycle/config"
 	"warder/hsm"
 	"warder/hsm/pkcs11"
 	"warder/hsm/softtoken"

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"warder/daemon"
+	"warder/daemon/core/base/config"
 	"warder/daemon/core/custody/seal"
-	"warder/daemon/core/lifecycle/config"
 	"warder/hsm"
 	"warder/hsm/pkcs11"
 )

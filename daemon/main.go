@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"warder/daemon/core/lifecycle/config"
+	"warder/daemon/core/base/config"
 )
 
 const usage = `Run a node of a Warder cluster until it is told to stop.

@@ -17,7 +17,7 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/cluster"
-	"warder/daemon/core/lifecycle/config"
+	"warder/daemon/core/base/config"
 	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/testnode"
 )

@@ -13,8 +13,8 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/custody/backup"
 	"warder/daemon/core/custody/seal"
-	"warder/daemon/core/lifecycle"
 	"warder/daemon/core/requests/listener"
+	"warder/daemon/core/services/lifecycle"
 	"warder/hsm"
 	"warder/keystore/keyring"
 )

@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"warder/daemon/core/base/config"
 	"warder/daemon/core/custody/seal"
-	"warder/daemon/core/lifecycle/config"
 	"warder/daemon/core/lifecycle/migrate"
 	"warder/daemon/core/requests/listener"
 	"warder/daemon/core/requests/rpc"

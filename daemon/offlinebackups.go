@@ -8,7 +8,7 @@ import (
 	"warder/api/recovery"
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/custody/backup"
-	"warder/daemon/core/requests"
+	"warder/daemon/core/services/requests"
 )
 
 // OfflineBackups reads backups with the recovery key, for commands that work without a cluster.

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/lifecycle/config"
+	"warder/daemon/core/base/config"
 	"warder/internal/testkit/testnode"
 )
 

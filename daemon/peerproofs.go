@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"warder/daemon/core/authorization/pki"
+	"warder/daemon/core/base/attention"
 	"warder/daemon/core/custody/peerproof"
-	"warder/daemon/core/custody/pki"
-	"warder/daemon/core/lifecycle/attention"
 	"warder/hsm"
 )
 

@@ -21,8 +21,8 @@ import (
 
 	"warder/cluster/transport"
 	"warder/daemon"
+	"warder/daemon/core/authorization/pki"
 	"warder/daemon/core/custody/peerproof"
-	"warder/daemon/core/custody/pki"
 	"warder/daemon/core/custody/seal"
 	"warder/hsm"
 	"warder/hsm/softtoken"

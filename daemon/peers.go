@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"warder/cluster/transport"
+	"warder/daemon/core/authorization/pki"
 	"warder/daemon/core/custody/backup"
-	"warder/daemon/core/custody/pki"
 	"warder/daemon/core/custody/seal"
 	"warder/daemon/core/lifecycle/upgrade"
 	"warder/daemon/core/storage/kvread"

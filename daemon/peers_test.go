@@ -13,7 +13,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/cluster/transport"
 	"warder/daemon/core/custody/seal"
-	"warder/daemon/core/lifecycle"
+	"warder/daemon/core/services/lifecycle"
 	"warder/hsm/hsmtest"
 	"warder/hsm/softtoken"
 	"warder/internal/testkit/memnet"

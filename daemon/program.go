@@ -11,10 +11,10 @@ import (
 
 	archivestorage "warder/api/archive/storage"
 	"warder/cluster"
+	"warder/daemon/core/base/config"
 	"warder/daemon/core/custody/backup"
 	"warder/daemon/core/custody/inventory"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/lifecycle/config"
 	"warder/hsm"
 	"warder/internal/sockets"
 	"warder/keystore/kv"

@@ -39,7 +39,7 @@ func checkReference(t *testing.T, name, text string) {
 }
 
 func TestReferenceOfConfiguration(t *testing.T) {
-	file, err := parser.ParseFile(token.NewFileSet(), "core/lifecycle/config/config.go", nil, parser.ParseComments)
+	file, err := parser.ParseFile(token.NewFileSet(), "core/base/config/config.go", nil, parser.ParseComments)
 	if err != nil {
 		t.Fatal(err)
 	}

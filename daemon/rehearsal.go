@@ -6,9 +6,9 @@ import (
 	"net"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/base/config"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/custody/seal"
-	"warder/daemon/core/lifecycle/config"
-	"warder/daemon/core/requests/problem"
 	"warder/daemon/secrets"
 	"warder/internal/sockets"
 )

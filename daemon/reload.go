@@ -4,7 +4,7 @@ import (
 	"context"
 	"strings"
 
-	"warder/daemon/core/lifecycle/config"
+	"warder/daemon/core/base/config"
 	"warder/internal/wait"
 )
 

@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"warder/daemon"
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/review"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/custody/backup"
 	"warder/daemon/core/custody/inventory"
 	"warder/daemon/core/feature"
+	"warder/daemon/core/requests/review"
 	"warder/internal/testkit/testnode"
 )
 

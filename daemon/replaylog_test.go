@@ -12,12 +12,12 @@ import (
 
 	"warder/api/verify"
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/audit"
 	"warder/daemon/core/authorization/policy"
-	"warder/daemon/core/authorization/review"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access"
-	"warder/daemon/core/requests/audit"
+	"warder/daemon/core/requests/review"
 	"warder/internal/testkit/testnode"
 )
 

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/lifecycle/config"
+	"warder/daemon/core/base/config"
 	"warder/internal/testkit/testnode"
 )
 

@@ -3,8 +3,8 @@ package daemon
 import (
 	"context"
 
+	"warder/daemon/core/authorization/pki"
 	"warder/daemon/core/authorization/policy"
-	"warder/daemon/core/custody/pki"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/requests/rpc"
 )

@@ -10,10 +10,10 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/cluster"
+	"warder/daemon/core/audit"
 	"warder/daemon/core/custody/seal"
-	"warder/daemon/core/lifecycle"
-	"warder/daemon/core/requests/audit"
 	"warder/daemon/core/requests/rpc"
+	"warder/daemon/core/services/lifecycle"
 	"warder/daemon/core/storage/kvread"
 	"warder/keystore/keyring"
 )

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"warder/cluster"
-	"warder/daemon/core/custody/erasure"
+	"warder/daemon/core/audit"
 	"warder/daemon/core/custody/seal"
+	"warder/daemon/core/lifecycle/erasure"
 	"warder/daemon/core/requests/access"
-	"warder/daemon/core/requests/audit"
 	"warder/daemon/core/requests/listener"
 	"warder/internal/durable"
 	"warder/internal/format0"

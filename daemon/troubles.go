@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"time"
 
+	"warder/daemon/core/authorization/pki"
 	"warder/daemon/core/authorization/policy"
-	"warder/daemon/core/custody/pki"
+	"warder/daemon/core/base/attention"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/lifecycle/attention"
 )
 
 // catchUpTime is how long a node that does not vote yet may take to become ready.

@@ -69,8 +69,8 @@ var trustedCore = []struct{ keys, use, packages string }{
 	{
 		"the keyring, the seal, the HSM, or the node's own keys",
 		`keyring\.(Holder|Keyring)\b|seal\.(Keeper|NodeIdentity)\b|hsm\.Token\b`,
-		`core core/custody core/custody/backup core/custody/peerproof core/custody/seal core/lifecycle core/lifecycle/diagnose
-		core/requests core/requests/admission daemon`,
+		`core core/custody/backup core/custody/peerproof core/custody/seal core/lifecycle/diagnose core/requests/admission
+		core/services/custody core/services/lifecycle core/services/requests daemon`,
 	},
 	{
 		"stored secrets and keys",
@@ -93,7 +93,7 @@ var trustedCore = []struct{ keys, use, packages string }{
 	{
 		"private keys",
 		`(ecdsa|ed25519|rsa|ecdh|x509|secp256k1)\.\w*PrivateKey\b|crypto\.Signer\b`,
-		`core/authorization/token core/custody/peerproof core/custody/pki core/requests/audit daemon devices/ca exchange/expr
+		`core/audit core/authorization/pki core/authorization/token core/custody/peerproof daemon devices/ca exchange/expr
 		exchange/secretfield exchange/wallet secrets/signer secrets/signingkey`,
 	},
 }

@@ -26,7 +26,7 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"warder/api/verify"
-	"warder/daemon/core/lifecycle/config"
+	"warder/daemon/core/base/config"
 	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/testnode"
 )

@@ -20,7 +20,7 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/daemon/core/custody/pki"
+	"warder/daemon/core/authorization/pki"
 	"warder/daemon/core/custody/seal"
 	"warder/internal/sockets"
 	"warder/internal/testkit/memnet"

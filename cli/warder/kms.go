@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 
 	"warder/cli"
-	"warder/daemon/core/lifecycle/config"
+	"warder/daemon/core/base/config"
 	"warder/hsm"
 	"warder/hsm/awskms"
 )

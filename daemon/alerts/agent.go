@@ -7,7 +7,7 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/alerts/watch/detect"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/rpc"
 )
 

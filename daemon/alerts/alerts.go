@@ -9,8 +9,8 @@ import (
 	"warder/daemon/alerts/watch"
 	"warder/daemon/core/custody/inventory"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/lifecycle/product"
 	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/product"
 	"warder/daemon/trading"
 	"warder/daemon/trading/exchangekey"
 )

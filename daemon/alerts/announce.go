@@ -9,11 +9,11 @@ import (
 
 	"warder/daemon/alerts/notify"
 	"warder/daemon/alerts/notify/channel"
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/effect"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/requests/access"
-	"warder/daemon/core/requests/effect"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/trading/exchangekey"
 	"warder/internal/wait"

@@ -19,9 +19,9 @@ import (
 	"warder/daemon/alerts/notify"
 	"warder/daemon/alerts/notify/channel"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/requests/access"
-	"warder/daemon/core/requests/problem"
 	"warder/daemon/core/requests/rpc"
 	"warder/internal/remedy"
 )

@@ -12,12 +12,12 @@ import (
 
 	"warder/daemon/alerts/notify"
 	"warder/daemon/alerts/notify/channel"
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/listener"
-	"warder/daemon/core/requests/problem"
 )
 
 // chatMethod is the method of authentication and of sign-in, as audit records and policies see it.

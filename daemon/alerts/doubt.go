@@ -9,7 +9,7 @@ import (
 
 	"warder/daemon/alerts/watch"
 	"warder/daemon/alerts/watch/detect"
-	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/base/attention"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/risk/book"

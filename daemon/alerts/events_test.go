@@ -10,8 +10,8 @@ import (
 	"warder/daemon/alerts/notify"
 	"warder/daemon/alerts/notify/channel"
 	"warder/daemon/alerts/watch"
-	"warder/daemon/core/authorization/approval"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/requests/approval"
 	"warder/daemon/trading/risk"
 	"warder/keystore/keystoretest"
 )

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"warder/daemon/alerts/watch/detect"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/closing"
 	"warder/daemon/trading/risk"

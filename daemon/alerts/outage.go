@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"warder/daemon/alerts/notify"
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/attention"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/lifecycle/attention"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading"

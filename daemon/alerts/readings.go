@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"warder/daemon/alerts/watch/review"
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"

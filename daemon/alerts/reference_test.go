@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"warder/daemon/alerts/watch/detect"
-	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/base/attention"
 )
 
 var updateReference = flag.Bool("update", false, "rewrite the generated tables in docs/reference/alerts.md")

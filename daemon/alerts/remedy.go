@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"warder/daemon/alerts/watch/detect"
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/base/attention"
+	"warder/daemon/core/base/effect"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access"
-	"warder/daemon/core/requests/effect"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/entries"

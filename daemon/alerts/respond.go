@@ -6,9 +6,9 @@ import (
 	"fmt"
 
 	"warder/daemon/alerts/watch"
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk"
 	"warder/internal/remedy"

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"warder/daemon/alerts/watch/review"
-	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/base/attention"
 	"warder/daemon/secrets/credential"
 	"warder/internal/wait"
 )

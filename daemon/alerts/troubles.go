@@ -9,9 +9,9 @@ import (
 
 	"warder/daemon/alerts/notify"
 	"warder/daemon/alerts/uptime"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/attention"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/lifecycle/attention"
 )
 
 // troubleInterval is how often the leader asks the features for their troubles.

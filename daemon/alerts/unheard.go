@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	"warder/daemon/alerts/notify"
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/attention"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/lifecycle/attention"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/trading/risk"
 )

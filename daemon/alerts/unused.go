@@ -5,9 +5,9 @@ import (
 
 	"warder/daemon/alerts/notify"
 	"warder/daemon/alerts/watch"
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
-	"warder/daemon/core/authorization/review"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/requests/review"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/core/storage/kvread"
 	"warder/keystore/kv"

@@ -1,5 +1,5 @@
 // Package core serves what every product needs: the cluster, identities, tokens, policies, approvals, recovery, backups and the audit log.
-// Each folder below it is a group of packages, with its services at the top. Start at [New], which puts them together.
+// Each folder below it is a layer, and the folder services is the top one. Start at [New], which puts the services together.
 package core
 
 import (
@@ -7,25 +7,25 @@ import (
 
 	archivestorage "warder/api/archive/storage"
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/authorization"
-	"warder/daemon/core/authorization/approval"
-	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/pki"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/authorization/registry"
 	"warder/daemon/core/authorization/token"
-	"warder/daemon/core/custody"
 	"warder/daemon/core/custody/backup"
 	"warder/daemon/core/custody/inventory"
-	"warder/daemon/core/custody/pki"
 	"warder/daemon/core/custody/seal"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/lifecycle"
-	"warder/daemon/core/lifecycle/product"
 	"warder/daemon/core/lifecycle/upgrade"
-	"warder/daemon/core/requests"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/admission"
+	"warder/daemon/core/requests/approval"
+	"warder/daemon/core/requests/product"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/core/requests/socket"
+	"warder/daemon/core/services/authorization"
+	"warder/daemon/core/services/custody"
+	"warder/daemon/core/services/lifecycle"
+	"warder/daemon/core/services/requests"
 	"warder/keystore/keyring"
 )
 

@@ -13,9 +13,9 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/pki"
 	"warder/daemon/core/authorization/policy"
-	"warder/daemon/core/custody/pki"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/core/requests/rpc"

@@ -5,10 +5,10 @@ import (
 	"errors"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/effect"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access"
-	"warder/daemon/core/requests/effect"
 	"warder/daemon/devices/ca"
 	"warder/daemon/devices/fleet"
 	"warder/keystore/kv"

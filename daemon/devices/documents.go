@@ -13,10 +13,10 @@ import (
 	"time"
 
 	"warder/api/signedtime"
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/custody/pki"
+	"warder/daemon/core/authorization/pki"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/requests/problem"
 	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/core/storage/kvread"

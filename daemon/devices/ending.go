@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/attention"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/lifecycle/attention"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/devices/ca"
 	"warder/daemon/secrets/signingkey"

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strings"
 
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/devices/ca"

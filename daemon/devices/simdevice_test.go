@@ -18,7 +18,7 @@ import (
 
 	"warder/api/feed"
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/custody/pki"
+	"warder/daemon/core/authorization/pki"
 	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/testnode"
 )

@@ -6,10 +6,10 @@ import (
 	"slices"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/effect"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access"
-	"warder/daemon/core/requests/effect"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/database"
 	"warder/daemon/secrets/keyschedule"

@@ -4,9 +4,9 @@ import (
 	"context"
 	"fmt"
 
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
-	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/base/attention"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/secrets/database"
 	"warder/daemon/secrets/database/engine"

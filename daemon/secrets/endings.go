@@ -12,8 +12,8 @@ import (
 
 	"warder/api/verify"
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/secrets/consumer"

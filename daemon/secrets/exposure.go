@@ -8,10 +8,10 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
-	"warder/daemon/core/authorization/review"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/feature"
+	"warder/daemon/core/requests/review"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/secrets/consumer"

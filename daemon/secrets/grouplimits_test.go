@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"warder/daemon"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/custody/backup"
 	"warder/daemon/core/custody/inventory"
 	"warder/daemon/core/feature"

@@ -6,10 +6,10 @@ import (
 	"fmt"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
-	"warder/daemon/core/authorization/review"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/custody/inventory"
+	"warder/daemon/core/requests/review"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"

@@ -5,8 +5,8 @@ import (
 	"errors"
 
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/effect"
 	"warder/daemon/core/requests/access"
-	"warder/daemon/core/requests/effect"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/rotation"

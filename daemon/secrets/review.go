@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
-	"warder/daemon/core/authorization/review"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/review"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/identity"
 	"warder/internal/testkit/testnode"
 )
 

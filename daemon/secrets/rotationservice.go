@@ -8,10 +8,10 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
-	"warder/daemon/core/lifecycle/product"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/product"
 	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/secrets/consumer"

@@ -6,11 +6,11 @@ import (
 	"strings"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
 	"warder/daemon/core/authorization/policy"
-	"warder/daemon/core/authorization/review"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/review"
 	"warder/daemon/core/requests/rpc"
 )
 

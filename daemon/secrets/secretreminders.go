@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/attention"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/lifecycle/attention"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/secrets/credential"

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/custody/backup"
 	"warder/daemon/secrets/signer"
 	"warder/internal/testkit/testnode"

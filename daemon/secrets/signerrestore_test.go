@@ -3,7 +3,7 @@ package secrets_test
 import (
 	"testing"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/custody/backup"
 	"warder/daemon/secrets/signer"
 	"warder/internal/testkit/testnode"

@@ -3,11 +3,11 @@ package secrets
 import (
 	"context"
 
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
-	"warder/daemon/core/authorization/review"
+	"warder/daemon/core/base/attention"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/requests/review"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/secrets/signer"
 )

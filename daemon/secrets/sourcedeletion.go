@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/effect"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/requests/access"
-	"warder/daemon/core/requests/effect"
-	"warder/daemon/core/requests/problem"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/database"
 	"warder/daemon/secrets/rotation"

@@ -6,8 +6,8 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/effect"
 	"warder/daemon/core/requests/access"
-	"warder/daemon/core/requests/effect"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/secrets/rotation/machine"
 	"warder/internal/wait"

@@ -3,8 +3,8 @@ package secrets
 import (
 	"context"
 
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/rpc"
 	"warder/keystore/kv"

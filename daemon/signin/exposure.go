@@ -5,7 +5,7 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/authorization/policy"
-	"warder/daemon/core/authorization/review"
+	"warder/daemon/core/requests/review"
 	"warder/daemon/signin/issuer"
 )
 

@@ -12,10 +12,10 @@ import (
 
 	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/authorization/token"
+	"warder/daemon/core/base/attention"
 	"warder/daemon/core/custody/backup"
 	"warder/daemon/core/custody/inventory"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/lifecycle/attention"
 	"warder/daemon/core/lifecycle/diagnose"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/rpc"

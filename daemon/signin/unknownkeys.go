@@ -6,7 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"warder/daemon/core/authorization/policy"
-	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/base/attention"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/signin/issuer"
 )

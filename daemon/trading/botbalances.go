@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"

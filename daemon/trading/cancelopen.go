@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/trading/risk"

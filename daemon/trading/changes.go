@@ -8,10 +8,10 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/effect"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access"
-	"warder/daemon/core/requests/effect"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/bot"

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk"

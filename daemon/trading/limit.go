@@ -12,10 +12,10 @@ import (
 
 	"warder/api/verify"
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/requests/access"
-	"warder/daemon/core/requests/problem"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/core/storage/kvwrite"
 	"warder/daemon/exchange/broker"

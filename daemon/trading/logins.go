@@ -7,8 +7,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/attention"
 	"warder/daemon/core/feature"
-	"warder/daemon/core/lifecycle/attention"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/brokerlogin"

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"

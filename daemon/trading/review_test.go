@@ -9,7 +9,7 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/lifecycle/diagnose"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/access/accesstest"

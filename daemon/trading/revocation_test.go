@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/token"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access/accesstest"
 	"warder/daemon/core/requests/rpc/rpctest"
 	"warder/daemon/trading/lease"

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"warder/cluster"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/access/accesstest"
 	"warder/daemon/core/requests/rpc/rpctest"

@@ -7,11 +7,11 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/authorization"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/access/accesstest"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/core/requests/rpc/rpctest"
+	"warder/daemon/core/services/authorization"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/catalog"
 	"warder/daemon/secrets"

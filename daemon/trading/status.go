@@ -10,7 +10,7 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/authorization/policy"
-	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/base/attention"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/exchangekey"

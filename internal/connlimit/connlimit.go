@@ -93,9 +93,7 @@ func (l *Limiter) chooseEviction(newcomer *address) *Slot {
 
 func prefixOf(remote net.Addr) netip.Prefix {
 	parsed, _ := netip.ParseAddrPort(remote.String()) // all other kinds of addresses count as one
-	ip := parsed.Addr().Unmap()
-	prefix, _ := ip.Prefix(min(ip.BitLen(), 64))
-	return prefix
+	return ClientSubnet(parsed.Addr())
 }
 
 // Release frees the slot. Further calls have no effect.
@@ -136,4 +134,15 @@ func MarkAuthenticated(ctx context.Context) {
 	if mark, ok := ctx.Value(contextKey{}).(func()); ok {
 		mark()
 	}
+}
+
+// ClientSubnet returns the addresses that count as one caller: a single IPv4 address, or the IPv6 /64 that one subscriber gets (RFC 6177).
+func ClientSubnet(address netip.Addr) netip.Prefix {
+	address = address.Unmap().WithZone("")
+	bits := address.BitLen()
+	if address.Is6() {
+		bits = 64
+	}
+	network, _ := address.Prefix(bits) // the zero value for an invalid address
+	return network
 }

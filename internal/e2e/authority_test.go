@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/custody/pki"
+	"warder/daemon/core/authorization/pki"
 	"warder/internal/testkit/testcluster"
 )
 

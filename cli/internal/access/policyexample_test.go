@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/identity"
 )
 
 // TestPolicyTestExample checks that the example in the help of "warder policy test" gives every fact that the policies need.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"warder/daemon/alerts/notify/channel"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"warder/daemon/alerts/notify/channel"
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/base/attention"
+	"warder/daemon/core/base/identity"
 	"warder/internal/wait"
 	"warder/keystore/kv"
 )

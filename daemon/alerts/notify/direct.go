@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"warder/daemon/alerts/notify/channel"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 )
 
 // directPause is the time between two attempts of [Notifier.SendDirectly] for one message.

@@ -6,7 +6,7 @@ import (
 
 	"warder/daemon/alerts/notify"
 	"warder/daemon/alerts/notify/channel"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/internal/testkit/memnet"
 )
 

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"warder/daemon/alerts/notify/channel"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/internal/wait"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"warder/daemon/alerts/notify/channel"
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/storage/kvread"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"

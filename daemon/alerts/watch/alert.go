@@ -16,8 +16,8 @@ import (
 	"unicode"
 
 	"warder/daemon/alerts/watch/detect"
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/trading/risk"
 	"warder/keystore/kv"

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"warder/daemon/alerts/watch/detect"
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/storage/kvread"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"

@@ -11,7 +11,7 @@ import (
 
 	"warder/daemon/alerts/watch"
 	"warder/daemon/alerts/watch/detect"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/ratelimit"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"

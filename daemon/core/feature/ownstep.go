@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"warder/api/verify"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/audit"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access"
-	"warder/daemon/core/requests/audit"
 )
 
 // OwnStep is something that a node does without a caller's request.

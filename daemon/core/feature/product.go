@@ -7,7 +7,7 @@ import (
 
 	"warder/api/gateway"
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/base/attention"
 )
 
 // OfProduct makes a feature part of a product that can be turned off. Its RPCs, routes, jobs, status and warnings then stop. Its judges

@@ -9,10 +9,10 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/custody/inventory"
-	"warder/daemon/core/lifecycle/product"
+	"warder/daemon/core/requests/product"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/devices/ca"
 	"warder/keystore/kv"

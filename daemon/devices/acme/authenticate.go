@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/core/storage/kvread"

@@ -9,7 +9,7 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
-	"warder/daemon/core/custody/pki"
+	"warder/daemon/core/authorization/pki"
 )
 
 var (

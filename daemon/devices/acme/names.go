@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode"
 
-	"warder/daemon/core/custody/pki"
+	"warder/daemon/core/authorization/pki"
 	"warder/internal/pkcs10"
 	"warder/internal/slicesx"
 	"warder/keystore/kv"

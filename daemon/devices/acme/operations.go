@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"warder/api/verify"
-	"warder/daemon/core/custody/pki"
+	"warder/daemon/core/authorization/pki"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/devices/ca"

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/pki"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/custody/backup"
-	"warder/daemon/core/custody/pki"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/devices/ca"
 	"warder/keystore/kv"

@@ -10,8 +10,8 @@ import (
 
 	"warder/api/reason"
 	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/requests/listener"
-	"warder/daemon/core/requests/problem"
 	"warder/daemon/core/requests/ratelimit"
 )
 

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"slices"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/custody/backup"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/core/storage/kvwrite"

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/listener"
 	"warder/daemon/core/requests/ratelimit"

@@ -15,8 +15,8 @@ import (
 	"sync"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/storage/kvwrite"
 	"warder/daemon/devices/ca"
 	"warder/keystore/kv"

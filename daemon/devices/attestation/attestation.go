@@ -16,7 +16,7 @@ import (
 
 	"github.com/google/go-tpm/tpm2"
 
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 )
 
 // ErrRefused means that the device has not proved that its key is in a TPM.

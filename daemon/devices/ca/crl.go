@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/storage/kvwrite"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"

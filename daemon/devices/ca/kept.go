@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"slices"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/custody/backup"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/secrets/signingkey"

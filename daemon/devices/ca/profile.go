@@ -13,9 +13,9 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/pki"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/custody/backup"
-	"warder/daemon/core/custody/pki"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/core/storage/kvwrite"
 	"warder/daemon/secrets/signingkey"

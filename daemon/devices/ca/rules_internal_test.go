@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/secrets/signingkey"
 	"warder/internal/testkit/ruletest"
 )

@@ -11,8 +11,8 @@ import (
 	"slices"
 	"strings"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/custody/pki"
+	"warder/daemon/core/authorization/pki"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/secrets/signingkey"
 )
 

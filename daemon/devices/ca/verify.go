@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/custody/pki"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/authorization/pki"
+	"warder/daemon/core/base/problem"
 	"warder/internal/devicecert"
 	"warder/keystore/kv"
 )

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/custody/backup"
 	"warder/daemon/core/lifecycle/upgrade"
 	"warder/daemon/core/storage/kvread"

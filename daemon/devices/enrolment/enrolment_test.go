@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/admission"
 	"warder/daemon/devices/enrolment"
 	"warder/keystore/keystoretest"

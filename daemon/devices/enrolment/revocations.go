@@ -1,7 +1,7 @@
 package enrolment
 
 import (
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )

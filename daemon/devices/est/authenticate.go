@@ -5,9 +5,9 @@ import (
 	"crypto/sha256"
 	"errors"
 
-	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/requests/access"
-	"warder/daemon/core/requests/problem"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/devices/ca"
 	"warder/daemon/devices/fleet"

@@ -18,11 +18,11 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/authorization/pki"
 	"warder/daemon/core/authorization/policy"
-	"warder/daemon/core/custody/pki"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/listener"
-	"warder/daemon/core/requests/problem"
 	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/devices/ca"

@@ -4,7 +4,7 @@ import (
 	"crypto/x509"
 	"net/http"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 )
 
 // interpret completes a request by its credentials. It authorizes nothing.

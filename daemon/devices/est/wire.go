@@ -18,10 +18,10 @@ import (
 
 	"warder/api/reason"
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/custody/pki"
+	"warder/daemon/core/authorization/pki"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/requests/listener"
-	"warder/daemon/core/requests/problem"
 	"warder/daemon/core/requests/ratelimit"
 )
 

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/lifecycle/product"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/product"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/core/storage/kvwrite"
 	"warder/daemon/secrets/signingkey"

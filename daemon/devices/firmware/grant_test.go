@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/devices/firmware"
 	"warder/daemon/secrets/signingkey"
 	"warder/hsm"

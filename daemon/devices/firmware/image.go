@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"time"
 
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/secrets/signingkey"
 	"warder/internal/mcuboot"
 	"warder/keystore/kv"

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/custody/inventory"
 	"warder/daemon/core/storage/kvread"
 	"warder/keystore/kv"

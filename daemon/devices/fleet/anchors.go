@@ -5,8 +5,8 @@ import (
 	"errors"
 	"slices"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/custody/pki"
+	"warder/daemon/core/authorization/pki"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/devices/ca"
 	"warder/keystore/kv"

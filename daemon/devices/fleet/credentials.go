@@ -5,7 +5,7 @@ import (
 	"crypto/x509"
 	"errors"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/admission"
 	"warder/daemon/core/storage/kvread"
 	"warder/keystore/kv"

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/devices/delegation"
 	"warder/daemon/devices/enrolment"
 	"warder/keystore/kv"

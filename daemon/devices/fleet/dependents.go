@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/devices/ca"
 	"warder/internal/slicesx"
 	"warder/keystore/kv"

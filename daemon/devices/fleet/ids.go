@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/secrets/signingkey"
 	"warder/internal/lazy"
 	"warder/keystore/kv"

@@ -14,9 +14,9 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/lifecycle/product"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
+	"warder/daemon/core/requests/product"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/devices/ca"
 	"warder/daemon/devices/delegation"

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/pki"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/custody/backup"
-	"warder/daemon/core/custody/pki"
-	"warder/daemon/core/requests/problem"
 	"warder/daemon/devices/ca"
 	"warder/keystore/kv"
 )

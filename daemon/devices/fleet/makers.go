@@ -5,7 +5,7 @@ import (
 	"crypto/x509"
 	"slices"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/devices/ca"
 	"warder/internal/devicecert"
 	"warder/internal/slicesx"

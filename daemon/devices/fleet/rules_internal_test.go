@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
-	"warder/daemon/core/custody/pki"
+	"warder/daemon/core/authorization/pki"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/admission"
 	"warder/daemon/devices/ca"
 	"warder/daemon/devices/enrolment"

@@ -8,7 +8,7 @@ import (
 	"errors"
 	"fmt"
 
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/exchange/expr"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/exchange/expr"
 	"warder/daemon/exchange/syntax"
 	"warder/daemon/exchange/wire"

@@ -17,7 +17,7 @@ import (
 	"fmt"
 	"slices"
 
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/exchange/syntax"
 	"warder/daemon/exchange/trade"
 )

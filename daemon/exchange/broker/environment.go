@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/exchange/syntax"
 	"warder/daemon/exchange/wire"
 )

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/lifecycle/upgrade"
-	"warder/daemon/core/requests/problem"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/exchange/broker"
 	"warder/internal/version"

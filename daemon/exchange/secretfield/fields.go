@@ -9,7 +9,7 @@ import (
 	"maps"
 	"strings"
 
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/internal/lazy"
 	"warder/internal/redact"
 )

@@ -16,7 +16,7 @@ import (
 
 	"golang.org/x/net/http/httpguts"
 
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 )
 
 // Request is an HTTP request to a broker, or a WebSocket message. For a message, Method is "WS", URL is the URL of the

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/secrets/credential"
 	"warder/keystore"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/secrets/credential"
 	"warder/keystore"
 	"warder/keystore/kv"

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"
 	"warder/internal/slicesx"

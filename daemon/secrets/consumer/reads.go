@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"warder/api/verify"
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/storage/kvwrite"
 	"warder/daemon/secrets/credential"
 	"warder/keystore/kv"

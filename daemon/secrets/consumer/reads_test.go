@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 
 	"warder/api/verify"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"
 	"warder/keystore/keystoretest"

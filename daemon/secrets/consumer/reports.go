@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/core/storage/kvwrite"
 	"warder/keystore/kv"

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/requests/effect"
+	"warder/daemon/core/base/effect"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/storage/kvwrite"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/group"

@@ -19,8 +19,8 @@ import (
 	"time"
 
 	"warder/cluster"
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/requests/audit"
+	"warder/daemon/core/audit"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/storage/cache"
 	"warder/daemon/secrets/credential"
 	"warder/keystore/keyring"

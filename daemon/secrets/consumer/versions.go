@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/storage/cache"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/secrets/credential"

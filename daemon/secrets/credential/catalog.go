@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/internal/vaultorigin"
 	"warder/keystore"
 	"warder/keystore/kv"

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 	"warder/internal/slicesx"
 	"warder/keystore"
 	"warder/keystore/kv"

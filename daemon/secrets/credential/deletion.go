@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"warder/daemon/core/authorization/token"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/keystore"
 	"warder/keystore/kv"
 )

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 	"warder/internal/vaultorigin"
 	"warder/keystore"
 	"warder/keystore/kv"

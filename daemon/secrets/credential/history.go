@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/storage/kvread"
 	"warder/keystore"
 	"warder/keystore/kv"

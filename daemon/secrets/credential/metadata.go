@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/requests/effect"
+	"warder/daemon/core/base/effect"
+	"warder/daemon/core/base/identity"
 	"warder/keystore"
 	"warder/keystore/kv"
 )

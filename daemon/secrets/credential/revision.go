@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/keystore"
 	"warder/keystore/kv"
 )

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/keystore"
 	"warder/keystore/kv"
 )

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/lifecycle/product"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/requests/product"
 	"warder/daemon/core/storage/kvread"
 	"warder/internal/slicesx"
 	"warder/keystore"

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/storage/kvread"
 	"warder/internal/vaultorigin"
 	"warder/keystore"

@@ -6,7 +6,7 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/authorization/policy"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/storage/kvread"
 	"warder/internal/vaultorigin"
 	"warder/keystore"

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/signin/session"
 	"warder/keystore/kv"
 )

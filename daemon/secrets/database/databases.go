@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/custody/backup"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/core/storage/kvwrite"

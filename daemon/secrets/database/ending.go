@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/registry"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/core/storage/kvwrite"
 	"warder/daemon/secrets/database/engine"

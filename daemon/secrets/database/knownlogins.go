@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/secrets/database/engine"
 	"warder/keystore/kv"

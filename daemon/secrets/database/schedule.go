@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/keystore/kv"
 )
 

@@ -19,8 +19,8 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/secrets/database/engine"
 	"warder/daemon/secrets/database/mysql"

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/secrets/database/engine"
 	"warder/keystore/kv"

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 )
 
 // A ciphertext has the form of Vault's transit engine, so that programs which store or check it need no change:

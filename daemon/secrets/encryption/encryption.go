@@ -13,8 +13,8 @@ import (
 	"slices"
 	"sync"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/storage/cache"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/secrets/signingkey"

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/secrets/encryption"
 	"warder/daemon/secrets/signingkey"
 	"warder/keystore"

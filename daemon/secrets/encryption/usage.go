@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strconv"
 
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/secrets/signingkey"
 	"warder/keystore/kv"

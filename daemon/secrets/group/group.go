@@ -14,7 +14,7 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/internal/testkit/ruletest"
 )
 

@@ -3,7 +3,7 @@ package group
 import (
 	"slices"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/internal/rollouttime"
 )
 

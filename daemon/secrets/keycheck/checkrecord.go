@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/base/attention"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/secrets/credential"
 	"warder/internal/slicesx"

@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/lifecycle/attention"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/attention"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/secrets/keycheck"
 	"warder/daemon/secrets/signingkey"

@@ -7,7 +7,7 @@ import (
 	"context"
 	"time"
 
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/storage/kvwrite"
 	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"warder/daemon/core/requests/effect"
+	"warder/daemon/core/base/effect"
 	"warder/daemon/secrets/consumer"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/database"
 	"warder/keystore/kv"

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/requests/effect"
+	"warder/daemon/core/base/effect"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/probe"

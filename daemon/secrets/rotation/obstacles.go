@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/database"

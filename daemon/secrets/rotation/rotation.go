@@ -10,9 +10,9 @@ import (
 	"strconv"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/rotation/machine"
 	"warder/internal/lazy"

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/rotation/machine"
 	"warder/internal/hours"

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/rotation/machine"
 	"warder/internal/hours"

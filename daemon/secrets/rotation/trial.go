@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/secrets/database"
 	"warder/internal/slicesx"

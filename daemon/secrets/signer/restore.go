@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/attention"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/custody/backup"
-	"warder/daemon/core/lifecycle/attention"
 	"warder/daemon/core/storage/kvwrite"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"

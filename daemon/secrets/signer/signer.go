@@ -20,9 +20,9 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/lifecycle/attention"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/attention"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 	"warder/internal/slicesx"
 )
 

@@ -4,7 +4,7 @@ import (
 	"crypto"
 	"sync"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 )
 
 // cachedSigners is the largest number of decrypted private keys in memory. Only keys of custody "sealed" are decrypted there.

@@ -9,9 +9,9 @@ import (
 	"fmt"
 	"strconv"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/custody/pki"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/authorization/pki"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/storage/kvread"
 	"warder/internal/devicecert"
 	"warder/keystore"

@@ -8,9 +8,9 @@ import (
 	"errors"
 	"fmt"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/custody/backup"
-	"warder/daemon/core/requests/problem"
 	"warder/keystore"
 	"warder/keystore/kv"
 )

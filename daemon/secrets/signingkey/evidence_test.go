@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 )
 
 func TestVersionIsUnusedOnlyAfterThirtyRecordedDays(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"crypto/rand"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/storage/kvread"
 	"warder/hsm"
 	"warder/keystore/kv"

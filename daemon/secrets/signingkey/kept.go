@@ -7,9 +7,9 @@ import (
 	"fmt"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/custody/backup"
-	"warder/daemon/core/requests/problem"
 	"warder/daemon/core/storage/kvwrite"
 	"warder/keystore"
 	"warder/keystore/kv"

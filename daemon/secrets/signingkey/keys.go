@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/custody/backup"
-	"warder/daemon/core/requests/problem"
 	"warder/daemon/core/storage/kvread"
 	"warder/hsm"
 	"warder/internal/wait"

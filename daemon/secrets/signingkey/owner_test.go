@@ -3,7 +3,7 @@ package signingkey_test
 import (
 	"testing"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/secrets/signingkey"
 	"warder/internal/testkit/ruletest"
 )

@@ -11,7 +11,7 @@ import (
 	"io"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/custody/backup"
 	"warder/hsm"
 	"warder/internal/signing"

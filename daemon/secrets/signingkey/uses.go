@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/lifecycle/upgrade"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/core/storage/kvwrite"

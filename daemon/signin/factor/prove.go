@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"warder/api/challenge"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/keystore/kv"
 )
 

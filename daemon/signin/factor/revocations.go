@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/registry"
 	"warder/daemon/core/custody/inventory"
 	"warder/daemon/core/storage/kvread"
 	"warder/keystore/kv"

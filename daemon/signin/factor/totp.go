@@ -9,7 +9,7 @@ import (
 	"fmt"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/internal/wait"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/internal/issuerpreset"
 )
 

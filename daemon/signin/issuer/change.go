@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/storage/kvread"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"

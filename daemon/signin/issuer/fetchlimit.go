@@ -3,7 +3,7 @@ package issuer
 import (
 	"sync"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 )
 
 // maxFetches is how many fetches may run for the issuers of one namespace. Each occupies one of the node's concurrency slots. Without

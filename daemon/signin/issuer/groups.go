@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 )
 
 func FuzzNameFrom(f *testing.F) {

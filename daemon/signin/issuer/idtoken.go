@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 )
 
 // maxIDTokenAge is how long after its issue an ID token is accepted. A client presents the token at once.

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 	"warder/internal/issuerpreset"
 	"warder/internal/slicesx"
 )

@@ -7,7 +7,7 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
-	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/registry"
 	"warder/daemon/signin/issuer"
 	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubissuer"

@@ -10,8 +10,8 @@ import (
 
 	"github.com/go-jose/go-jose/v4/json"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/identity"
 	"warder/internal/testkit/ruletest"
 )
 

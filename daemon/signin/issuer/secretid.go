@@ -12,10 +12,10 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/custody/backup"
-	"warder/daemon/core/requests/problem"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/core/storage/kvwrite"
 	"warder/keystore/kv"

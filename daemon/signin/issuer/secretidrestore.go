@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/registry"
 	"warder/daemon/core/custody/backup"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/core/storage/kvwrite"

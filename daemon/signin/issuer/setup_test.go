@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/signin/issuer"
 	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubissuer"

@@ -3,8 +3,8 @@ package issuer_test
 import (
 	"testing"
 
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/token"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/signin/issuer"
 	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/stubissuer"

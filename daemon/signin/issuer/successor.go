@@ -3,8 +3,8 @@ package issuer
 import (
 	"context"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/storage/kvread"
 	"warder/internal/slicesx"
 	"warder/keystore/kv"

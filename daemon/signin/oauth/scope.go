@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/authorization/token"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access"
 )
 

@@ -5,8 +5,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/storage/kvread"
 	"warder/keystore/kv"
 )

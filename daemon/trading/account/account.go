@@ -22,7 +22,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/expr"

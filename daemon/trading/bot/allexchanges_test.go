@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/lifecycle/upgrade"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/catalog"

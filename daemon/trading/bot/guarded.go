@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/trading/risk"
 )

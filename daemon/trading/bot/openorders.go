@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"

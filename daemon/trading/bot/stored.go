@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/secretfield"
 	"warder/daemon/exchange/wire"

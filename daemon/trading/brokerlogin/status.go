@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/attention"
 	"warder/daemon/core/custody/inventory"
-	"warder/daemon/core/lifecycle/attention"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/exchange/loginspec"
 	"warder/daemon/secrets/credential"

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/base/attention"
 	"warder/daemon/trading/brokerlogin"
 )
 

@@ -23,7 +23,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"warder/cluster"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"

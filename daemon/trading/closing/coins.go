@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"

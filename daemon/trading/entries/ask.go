@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/authorization/approval"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
+	"warder/daemon/core/requests/approval"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"

@@ -20,7 +20,7 @@ import (
 	"sync"
 	"time"
 
-	"warder/daemon/core/authorization/approval"
+	"warder/daemon/core/requests/approval"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/authorization/approval"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/requests/approval"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"

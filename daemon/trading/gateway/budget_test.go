@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/exchange/catalog"
 	"warder/daemon/exchange/wire"
 	"warder/daemon/secrets/credential"

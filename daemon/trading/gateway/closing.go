@@ -10,7 +10,7 @@ import (
 
 	protocol "warder/api/gateway"
 	"warder/api/verify"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/exchange/broker"

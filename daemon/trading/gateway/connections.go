@@ -17,7 +17,7 @@ import (
 	"sync"
 	"time"
 
-	"warder/daemon/core/lifecycle/product"
+	"warder/daemon/core/requests/product"
 	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/catalog"

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"warder/daemon/core/audit"
 	"warder/daemon/core/requests/access"
-	"warder/daemon/core/requests/audit"
 	"warder/internal/testkit/memnet"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/cluster"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/exchange/broker"
 )
 

@@ -16,10 +16,10 @@ import (
 	"time"
 
 	protocol "warder/api/gateway"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/listener"
-	"warder/daemon/core/requests/problem"
 	"warder/daemon/exchange/wire"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/exchangekey"

@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/wire"
 	"warder/daemon/secrets/credential"

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	protocol "warder/api/gateway"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/trade"

@@ -12,9 +12,9 @@ import (
 	protocol "warder/api/gateway"
 	"warder/api/verify"
 	"warder/cluster"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/audit"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access"
-	"warder/daemon/core/requests/audit"
 	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/secretfield"
@@ -23,6 +23,7 @@ import (
 	"warder/daemon/trading/brokerlogin"
 	"warder/daemon/trading/exchangekey"
 	"warder/daemon/trading/risk"
+	"warder/internal/connlimit"
 )
 
 // order is one request on the path. It need not trade: reads and cancellations take the same steps.
@@ -72,7 +73,7 @@ type order struct {
 func (e *Entry) newOrder(request Request) *order {
 	o := &order{Path: e.path, entry: e, request: request, arrived: time.Now()}
 	if request.Remote.IsValid() {
-		o.network = ratelimit.ClientSubnet(request.Remote.Addr())
+		o.network = connlimit.ClientSubnet(request.Remote.Addr())
 	}
 	return o
 }

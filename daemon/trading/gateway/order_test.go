@@ -18,9 +18,9 @@ import (
 
 	protocol "warder/api/gateway"
 	"warder/api/verify"
+	"warder/daemon/core/audit"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/access/accesstest"
-	"warder/daemon/core/requests/audit"
 	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/broker"

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	protocol "warder/api/gateway"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/exchange/accountspec"

@@ -11,8 +11,8 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/requests/access"
-	"warder/daemon/core/requests/problem"
 	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/catalog"

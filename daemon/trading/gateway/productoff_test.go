@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"warder/daemon/core/lifecycle/product"
+	"warder/daemon/core/requests/product"
 	"warder/daemon/exchange/catalog"
 	"warder/internal/sockets"
 	"warder/keystore/keystoretest"

@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/trading/exchangekey"
 )
 

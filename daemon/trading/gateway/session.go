@@ -8,9 +8,9 @@ import (
 
 	protocol "warder/api/gateway"
 	"warder/cluster"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/requests/access"
-	"warder/daemon/core/requests/problem"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"

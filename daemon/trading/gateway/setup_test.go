@@ -21,8 +21,8 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access/accesstest"
 	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/exchange/broker"

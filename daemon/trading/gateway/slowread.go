@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 )
 
 // A slow read of the node must not hold up an exit at a broker that wants increasing nonces.

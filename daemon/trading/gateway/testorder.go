@@ -3,7 +3,7 @@ package gateway
 import (
 	"context"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/trading/risk"

@@ -3,8 +3,8 @@ package gateway
 import (
 	"sync"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/exchange/trade"
 )
 

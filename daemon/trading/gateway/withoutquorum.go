@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/secrets/credential"

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/exchange/secretfield"
 	"warder/daemon/trading/lease"
 )

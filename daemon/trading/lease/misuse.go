@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 )
 
 // Misuse records that an identity presented a lease that it does not own. The lease works only for its owner, but it was probably stolen, so the owner's

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/registry"
 	"warder/daemon/core/authorization/token"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/storage/cache"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/secretfield"

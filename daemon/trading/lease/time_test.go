@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/registry"
 	"warder/daemon/core/authorization/token"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/trading/lease"
 )
 

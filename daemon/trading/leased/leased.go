@@ -6,8 +6,8 @@ import (
 	"context"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/trading/lease"

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/requests/effect"
+	"warder/daemon/core/base/effect"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"

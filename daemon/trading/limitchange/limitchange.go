@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
-	"warder/daemon/core/requests/effect"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/effect"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"

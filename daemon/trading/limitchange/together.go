@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/requests/effect"
+	"warder/daemon/core/base/effect"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/exchange/money"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/book"

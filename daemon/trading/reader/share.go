@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/trading/market"
 	"warder/internal/wait"
 )

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"warder/daemon/core/authorization/spelling"
-	"warder/daemon/core/requests/effect"
+	"warder/daemon/core/base/effect"
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"
 )

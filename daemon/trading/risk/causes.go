@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/exchange/money"
 )
 

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/exchange/money"
 	"warder/daemon/trading/risk"
 	"warder/internal/testkit/memnet"

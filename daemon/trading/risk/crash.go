@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"warder/api/verify"
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/requests/audit"
+	"warder/daemon/core/audit"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/exchange/money"
 	"warder/daemon/trading/risk/timing"
 	"warder/internal/wait"

@@ -11,8 +11,8 @@ import (
 	"time"
 	"unicode"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/requests/effect"
+	"warder/daemon/core/base/effect"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/secrets/credential"

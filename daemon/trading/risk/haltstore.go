@@ -11,7 +11,7 @@ import (
 	"time"
 	"unicode"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/secrets/credential"
 	"warder/keystore/kv"

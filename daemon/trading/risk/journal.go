@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/journal"

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/core/storage/kvwrite"
 	"warder/daemon/exchange/accountspec"

@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"warder/cluster"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/trading/outage"
 	"warder/daemon/trading/risk/timing"
 	"warder/internal/wait"

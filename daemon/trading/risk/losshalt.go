@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk/loss"
 	"warder/daemon/trading/risk/timing"

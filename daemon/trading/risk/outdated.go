@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/base/attention"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/lifecycle/upgrade"
 	"warder/daemon/core/storage/kvwrite"
 	"warder/daemon/exchange/broker"

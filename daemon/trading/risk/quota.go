@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"warder/daemon/core/requests/audit"
+	"warder/daemon/core/audit"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk/timing"

@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"warder/daemon/core/requests/audit"
+	"warder/daemon/core/audit"
 	"warder/daemon/exchange/money"
 	"warder/daemon/trading/reader"
 	"warder/daemon/trading/risk/timing"

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/base/attention"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/exchange/money"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/risk/book"

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"warder/daemon/core/requests/audit"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/audit"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/exchange/accountspec"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/secrets/credential"

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/outage"
 	"warder/daemon/trading/reader/snapshot"

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"strings"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/internal/slicesx"

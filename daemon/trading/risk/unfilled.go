@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/symbol"
 	"warder/daemon/exchange/trade"

@@ -3,7 +3,7 @@ package risk
 import (
 	"slices"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"warder/cluster"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/money"

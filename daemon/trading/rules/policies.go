@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/lifecycle/diagnose"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/catalog"

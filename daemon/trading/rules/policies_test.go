@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/exchange/catalog"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/rules"

@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/lifecycle/diagnose"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/exchange/catalog"

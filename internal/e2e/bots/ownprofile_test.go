@@ -26,7 +26,7 @@ import (
 	"warder/api/gateway"
 	"warder/cli"
 	"warder/daemon"
-	"warder/daemon/core/lifecycle/config"
+	"warder/daemon/core/base/config"
 	"warder/internal/testkit/memnet"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/secrets/database"
 	"warder/daemon/secrets/database/engine"
 	"warder/internal/testkit/programs"

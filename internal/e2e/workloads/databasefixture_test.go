@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/lifecycle/upgrade"
 	"warder/daemon/secrets/database"
 	"warder/daemon/secrets/database/engine"

@@ -15,8 +15,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/identity"
 	"warder/internal/testkit/programs"
 	"warder/internal/testkit/seedtest"
 	"warder/internal/testkit/testcluster"

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"warder/daemon/core/lifecycle/config"
+	"warder/daemon/core/base/config"
 )
 
 //suite:short-full

@@ -20,7 +20,7 @@ import (
 	"warder/cli"
 	"warder/daemon"
 	"warder/daemon/core/authorization/policy"
-	"warder/daemon/core/lifecycle/config"
+	"warder/daemon/core/base/config"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/expr"
 )

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"warder/cli/agent/delivery/rollout"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/secrets/group"
 	"warder/internal/rollouttime"
 	"warder/internal/testkit/seedtest"

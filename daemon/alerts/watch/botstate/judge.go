@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/base/attention"
 )
 
 // State is a bot's state, as programs get it.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"warder/daemon/alerts/watch/detect"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"

@@ -18,7 +18,7 @@ import (
 	"warder/daemon/alerts/watch"
 	"warder/daemon/alerts/watch/detect"
 	"warder/daemon/alerts/watch/review"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/catalog"
 	"warder/daemon/exchange/money"

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/internal/slicesx"
 )
 

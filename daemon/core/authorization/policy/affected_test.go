@@ -6,8 +6,8 @@ import (
 	"reflect"
 	"testing"
 
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/identity"
 	"warder/internal/testkit/seedtest"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"

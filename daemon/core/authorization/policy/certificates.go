@@ -5,7 +5,7 @@ import (
 
 	"github.com/cedar-policy/cedar-go"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 )
 
 // This file has the two actions about certificates that count only where a policy names them.

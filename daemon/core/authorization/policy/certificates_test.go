@@ -4,8 +4,8 @@ import (
 	"errors"
 	"testing"
 
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/identity"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"github.com/cedar-policy/cedar-go"
 	"github.com/cedar-policy/cedar-go/types"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 )
 
 // Decide evaluates a request. The decision is allow only if a permit policy matches, no forbid policy matches, and no policy fails to

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/identity"
 )
 
 // cachedRequest returns one of a few random requests whose decisions are cached, so that most are made more than once.

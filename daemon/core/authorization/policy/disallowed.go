@@ -4,7 +4,7 @@ import (
 	"errors"
 	"strings"
 
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/keystore/kv"
 )
 

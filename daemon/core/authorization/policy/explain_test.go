@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/identity"
 )
 
 func TestExplain(t *testing.T) {

@@ -3,7 +3,7 @@ package policy
 import (
 	"github.com/cedar-policy/cedar-go"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 )
 
 // CredentialGrantedBy returns the credential that a policy lets an identity use: the first one whose permit names both in its scope.

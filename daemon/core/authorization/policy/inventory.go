@@ -8,8 +8,8 @@ import (
 
 	"github.com/cedar-policy/cedar-go/types"
 
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/spelling"
+	"warder/daemon/core/base/identity"
 )
 
 // This file looks names up in an [Inventory]. A cluster can have 100,000 of them, so it lists a type only when a policy needs that.

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/identity"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
 )

@@ -9,8 +9,8 @@ import (
 	"github.com/cedar-policy/cedar-go"
 	"github.com/cedar-policy/cedar-go/types"
 
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/spelling"
+	"warder/daemon/core/base/identity"
 	"warder/internal/policynote"
 	"warder/keystore/kv"
 )

@@ -7,7 +7,7 @@ import (
 	"github.com/cedar-policy/cedar-go/types"
 	"github.com/cedar-policy/cedar-go/x/exp/ast"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 )
 
 // This file has the permits that give plain secrets and nothing else. With @only("secret") or @share, a permit for a credential or a

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 )
 
 // ErrLocksOut means that the caller could not repeat or undo a change.

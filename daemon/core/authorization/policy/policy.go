@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"strings"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 	"warder/internal/slicesx"
 )
 

@@ -9,9 +9,9 @@ import (
 	"github.com/cedar-policy/cedar-go/types"
 	"github.com/cedar-policy/cedar-go/x/exp/ast"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 	"warder/keystore/kv"
 )
 

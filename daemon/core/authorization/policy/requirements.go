@@ -11,7 +11,7 @@ import (
 
 	"github.com/cedar-policy/cedar-go"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 )
 
 // The annotations that turn a forbid statement into a requirement, and the ranges of their values.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/cedar-policy/cedar-go/types"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/identity"
 	"warder/internal/testkit/ruletest"
 )
 

@@ -9,7 +9,7 @@ import (
 	"github.com/cedar-policy/cedar-go/types"
 	"github.com/cedar-policy/cedar-go/x/exp/ast"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 )
 
 // This file has the rule for requests between two namespaces other than [System]. Ordinary permits do not count for them, because each

@@ -3,8 +3,8 @@ package policy_test
 import (
 	"testing"
 
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/identity"
 )
 
 // A member of a group must not escape the forbids of a shared secret's namespace by creating another member.

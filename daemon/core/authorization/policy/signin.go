@@ -7,7 +7,7 @@ import (
 
 	"github.com/cedar-policy/cedar-go/types"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 )
 
 // SignInAttribute is the principal's attribute that holds a [SignIn].

@@ -13,7 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/storage/kvread"
 	"warder/internal/wait"
 	"warder/keystore/keyring"

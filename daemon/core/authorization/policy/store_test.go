@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/identity"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
 )

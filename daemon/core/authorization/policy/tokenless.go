@@ -5,7 +5,7 @@ import (
 
 	"github.com/cedar-policy/cedar-go/types"
 
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 )
 
 // ErrTokenless means that a workload can never use its permit.

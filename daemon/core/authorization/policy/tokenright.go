@@ -8,7 +8,7 @@ import (
 
 	"github.com/cedar-policy/cedar-go"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 )
 
 // This file answers whether a workload or a device gets the token that it needs beside a permit.

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/identity"
 )
 
 func TestOnlyEndedGrantsOfTheCommandsAreCleanedUp(t *testing.T) {

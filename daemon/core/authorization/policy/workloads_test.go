@@ -7,8 +7,8 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/identity"
 	"warder/keystore/keystoretest"
 	"warder/keystore/kv"
 )

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/storage/kvwrite"
 	"warder/keystore/kv"
 )

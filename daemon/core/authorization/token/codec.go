@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 )
 
 // A token's payload is the JSON of its [Claims]. Each set of claims has exactly one encoding: no spaces, no escapes, members in

@@ -7,9 +7,9 @@ import (
 	"encoding/hex"
 	"iter"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 )
 
 // Nothing is stored for a token or lease, so its ID must show who may revoke it, and for how long:

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/registry"
 	"warder/keystore/keyring"
 )
 

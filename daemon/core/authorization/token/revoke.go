@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/custody/backup"
 	"warder/daemon/core/storage/kvwrite"
 	"warder/keystore/keyring"

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/token"
+	"warder/daemon/core/base/identity"
 	"warder/keystore/kv"
 )
 

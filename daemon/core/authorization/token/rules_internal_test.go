@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/identity"
 	"warder/internal/testkit/ruletest"
 )
 

@@ -14,9 +14,9 @@ import (
 
 	"pgregory.net/rapid"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/registry"
 	"warder/daemon/core/authorization/token"
+	"warder/daemon/core/base/identity"
 	"warder/internal/testkit/seedtest"
 )
 

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/registry"
 	"warder/keystore/keyring"
 )
 

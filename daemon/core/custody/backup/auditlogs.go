@@ -10,8 +10,8 @@ import (
 
 	"warder/api/archive"
 	"warder/api/verify"
+	"warder/daemon/core/audit"
 	"warder/daemon/core/custody/seal"
-	"warder/daemon/core/requests/audit"
 )
 
 const (

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"warder/api/archive"
+	"warder/daemon/core/base/attention"
 	"warder/daemon/core/custody/seal"
-	"warder/daemon/core/lifecycle/attention"
 	"warder/daemon/core/storage/kvread"
 	"warder/keystore/kv"
 )

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"warder/api/archive"
-	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/base/attention"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )

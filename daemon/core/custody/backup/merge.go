@@ -13,7 +13,7 @@ import (
 
 	"warder/api/archive"
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/keystore"
 	"warder/keystore/kv"
 )

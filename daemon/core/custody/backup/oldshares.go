@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"warder/api/archive"
-	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/base/attention"
 )
 
 // OldSharesWarnings warns if a release before 0.8.0 has replaced the recovery key. Only backups show that there was an earlier key.

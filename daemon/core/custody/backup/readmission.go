@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"maps"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 	"warder/keystore/kv"
 )
 

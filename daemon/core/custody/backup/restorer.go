@@ -15,7 +15,7 @@ import (
 	"warder/api/archive/storage"
 	"warder/api/recovery"
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/custody/seal"
 	"warder/hsm"
 	"warder/internal/durable"

@@ -10,9 +10,9 @@ import (
 	"warder/api/archive"
 	"warder/api/archive/storage"
 	"warder/cluster"
+	"warder/daemon/core/base/attention"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/custody/seal"
-	"warder/daemon/core/lifecycle/attention"
-	"warder/daemon/core/requests/problem"
 	"warder/keystore/keyring"
 	"warder/keystore/kv"
 )

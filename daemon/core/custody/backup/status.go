@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"warder/api/archive"
-	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/base/attention"
 	"warder/daemon/core/storage/kvread"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"

@@ -8,10 +8,10 @@ import (
 	"fmt"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/singleuse"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/storage/kvread"
+	"warder/daemon/core/storage/singleuse"
 	"warder/hsm"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"

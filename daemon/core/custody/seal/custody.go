@@ -9,7 +9,7 @@ import (
 	"errors"
 	"fmt"
 
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/storage/kvread"
 	"warder/hsm"
 	"warder/keystore/kv"

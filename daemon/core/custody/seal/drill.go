@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"warder/api/recovery"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/storage/kvread"
 	"warder/keystore/keyring"
 	"warder/keystore/kv"

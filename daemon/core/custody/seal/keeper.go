@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/storage/kvread"
 	"warder/hsm"
 	"warder/internal/wait"

@@ -16,7 +16,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/hsm"
 	"warder/internal/durable"
 	"warder/internal/format"

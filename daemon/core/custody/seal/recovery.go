@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"warder/api/recovery"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/custody/inventory"
-	"warder/daemon/core/requests/problem"
 	"warder/daemon/core/storage/kvread"
 	"warder/hsm"
 	"warder/keystore/keyring"

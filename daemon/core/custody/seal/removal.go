@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/custody/inventory"
-	"warder/daemon/core/requests/problem"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/keystore/keyring"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/keystore/keyring"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"

@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"slices"
 
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/custody/inventory"
-	"warder/daemon/core/requests/problem"
 	"warder/hsm"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"

@@ -5,7 +5,7 @@ import (
 	"crypto/x509"
 	"fmt"
 
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/hsm"
 	"warder/internal/roca"
 	"warder/keystore/kv"

@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/custody/seal"
 	"warder/hsm"
 	"warder/internal/testkit/rocatest"

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/custody/seal"
 	"warder/hsm"
 	"warder/hsm/hsmtest"

@@ -10,7 +10,7 @@ import (
 	"github.com/prometheus/common/expfmt"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/lifecycle/config"
+	"warder/daemon/core/base/config"
 )
 
 // The formats of [pprof.Profile.WriteTo]. Never use format 2: it prints the arguments of functions, which can be parts of keys.

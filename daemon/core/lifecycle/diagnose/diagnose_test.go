@@ -12,11 +12,11 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/cluster"
+	"warder/daemon/core/audit"
+	"warder/daemon/core/base/attention"
+	"warder/daemon/core/base/config"
 	"warder/daemon/core/custody/seal"
-	"warder/daemon/core/lifecycle/attention"
-	"warder/daemon/core/lifecycle/config"
 	"warder/daemon/core/lifecycle/diagnose"
-	"warder/daemon/core/requests/audit"
 	"warder/hsm"
 	"warder/keystore/keyring"
 )

@@ -11,8 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/lifecycle/config"
-	"warder/daemon/core/requests/audit"
+	"warder/daemon/core/audit"
+	"warder/daemon/core/base/config"
 )
 
 const (

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/base/attention"
 )
 
 // FromConditions returns a finding for each condition.

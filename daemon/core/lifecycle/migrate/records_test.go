@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"warder/api/verify"
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
-	"warder/daemon/core/custody/pki"
+	"warder/daemon/core/authorization/pki"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/lifecycle/migrate"
 	"warder/daemon/core/lifecycle/upgrade"
 	"warder/keystore/keystoretest"

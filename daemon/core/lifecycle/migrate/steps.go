@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"warder/api/verify"
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/storage/kvread"
 	"warder/internal/format0"
 	"warder/keystore/kv"

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"warder/cluster"
-	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/base/attention"
 	"warder/daemon/core/storage/kvread"
 	"warder/internal/format"
 	"warder/internal/version"

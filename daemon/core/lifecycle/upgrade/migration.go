@@ -3,7 +3,7 @@ package upgrade
 import (
 	"context"
 
-	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/base/attention"
 	"warder/internal/version"
 	"warder/keystore/kv"
 )

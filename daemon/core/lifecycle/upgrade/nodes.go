@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"warder/cluster"
-	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/base/attention"
 	"warder/internal/version"
 )
 

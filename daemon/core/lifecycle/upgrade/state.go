@@ -9,7 +9,7 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/internal/format"
 	"warder/internal/version"
 	"warder/keystore/kv"

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/identity"
 )
 
 // This file tells a caller which permit its request lacks. The advice follows from the request, the caller and the policies, and from no

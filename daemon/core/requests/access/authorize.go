@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/identity"
 )
 
 // authorize checks, in this order: the caller's namespace, its token's grants, the policies, and the target's Check and Control.

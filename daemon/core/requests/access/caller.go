@@ -6,9 +6,9 @@ import (
 	"crypto/x509"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/identity"
 )
 
 // Evidence is what a caller presents to prove who it is, such as a certificate or a token. Each authentication method has its own

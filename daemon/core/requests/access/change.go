@@ -9,11 +9,11 @@ import (
 	"slices"
 	"strings"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
 	"warder/daemon/core/authorization/policy"
-	"warder/daemon/core/requests/effect"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/effect"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 	"warder/keystore/kv"
 )
 

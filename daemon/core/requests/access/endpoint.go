@@ -3,8 +3,8 @@ package access
 import (
 	"context"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 )
 
 // This file has the rules for an endpoint: a workload that signs other workloads in, and makes the requests of their sessions.

@@ -1,8 +1,8 @@
 package access
 
 import (
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 )
 
 // The reasons for which the pipeline refuses a request.

@@ -1,9 +1,9 @@
 package access
 
 import (
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/requests/audit"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/audit"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 )
 
 // ErrDiskFull means that the node cannot record a request, because the caller has used up its share of the audit log's reserve.

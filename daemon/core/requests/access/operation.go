@@ -3,8 +3,8 @@ package access
 import (
 	"context"
 
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/ratelimit"
 	"warder/keystore/kv"
 )

@@ -14,9 +14,9 @@ import (
 
 	"warder/api/verify"
 	"warder/cluster"
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/registry"
 	"warder/daemon/core/authorization/token"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/custody/seal"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/access/accesstest"

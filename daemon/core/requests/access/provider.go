@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"warder/api/verify"
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/identity"
 )
 
 // This file has what the pipeline knows about callers from an identity provider. Package policy has the rules for their rights.

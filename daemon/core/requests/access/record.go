@@ -12,9 +12,9 @@ import (
 	"unicode/utf8"
 
 	"warder/api/verify"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/audit"
 	"warder/daemon/core/authorization/policy"
-	"warder/daemon/core/requests/audit"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/ratelimit"
 )
 

@@ -4,8 +4,8 @@ import (
 	"context"
 	"testing"
 
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access"
 	"warder/internal/testkit/memnet"
 	"warder/keystore/kv"

@@ -8,8 +8,8 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/authorization/policy"
-	"warder/daemon/core/requests/effect"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/effect"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/requests/ratelimit"
 	"warder/keystore/kv"
 )

@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
-	"warder/daemon/core/requests/effect"
+	"warder/daemon/core/base/effect"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/ratelimit"
 	"warder/internal/testkit/ruletest"
 	"warder/keystore/kv"

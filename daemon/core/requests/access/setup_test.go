@@ -15,10 +15,10 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/authorization/registry"
 	"warder/daemon/core/authorization/token"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/access/accesstest"
 	"warder/daemon/core/requests/ratelimit"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/requests/ratelimit"
 )
 

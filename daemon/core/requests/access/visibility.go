@@ -1,8 +1,8 @@
 package access
 
 import (
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/identity"
 )
 
 // NamespaceScope is a [Scope] whose answers reach other people than the caller, such as a chat.

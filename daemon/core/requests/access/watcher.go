@@ -5,8 +5,8 @@ import (
 	"errors"
 	"net/netip"
 
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/identity"
 )
 
 // Watcher learns how registered callers use credentials. Its methods run during requests, and must not block.

@@ -3,8 +3,8 @@ package access
 import (
 	"fmt"
 
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/identity"
 )
 
 // checkWorkload refuses what no policy and no approval can let a workload do. Package policy has the other rules for workloads.

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/custody/seal"
 	"warder/daemon/core/requests/admission"
 	"warder/daemon/devices/enrolment"

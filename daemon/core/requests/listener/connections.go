@@ -7,14 +7,13 @@ import (
 	"net/netip"
 	"time"
 
-	"warder/daemon/core/requests/ratelimit"
 	"warder/internal/connlimit"
 )
 
 // remoteNetwork returns the IP prefix whose limits apply to a remote ip:port. It returns the zero value for the Unix socket.
 func remoteNetwork(address string) netip.Prefix {
 	remote, _ := netip.ParseAddrPort(address)
-	return ratelimit.ClientSubnet(remote.Addr())
+	return connlimit.ClientSubnet(remote.Addr())
 }
 
 // limitedListener closes new connections while too many are open, and none gives way.

@@ -16,7 +16,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"warder/daemon/core/lifecycle/config"
+	"warder/daemon/core/base/config"
 	"warder/daemon/core/requests/ratelimit"
 	"warder/internal/connlimit"
 	"warder/internal/http1"

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 )
 
 // Lane is a group of requests with its own concurrency slots. Requests of other lanes cannot use them.

@@ -7,9 +7,10 @@ import (
 	"sync"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/storage/cache"
+	"warder/internal/connlimit"
 )
 
 // Class is a group of requests with its own rate limit.
@@ -106,18 +107,7 @@ func (l *Limiter) Allow(principal identity.Principal, class Class) error {
 
 // AllowAddress counts a request of an unknown principal, or returns a [LimitedError]. All addresses of one [ClientSubnet] share a limit.
 func (l *Limiter) AllowAddress(address netip.Addr, class Class) error {
-	return l.allowCaller(callerID{network: ClientSubnet(address), class: class})
-}
-
-// ClientSubnet returns the addresses that count as one caller: a single IPv4 address, or the IPv6 /64 that one subscriber gets (RFC 6177).
-func ClientSubnet(address netip.Addr) netip.Prefix {
-	address = address.Unmap().WithZone("")
-	bits := address.BitLen()
-	if address.Is6() {
-		bits = 64
-	}
-	network, _ := address.Prefix(bits) // the zero value for an invalid address
-	return network
+	return l.allowCaller(callerID{network: connlimit.ClientSubnet(address), class: class})
 }
 
 func (l *Limiter) allowCaller(c callerID) error {

@@ -8,7 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/ratelimit"
 	"warder/internal/testkit/seedtest"
 )

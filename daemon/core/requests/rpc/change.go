@@ -11,9 +11,9 @@ import (
 
 	"warder/api/codec"
 	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/base/effect"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/requests/access"
-	"warder/daemon/core/requests/effect"
-	"warder/daemon/core/requests/problem"
 )
 
 // Announcer tells people about the changes that loosen. It is called before a change is made, while the receivers still have their old

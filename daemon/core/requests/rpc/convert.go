@@ -10,11 +10,11 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/authorization/pki"
 	"warder/daemon/core/authorization/policy"
-	"warder/daemon/core/custody/pki"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/requests/access"
-	"warder/daemon/core/requests/problem"
 	"warder/internal/slicesx"
 )
 

@@ -8,8 +8,8 @@ import (
 
 	"warder/api/reason"
 	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/requests/access"
-	"warder/daemon/core/requests/problem"
 	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/exchange/wire"
 	"warder/daemon/trading/risk"

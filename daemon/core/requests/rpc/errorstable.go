@@ -8,7 +8,7 @@ import (
 	"warder/api/archive"
 	warderv1 "warder/api/warder/v1"
 	"warder/cluster"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/hsm"
 	"warder/keystore"
 	"warder/keystore/keyring"

@@ -16,8 +16,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/authorization/approval"
 	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/approval"
 	"warder/daemon/core/requests/listener"
 	"warder/daemon/core/requests/ratelimit"
 )

@@ -4,8 +4,8 @@ import (
 	"context"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access"
 )
 

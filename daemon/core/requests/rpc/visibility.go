@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"warder/daemon/core/authorization/identity"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/identity"
 )
 
 // Sees is [access.Caller.Sees] for the caller of a request. ctx is a handler's context.

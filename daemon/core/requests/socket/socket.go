@@ -6,7 +6,7 @@ import (
 	"context"
 	"net/http"
 
-	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/registry"
 	"warder/daemon/core/requests/access"
 )
 

@@ -3,7 +3,7 @@ package kvwrite
 import (
 	"context"
 
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/storage/kvread"
 	"warder/keystore/kv"
 )

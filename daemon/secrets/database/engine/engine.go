@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/internal/wait"
 )
 

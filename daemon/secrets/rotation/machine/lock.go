@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 )
 
 // A program can ignore its reload, and still pass its probe with the old value. Only that value's absence shows that nobody needs it.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 )
 
 // atOnce is the stored form of a deadline that has already passed. Zero would mean that there is none.

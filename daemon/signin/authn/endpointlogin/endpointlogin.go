@@ -4,7 +4,7 @@ package endpointlogin
 import (
 	"context"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/signin/issuer"
 )

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"warder/api/sessioncert"
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/signin/session"
 )
 

@@ -16,9 +16,9 @@ import (
 	"testing"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
-	"warder/daemon/core/custody/pki"
+	"warder/daemon/core/authorization/pki"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/signin/authn/mtls"
 )

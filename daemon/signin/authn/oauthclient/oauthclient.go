@@ -13,8 +13,8 @@ import (
 	"crypto/sha256"
 	"fmt"
 
+	"warder/daemon/core/authorization/pki"
 	"warder/daemon/core/authorization/token"
-	"warder/daemon/core/custody/pki"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/signin/issuer"
 	"warder/daemon/signin/proof"

@@ -5,7 +5,7 @@ import (
 	"context"
 
 	"warder/api/challenge"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/signin/factor"
 	"warder/internal/pkcs10"

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	protocol "warder/api/gateway"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/fixmsg"
 	"warder/daemon/exchange/fixsession"

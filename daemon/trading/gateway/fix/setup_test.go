@@ -19,7 +19,7 @@ import (
 	"warder/api/client"
 	protocol "warder/api/gateway"
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/access/accesstest"
 	"warder/daemon/exchange/broker"

@@ -16,8 +16,8 @@ import (
 	"github.com/coder/websocket"
 
 	warderv1 "warder/api/warder/v1"
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/access/accesstest"
 	"warder/daemon/exchange/broker"

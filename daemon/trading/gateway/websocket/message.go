@@ -13,7 +13,7 @@ import (
 	"github.com/coder/websocket"
 
 	protocol "warder/api/gateway"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/framing"
 	"warder/daemon/exchange/wsstream"

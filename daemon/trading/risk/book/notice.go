@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/lifecycle/attention"
+	"warder/daemon/core/base/attention"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/trading/risk/timing"
 	"warder/internal/remedy"
 	"warder/internal/slicesx"

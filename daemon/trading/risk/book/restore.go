@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/requests/problem"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/trading/risk/timing"
 	"warder/internal/remedy"

@@ -13,7 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/exchange/broker"
 	"warder/daemon/exchange/catalog"
 	"warder/daemon/exchange/secretfield"

@@ -11,12 +11,12 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"warder/daemon/core/authorization/identity"
-	"warder/daemon/core/authorization/identity/registry"
+	"warder/daemon/core/audit"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/authorization/registry"
 	"warder/daemon/core/authorization/token"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access"
-	"warder/daemon/core/requests/audit"
 	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/core/requests/socket"
 	"warder/keystore/keystoretest"

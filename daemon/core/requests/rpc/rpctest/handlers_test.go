@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access/accesstest"
 	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/core/requests/rpc/rpctest"

@@ -12,11 +12,11 @@ import (
 	"time"
 
 	"warder/api/verify"
-	"warder/daemon/core/authorization/identity"
+	"warder/daemon/core/audit"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/access/accesstest"
-	"warder/daemon/core/requests/audit"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/core/requests/rpc/rpctest"
 	"warder/daemon/secrets/credential"

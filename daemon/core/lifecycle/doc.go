@@ -1,3 +1,0 @@
-// Package lifecycle serves the life of a node and its cluster: creating, joining, restoring, the status and diagnosis, rotations of the
-// cluster's keys, upgrades, and turning products off. The packages below it have the logic and the configuration.
-package lifecycle

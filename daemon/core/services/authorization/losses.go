@@ -1,0 +1,212 @@
+package authorization
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/effect"
+	"warder/daemon/core/base/identity"
+	"warder/daemon/core/feature"
+	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/rpc"
+	"warder/keystore/kv"
+)
+
+// maxNamedWorkloads is how many workloads one sentence names.
+const maxNamedWorkloads = 10
+
+// lossWatch follows the workloads through one change, or through the steps of a plan. It says which of them may lose a request.
+type lossWatch struct {
+	identities    *registry.Registry
+	caller        access.Caller
+	reviewer      func() (*policy.Reviewer, error)
+	held          func() map[identity.Principal][]feature.HeldSecret
+	original, now *policy.Set
+	changed       map[identity.Principal]registry.Identity
+	finder        policy.LossFinder
+	isSingle      bool // it follows one request, and no plan
+}
+
+func (s policyService) newLossWatch(ctx context.Context, caller access.Caller) *lossWatch {
+	policies := s.policies.Current()
+	return &lossWatch{
+		identities: s.identities, caller: caller, reviewer: sync.OnceValues(func() (*policy.Reviewer, error) { return s.reviewer(ctx) }),
+		held:     sync.OnceValue(func() map[identity.Principal][]feature.HeldSecret { return s.held(ctx) }),
+		original: policies, now: policies, changed: map[identity.Principal]registry.Identity{},
+	}
+}
+
+// losers are the workloads that lose something by one change.
+type losers struct {
+	bots, programs []string
+	taken          []string // see [lossWatch.findStopped]
+}
+
+// note adds a workload with one of its losses.
+func (w *lossWatch) note(to *losers, who identity.Principal, loss policy.Loss) {
+	name := who.Namespace.String() + "/" + who.Name.String()
+	if !w.caller.Sees(who.Namespace) {
+		name = "workloads of other namespaces"
+	}
+	// The owner of a namespace cannot narrow a broad permit of system. It makes a bot of a workload only where there is something to trade.
+	if loss.StopsBot && loss.IsPermittedBySystem && !w.caller.Sees(policy.SystemNamespace()) {
+		reviewer, err := w.reviewer()
+		loss.StopsBot = err != nil || reviewer.Trades(who.Namespace)
+	}
+	if loss.StopsBot {
+		to.bots = append(to.bots, name)
+	} else {
+		to.programs = append(to.programs, name)
+	}
+}
+
+// lossJudges add the losses to the effects of single requests. A plan finds those of its steps itself, because its policies change together.
+func (s policyService) lossJudges() map[string]access.Judge {
+	judge := func(ctx context.Context, _ *kv.Tx, change *access.Change) error {
+		if rpc.IsStep(ctx) || rpc.IsGranted(ctx) { // a transaction that judges again asks only what loosens
+			return nil
+		}
+		watch := s.newLossWatch(ctx, change.Caller)
+		watch.isSingle = true
+		if change.Target.Resource.Type == policy.Policy {
+			watch.writePolicies([]*access.Change{change})
+		} else {
+			watch.changeIdentity(change)
+		}
+		return nil
+	}
+	return map[string]access.Judge{
+		warderv1connect.PolicyServicePutPolicyProcedure: judge, warderv1connect.PolicyServiceDeletePolicyProcedure: judge,
+		warderv1connect.IdentityServiceSetIdentityGroupsProcedure: judge, warderv1connect.IdentityServiceDisableIdentityProcedure: judge,
+		warderv1connect.IssuerServiceAddIssuerProcedure: judge, warderv1connect.IssuerServiceRemoveIssuerProcedure: judge,
+	}
+}
+
+// writePolicies follows one transaction of policies, and adds each loss to the change that causes it.
+func (w *lossWatch) writePolicies(changes []*access.Change) {
+	var writes []policy.Write
+	before, namespaces := w.now, map[identity.Name]bool{}
+	for _, change := range changes {
+		writes = append(writes, policyWriteOf(change.Target.Resource, change.Message))
+		namespaces[change.Target.Resource.Namespace] = true
+	}
+	if w.isSingle && before.OnlyAddsPermits(writes) {
+		return
+	}
+	w.now = before.After(writes...)
+	byPolicy, affected := map[policy.Resource]losers{}, policy.AffectedBy(before, w.now, writes)
+	for one := range w.identities.All() {
+		if who := one.Principal; who.Kind == identity.Workload && (namespaces[who.Namespace] || namespaces[policy.SystemNamespace()]) {
+			now := w.current(one)
+			if !affected.Includes(policy.Subject{Principal: who, Groups: now.Groups}) {
+				continue
+			}
+			losses := w.finder.Find(standing(w.original, one), standing(before, now), standing(w.now, now))
+			for _, loss := range losses {
+				found := byPolicy[loss.Policy]
+				w.note(&found, who, loss)
+				byPolicy[loss.Policy] = found
+			}
+			if len(losses) > 0 {
+				cause := causeAmong(changes, losses)
+				found := byPolicy[cause]
+				found.taken = append(found.taken, w.findStopped(who, standing(before, now), standing(w.now, now))...)
+				byPolicy[cause] = found
+			}
+		}
+	}
+	for _, change := range changes {
+		byPolicy[change.Target.Resource].addTo(change)
+	}
+}
+
+// causeAmong returns the first of a transaction's policies to which a loss is due.
+func causeAmong(changes []*access.Change, losses []policy.Loss) policy.Resource {
+	for _, change := range changes {
+		if slices.ContainsFunc(losses, func(loss policy.Loss) bool { return loss.Policy == change.Target.Resource }) {
+			return change.Target.Resource
+		}
+	}
+	return changes[0].Target.Resource
+}
+
+// changeIdentity follows a change that may disable a workload, set its groups, or end its way to sign in.
+func (w *lossWatch) changeIdentity(change *access.Change) {
+	var found losers
+	if change.Target.Resource.Type == policy.Identity {
+		w.findLosses(&found, change, change.Target.Object.(identity.Principal))
+	}
+	for _, who := range change.CutsOff {
+		w.findLosses(&found, change, who)
+	}
+	found.addTo(change)
+}
+
+// findLosses adds what one identity loses by such a change to found.
+func (w *lossWatch) findLosses(found *losers, change *access.Change, who identity.Principal) {
+	original, exists := w.identities.Lookup(who)
+	if !exists || who.Kind != identity.Workload {
+		return
+	}
+	before := w.current(original)
+	after, maySurprise := before, change.Target.Resource.Type == policy.Identity
+	switch change.Message.(type) {
+	case *warderv1.SetIdentityGroupsRequest:
+		after.Groups = change.Target.Control.Groups
+		maySurprise = !w.isSingle || !onlyLeavesGroups(before, after) // a file can lose a group by accident
+		w.changed[who] = after
+	case *warderv1.DisableIdentityRequest:
+		after.State = registry.Disabled
+		w.changed[who] = after
+	case *warderv1.EnableIdentityRequest:
+		return
+	default: // it may be unable to sign in
+		after.State = registry.Disabled
+	}
+	if maySurprise {
+		found.taken = append(found.taken, w.findStopped(who, standing(w.now, before), standing(w.now, after))...)
+	}
+	for _, loss := range w.finder.Find(standing(w.original, original), standing(w.now, before), standing(w.now, after)) {
+		w.note(found, who, loss)
+	}
+}
+
+// current returns a stored identity as the earlier steps have left it.
+func (w *lossWatch) current(stored registry.Identity) registry.Identity {
+	if changed, isChanged := w.changed[stored.Principal]; isChanged {
+		return changed
+	}
+	return stored
+}
+
+func standing(policies *policy.Set, workload registry.Identity) policy.Standing {
+	if workload.State != registry.Enabled {
+		return policy.Standing{}
+	}
+	return policy.Standing{Policies: policies, Workload: policy.Subject{Principal: workload.Principal, Groups: workload.Groups}}
+}
+
+func (l losers) addTo(change *access.Change) {
+	addStopped(change, l.taken)
+	if len(l.bots) > 0 {
+		change.AddQuoting(policy.IdentityRead, effect.Interrupts("can stop the exits, cancellations and reads of %s", nameSome(l.bots)).ToAccept())
+	}
+	if programs := slices.DeleteFunc(l.programs, func(name string) bool { return slices.Contains(l.bots, name) }); len(programs) > 0 {
+		change.AddQuoting(policy.IdentityRead, effect.Interrupts("can take a secret or a key from the running programs of %s", nameSome(programs)))
+	}
+}
+
+func nameSome(names []string) string {
+	names = slices.Compact(slices.Sorted(slices.Values(names)))
+	if len(names) > maxNamedWorkloads {
+		names = append(names[:maxNamedWorkloads-1], fmt.Sprint(len(names)-maxNamedWorkloads+1, " more"))
+	}
+	return strings.Join(names, ", ")
+}

@@ -1,0 +1,2 @@
+// Package requests serves the audit log, which records every request.
+package requests
