@@ -287,7 +287,7 @@ func (s credentialService) DestroyCredentialVersion(
 	ctx context.Context, request *warderv1.DestroyCredentialVersionRequest,
 ) (*warderv1.DestroyCredentialVersionResponse, error) {
 	ending := s.newEnding(ctx, request)
-	ending.WithSharing = request.GetWithSharingVersions()
+	ending.WithSharing, ending.MustEndAValue = request.GetWithSharingVersions(), request.GetRefuseIfHeld()
 	stored, err := s.credentials.Destroy(ctx, AuthorizedCredential(ctx), selectorOf(request), ending, s.clock())
 	if err != nil {
 		return nil, explainRefusal(ctx, ending, err)

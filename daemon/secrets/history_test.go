@@ -328,6 +328,11 @@ func TestARefusedEndingChangesNothing(t *testing.T) {
 		f.Warder("secret get shop/db", "first", "!kye")
 		f.WantExit(2, "secret update shop/db --generate kye --grace 0s --keep-copies", "ended +no value", "is stored, but", "!backups")
 
+		f.Warder("secret put shop/typo --generate key")
+		f.Warder("secret rotate shop/typo --generate kye")
+		f.WantExit(2, "secret destroy shop/typo 1 --yes", "nothing is changed", "keep all old values")
+		f.Warder("secret destroy shop/typo 1 --yes --keep-copies", "ended +no value")
+
 		t.Log("The advice of a refusal works, although each secret is a copy of the other.")
 		f.Warder("secret update staging/db --generate key")
 		_, refusal, _ := f.Try("secret delete shop/db --destroy --yes", "")

@@ -73,7 +73,8 @@ func newRotationCancelCmd(sess *session.Session) *cobra.Command {
 func newRotationConfirmCmd(sess *session.Session) *cobra.Command {
 	return following(sess, &cobra.Command{
 		Use: "confirm SECRET", Short: "Let programs read a value from a restored backup",
-		Long:    "After a cluster's restore, state that the stored value still works. Running programs with a later value then take it.",
+		Long: `After a cluster's restore, state that the stored value still works. Running programs with a later value then take it.
+The command refuses a value that the source has refused.`,
 		Example: "  warder rotation confirm shop/db --no-wait",
 	}, changeRotation(warderv1.RotationChange_ROTATION_CHANGE_CONFIRM))
 }

@@ -19,8 +19,8 @@ import (
 var ErrHeld = problem.Public(problem.IllegalState, "nothing is changed, because the value would live on",
 	problem.Hint("add --keep-copies to go on and leave it there; then end it where it must not stay"))
 
-var errKeepsAllValues = problem.Public(problem.IllegalState, "nothing is changed, because the new version would keep all old values",
-	problem.Hint("check the names and values of the fields; if no value must end, leave out --grace 0s"))
+var errKeepsAllValues = problem.Public(problem.IllegalState, "nothing is changed, because the secret would keep all old values",
+	problem.Hint("check the names and values of its fields; if no value must end, leave out --grace 0s, or destroy with --keep-copies"))
 
 var errForgotten = problem.Public(problem.IllegalState,
 	"the version was destroyed with another, and Warder no longer knows all its values, so it cannot look for them elsewhere",

@@ -214,7 +214,11 @@ func (s *Store) Cancel(ctx context.Context, h credential.Handle) (*Record, error
 // Confirm lets programs read the value of a restored backup.
 func (s *Store) Confirm(ctx context.Context, h credential.Handle) (*Record, error) {
 	return s.update(ctx, h, func(_ *kv.Tx, r *Record, now time.Time) error {
-		return refuseUnless(r.Confirm(r.Settings.RevokeAfter, now), "the value waits for no confirmation")
+		why := "the value waits for no confirmation"
+		if r.RefusesActive() {
+			why = "the source refuses this value, so programs would fail with it; warder rotation start replaces it"
+		}
+		return refuseUnless(r.Confirm(r.Settings.RevokeAfter, now), why)
 	})
 }
 

@@ -80,6 +80,8 @@ func (r *Record) Summary(now time.Time) string {
 // Remedy returns what a person should do, or "" if the rotation needs nobody.
 func (r *Record) Remedy(now time.Time) string {
 	switch name := r.Secret.String(); {
+	case r.Step == machine.Confirming && r.RefusesActive():
+		return "warder rotation start " + name + " replaces the value"
 	case r.Step == machine.Confirming:
 		return "warder rotation start " + name + " replaces the value, and warder rotation confirm " + name + " accepts it"
 	case r.Outcome == machine.Failed:

@@ -117,8 +117,12 @@ func (s *State) HoldsBack(revokeAfter time.Duration) bool {
 	return s.IsHeldBack && s.Step == Waiting && s.Deadline(revokeAfter).IsZero()
 }
 
-// Confirm is an operator's word that the value from a backup works. It reports false if nothing waits for that.
+// Confirm is an operator's word that the value from a backup works. It reports false if nothing waits for that,
+// or if the source has refused the value.
 func (s *State) Confirm(revokeAfter time.Duration, now time.Time) bool {
+	if s.RefusesActive() {
+		return false
+	}
 	if s.Step == Confirming {
 		s.accept(now)
 	} else if !s.HoldsBack(revokeAfter) {

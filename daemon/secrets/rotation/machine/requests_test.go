@@ -69,6 +69,19 @@ func TestOnlyAnOperatorReleasesARestoredValue(t *testing.T) {
 	}
 }
 
+func TestNobodyConfirmsAValueThatTheSourceRefuses(t *testing.T) {
+	s := waiting()
+	s.Restore(start)
+	s.Apply(machine.Result{}, start)
+	if !s.RefusesActive() || s.Confirm(0, start) || !s.IsUnconfirmed {
+		t.Fatalf("after the source's refusal, the state is %+v", s)
+	}
+	s.Apply(machine.Result{Failure: "the source does not answer"}, start)
+	if !s.Confirm(0, start) {
+		t.Errorf("without a clear response, the state is %+v", s)
+	}
+}
+
 func TestEachAttemptIsClaimedOnce(t *testing.T) {
 	var s machine.State
 	s.Start(fields("new"), machine.Urgency{}, start)
