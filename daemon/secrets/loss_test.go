@@ -13,7 +13,7 @@ func TestRotateDropsAFieldOnlyIfItIsToldTo(t *testing.T) {
 		f.Pipe("https://pay", "secret put shop/pay --field url=- --generate token")
 		for i, rotate := range []string{"secret rotate", "secret rotate --yes", "credential rotate"} {
 			f.Pipe("new", rotate+" shop/pay --field token=-", "unchanged +url\n")
-			f.Warder(fmt.Sprintf("secret destroy shop/pay %d --yes", i+1))
+			f.Warder(fmt.Sprintf("secret destroy shop/pay %d --yes --keep-copies", i+1))
 			f.Warder("secret get shop/pay", "token +new", "url +https://pay")
 		}
 		f.Warder("secret rotate shop/pay --generate token --replace", "fields +token\n")

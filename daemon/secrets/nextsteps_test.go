@@ -32,7 +32,7 @@ func TestMessagesAboutSecretsNameTheNextStep(t *testing.T) {
 		f.Fails(expires+"0", "--expires never")
 		f.Says(expires+"Never", "!(?m)^expires", "!warning")
 
-		f.Warder("secret rotate shop/db --generate password --grace 1s")
+		f.Warder("secret rotate shop/db --generate api-key --grace 1s")
 		time.Sleep(2 * time.Second)
 		f.Fails("secret get shop/db --version 1", "KEY_DESTROYED", "warder secret restore", "!cannot be")
 		f.Warder("secret destroy shop/db 1 --yes")

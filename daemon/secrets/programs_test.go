@@ -358,7 +358,7 @@ func TestFieldThatCollidesStopsNoProgram(t *testing.T) {
 		next.expectEnd(0, "starts with version 1 of shop/shared")
 		f.Match("exec", next.stdout.String(), []string{`\Aann north\n\z`})
 
-		f.Warder("secret destroy shop/shared 1 --yes")
+		f.Warder("secret destroy shop/shared 1 --yes --keep-copies")
 		f.start(command, "true").expectEnd(1, cause)
 		f.Warder("identity revoke workload:shop/web --yes")
 		server.expectEnd(2, "the program was stopped")

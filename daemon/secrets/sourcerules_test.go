@@ -123,9 +123,10 @@ func TestOperatorConfirmsARestoredValue(t *testing.T) {
 		f.Restore(f.BackUp("", "full"))
 		f.Await(showRotation, "warder rotation confirm shop/app")
 		f.Fails("secret get shop/app --timeout 1s", "from a backup")
-		f.Warder(confirm, "rotation +restored")
+		f.Warder(confirm, "restored", "running programs keep any later value")
 		f.Warder("secret get shop/app --timeout 1s", firstPassword)
 		f.Fails("secret get shop/bystander --timeout 1s", "from a backup")
+		f.Warder(confirm, "!running programs keep")
 		f.Fails(confirm, "waits for no confirmation")
 	})
 }

@@ -214,11 +214,14 @@ func (s *Store) Cancel(ctx context.Context, h credential.Handle) (*Record, error
 // Confirm lets programs read the value of a restored backup.
 func (s *Store) Confirm(ctx context.Context, h credential.Handle) (*Record, error) {
 	return s.update(ctx, h, func(_ *kv.Tx, r *Record, now time.Time) error {
-		why := "the value waits for no confirmation"
 		if r.RefusesActive() {
-			why = "the source refuses this value, so programs would fail with it; warder rotation start replaces it"
+			return fmt.Errorf("%w: the source refuses this value, so programs would fail with it; warder rotation start replaces it", errState)
 		}
-		return refuseUnless(r.Confirm(r.Settings.RevokeAfter, now), why)
+		isUntested := r.Step == machine.Confirming && r.Failures == 0 && r.Error == ""
+		if isUntested && r.isDatabase() {
+			return fmt.Errorf("%w: Warder is about to test this value at its database; repeat the command in a moment", errState)
+		}
+		return refuseUnless(r.Confirm(r.Settings.RevokeAfter, now), "the value waits for no confirmation")
 	})
 }
 

@@ -118,14 +118,17 @@ func (s *State) HoldsBack(revokeAfter time.Duration) bool {
 }
 
 // Confirm is an operator's word that the value from a backup works. It reports false if nothing waits for that,
-// or if the source has refused the value.
+// or if the source has refused the value. The word for an untested value only replaces the test: running programs keep their later
+// values until a second one.
 func (s *State) Confirm(revokeAfter time.Duration, now time.Time) bool {
 	if s.RefusesActive() {
 		return false
 	}
 	if s.Step == Confirming {
 		s.accept(now)
-	} else if !s.HoldsBack(revokeAfter) {
+		return true
+	}
+	if !s.HoldsBack(revokeAfter) {
 		return false
 	}
 	s.IsHeldBack = false

@@ -77,8 +77,8 @@ func TestNobodyConfirmsAValueThatTheSourceRefuses(t *testing.T) {
 		t.Fatalf("after the source's refusal, the state is %+v", s)
 	}
 	s.Apply(machine.Result{Failure: "the source does not answer"}, start)
-	if !s.Confirm(0, start) {
-		t.Errorf("without a clear response, the state is %+v", s)
+	if !s.Confirm(0, start) || s.IsUnconfirmed || !s.HoldsBack(0) {
+		t.Errorf("after the confirmation of an untested value, the state is %+v", s)
 	}
 }
 
