@@ -4,9 +4,11 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
@@ -27,6 +29,8 @@ type secondThoughts struct {
 	rows       map[string]*access.Operation
 	isOn       atomic.Bool
 	objections atomic.Int64
+	// judgedAt is the store's version when the last request was first judged. Background jobs may have written before.
+	judgedAt atomic.Uint64
 }
 
 func (s *secondThoughts) feature() daemon.Feature {
@@ -40,8 +44,13 @@ func (s *secondThoughts) feature() daemon.Feature {
 }
 
 func (s *secondThoughts) judge(ctx context.Context, _ *kv.Tx, _ *access.Change) error {
-	if !s.isOn.Load() || !rpc.IsGranted(ctx) {
+	if !s.isOn.Load() {
 		return nil
+	}
+	if !rpc.IsGranted(ctx) {
+		version, err := s.db.Version()
+		s.judgedAt.Store(version)
+		return err
 	}
 	s.objections.Add(1)
 	return kv.ErrConflict
@@ -70,10 +79,12 @@ func TestEveryWriteIsJudgedAgain(t *testing.T) {
 		}
 		var stopped []string
 		wantNoWrite := func(name string, request func()) {
-			before, objections := version(), judges.objections.Load()
+			time.Sleep(time.Microsecond) // so that no timer of an earlier request fires at the same instant as this one
+			objections := judges.objections.Load()
+			judges.judgedAt.Store(version())
 			judges.isOn.Store(true)
 			request()
-			if version() != before {
+			if version() != judges.judgedAt.Load() {
 				t.Errorf("%s has written, although its judge objects", name)
 			}
 			judges.isOn.Store(false)
@@ -111,6 +122,25 @@ func TestEveryWriteIsJudgedAgain(t *testing.T) {
 		}
 		if len(stopped) < 50 || !slices.Equal(stopped[:2], []string{"a plan", "a plan"}) {
 			t.Errorf("only these %d requests have tried to write: %v", len(stopped), stopped)
+		}
+	})
+}
+
+func TestAKeyThatIsStoredMeanwhileDoesNotStopClose(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		n, judges := testnode.New(t, "one"), &secondThoughts{}
+		n.Features = append(n.Features, judges.feature())
+		n.StartCluster(t)
+		n.CallJSON(t, "SystemService/GetStatus", `{}`)
+		testnode.PutBinanceKey(t, n.Client, "trading", "early", "earlyKey")
+		putLate := sync.OnceFunc(func() { testnode.PutBinanceKey(t, n.Client, "trading", "late", "lateKey") })
+		row := judges.rows[warderv1connect.CloseServiceClosePositionsProcedure]
+		row.Judge = access.Both(row.Judge, func(context.Context, *kv.Tx, *access.Change) error { putLate(); return nil })
+
+		reply, err := client.Service(n.Client, warderv1connect.NewCloseServiceClient).ClosePositions(t.Context(),
+			&warderv1.ClosePositionsRequest{Scope: &warderv1.HaltScope{Namespace: "trading"}, Reason: "test"})
+		if err != nil || reply.GetHalt() == nil || len(reply.GetResults()) != 2 {
+			t.Errorf("got %v, %v; want a halt, and a result for each key", reply, err)
 		}
 	})
 }

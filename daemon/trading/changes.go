@@ -161,7 +161,7 @@ func (s closeService) judgeClose(ctx context.Context, _ *kv.Tx, change *access.C
 	if !change.IsDryRun {
 		change.Add(effect.Interrupts("cancels the bots' orders, and closes their positions at the market's price: %s", scope))
 	}
-	if !scope.Credential.IsZero() {
+	if !scope.Credential.IsZero() || rpc.IsGranted(ctx) { // a new key must not stop the sales; credentialsToClose checks each that it takes
 		return nil
 	}
 	all, err := s.credentials.ListWithHosts(ctx)
