@@ -81,7 +81,7 @@ func TestRestoreASecret(t *testing.T) {
 		oldest := regexp.MustCompile(`(?s).* (v[a-z2-7]{9})\n`).FindStringSubmatch(f.Warder("secret history shop/db"))[1]
 		f.Warder("secret restore shop/db --version " + oldest)
 		f.Warder("secret get shop/db a", "^first$")
-		f.Warder("secret destroy shop/db --yes "+oldest, "not possible")
+		f.Warder("secret destroy shop/db --yes --keep-copies "+oldest, "not possible")
 		f.Warder("secret history shop/db", "!"+oldest, "deleted")
 		f.Fails("secret recovery-window 0s", "permanently destroy")
 		f.Warder("secret recovery-window 0s --yes")

@@ -103,7 +103,8 @@ high, and loses its exit if it is too low.
 
 With --orders, the bot gets open spot orders that Warder does not follow yet. Their further fills change its coins. It must have the coins
 that these orders sell, unless the account is dedicated. Orders of other bots stay theirs. Beside a quantity, --orders selects only among
-the orders of that symbol, and the bot also gets each one that the audit log shows as its own.`,
+the orders of that symbol, and the bot also gets each one that Warder's records show as its own. If further orders are open, the
+command lists them and refuses, unless --orders has the word "no-others" or "none".`,
 		Example: `  warder limit assign trading/main --identity workload:trading/bot BTCUSDT=0.25 ETHUSDT=0
   warder limit assign trading/main --identity workload:trading/bot --orders all`,
 		RunE: func(cmd *cobra.Command, args []string) error {

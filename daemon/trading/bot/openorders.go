@@ -25,6 +25,8 @@ var ErrAdoption = problem.Public(problem.InvalidArgument, "cannot give the order
 const (
 	AllOrders = "all"
 	NoOrders  = "none"
+	// NoOtherOrders stands beside IDs in an assignment of coins.
+	NoOtherOrders = "no-others"
 )
 
 const (
@@ -224,30 +226,51 @@ func SelectForNewBot(orders []*OpenOrder, words []string, coins func(symbol stri
 }
 
 // SelectWithCoins marks the orders of one symbol that a bot gets with a new quantity of coins: those that the book has as the bot's,
-// and those that the words select. The quantity must cover the bot's sales, unless the account is dedicated.
-// Without words, it refuses if the book does not follow one of the orders.
+// and those that the words select. Unless the account is dedicated, the quantity must cover the bot's sales, and further orders need
+// the word [NoOrders] or [NoOtherOrders]. A sale that is only forgotten would later take the owner's coins.
 func SelectWithCoins(orders []*OpenOrder, words []string, known *book.Book, at book.Slot, qty money.Amount, isDedicated bool) error {
-	unknown := slices.DeleteFunc(slices.Clone(orders), func(o *OpenOrder) bool { return known.Knows(o.Symbol, o.ID) })
-	if len(words) == 0 && len(unknown) > 0 {
-		const text = "%w: nothing was assigned, because Warder does not know whose these open orders are: %s; " +
-			"add --orders with the IDs of the bot's, which warder orders search lists, or with all, or with none"
-		return fmt.Errorf(text, ErrAdoption, NameOrders(unknown, func(*OpenOrder) bool { return true }))
-	}
 	for _, o := range orders {
 		o.IsAdopted = o.IsFollowed && known.HasPlaced(at.Owner, o.Symbol, o.ID)
 	}
-	if err := Select(orders, words); err != nil || isDedicated {
+	selecting := slices.DeleteFunc(slices.Clone(words), func(word string) bool { return word == NoOtherOrders })
+	if err := Select(orders, selecting); err != nil || isDedicated {
 		return err
 	}
-	selectsAll := slices.ContainsFunc(words, func(word string) bool { return word == AllOrders || book.IsSamePair(word, at.Symbol) })
-	if names := NameOrders(orders, func(o *OpenOrder) bool { return !o.IsFollowed }); selectsAll && names != "" {
-		return fmt.Errorf("%w: nothing was assigned, because Warder cannot follow %s; cancel that at the exchange", ErrAdoption, names)
+	unknown := slices.DeleteFunc(slices.Clone(orders), func(o *OpenOrder) bool { return known.Knows(o.Symbol, o.ID) })
+	left := slices.DeleteFunc(slices.Clone(unknown), func(o *OpenOrder) bool { return o.IsAdopted })
+	if len(left) > 0 && !slices.Contains(words, NoOrders) && !slices.Contains(words, NoOtherOrders) {
+		const text = "%w: nothing was assigned, because Warder does not know whose these open orders are: %s. " +
+			"If they are the bot's, add their IDs or all to --orders; if they are yours, add %s"
+		return fmt.Errorf(text, ErrAdoption, describeOrders(left), NoOtherOrders)
 	}
 	own, _ := known.CoinsOf(at.Owner, at.Symbol)
 	free := func(string) money.Amount { return qty.Sub(own.InOpenSales) }
 	return CheckSales(unknown, free, func(name string, lacking money.Amount) string {
 		return fmt.Sprintf("assign at least %s=%s", name, qty.Add(lacking))
 	})
+}
+
+// describeOrders gives the terms of the first orders, by which an operator can tell whose they are.
+func describeOrders(orders []*OpenOrder) string {
+	const most = 20
+	var texts []string
+	for _, o := range orders[:min(len(orders), most)] {
+		text := fmt.Sprintf("%s: %s %s", cmp.Or(o.ID, "no ID"), o.Side, o.Qty)
+		if !o.Price.IsZero() {
+			text += " at " + o.Price.String()
+		}
+		if o.Trigger != "" {
+			text += ", stop at " + o.Trigger
+		}
+		if !o.IsFollowed {
+			text += " (Warder cannot follow it, so cancel it if it is the bot's)"
+		}
+		texts = append(texts, text)
+	}
+	if len(orders) > most {
+		texts = append(texts, fmt.Sprintf("and %d more", len(orders)-most))
+	}
+	return strings.Join(texts, "; ")
 }
 
 // SelectFittingSales marks as many sales as the bot's coins cover. A sale of all these coins is most likely the bot's, and then a stop.

@@ -3,6 +3,8 @@ package bot_test
 import (
 	"context"
 	"errors"
+	"fmt"
+	"strings"
 	"testing"
 
 	"warder/daemon/exchange/catalog"
@@ -53,15 +55,19 @@ func TestOnlyFollowedOrdersMoveIn(t *testing.T) {
 	}
 }
 
-func TestAnAssignmentOfAllOrdersRefusesOneThatIsNotFollowed(t *testing.T) {
-	for word, isRefused := range map[string]bool{bot.AllOrders: true, "BTCUSDT": true, bot.NoOrders: false, "plain": false} {
+func TestAnAssignmentDecidesAboutEachOpenOrder(t *testing.T) {
+	const bid, stop = "1: buy 2 at 90", "2: sell 0, stop at 80 (Warder cannot follow it"
+	for words, refusal := range map[string]string{
+		"": bid + "; " + stop, "all": "are: " + stop, "BTCUSDT": "are: " + stop, "1": "are: " + stop,
+		"none": "", "1 no-others": "", "no-others": "",
+	} {
 		orders := []*bot.OpenOrder{
-			{ID: "plain", Symbol: "BTCUSDT", Side: "buy", IsFollowed: true},
-			{ID: "conditional", Symbol: "BTCUSDT", Side: "sell"},
+			{ID: "1", Symbol: "BTCUSDT", Side: "buy", Qty: money.Int(2), Price: money.Int(90), IsFollowed: true},
+			{ID: "2", Symbol: "BTCUSDT", Side: "sell", Trigger: "80"},
 		}
-		err := bot.SelectWithCoins(orders, []string{word}, &book.Book{}, book.Slot{Symbol: "BTCUSDT"}, money.Int(1), false)
-		if errors.Is(err, bot.ErrAdoption) != isRefused {
-			t.Errorf("--orders %s: got %v", word, err)
+		err := bot.SelectWithCoins(orders, strings.Fields(words), &book.Book{}, book.Slot{Symbol: "BTCUSDT"}, money.Int(1), false)
+		if (err == nil) != (refusal == "") || !strings.Contains(fmt.Sprint(err), refusal) {
+			t.Errorf("--orders %s: got %v, want %q", words, err, refusal)
 		}
 	}
 }
