@@ -59,7 +59,8 @@ func TestExposureFollowsEachField(t *testing.T) {
 
 //suite:slow
 func TestAStolenValueThatIsStoredAgainIsNeverCalledReplaced(t *testing.T) {
-	const other, again, destroy = "secret update NAME --generate a", "secret update NAME --field a=env:KEY", "secret destroy NAME 1 --yes"
+	const other, again = "secret update NAME --generate a", "secret update NAME --field a=env:KEY"
+	const destroy = "secret destroy NAME 1 --yes --keep-copies"
 	cases := map[string]struct {
 		commands []string
 		want     string
