@@ -13602,6 +13602,10 @@ components:
             type: string
           title: warnings
           description: Set if a restore may have forgotten a certificate of the device, which no CRL then has, until BackupService.AcknowledgeRestore.
+        missedCertificateExpiresAt:
+          title: missed_certificate_expires_at
+          description: Set in the same case. Such a certificate expires by this time, with the last CA of the namespace.
+          $ref: '#/components/schemas/google.protobuf.Timestamp'
       title: SetDeviceStateResponse
       additionalProperties: false
     warder.v1.SetIdentityGroupsRequest:

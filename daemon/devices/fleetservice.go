@@ -2,6 +2,7 @@ package devices
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -151,7 +152,11 @@ func (s fleetService) SetDeviceState(ctx context.Context, request *warderv1.SetD
 		return response, nil
 	}
 	response.Warnings = s.devices.WarnOfForgotten(ctx, device)
-	err = s.db.View(ctx, func(tx *kv.Tx) error { return s.describeTokens(tx, transition, response) })
+	err = s.db.View(ctx, func(tx *kv.Tx) error {
+		end, err := fleet.ForgottenCertificateEnd(tx, device.Namespace)
+		response.MissedCertificateExpiresAt = rpc.Timestamp(end)
+		return errors.Join(err, s.describeTokens(tx, transition, response))
+	})
 	return response, kv.WrapPostCommitReadError(err)
 }
 

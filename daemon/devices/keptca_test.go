@@ -66,6 +66,9 @@ func TestRevocationFailsForARenewalThatARestoreMayHaveForgotten(t *testing.T) {
 		const revoke = "device revoke plant/meter --yes"
 		f.WantExit(3, revoke, "brokers may admit", "warder backup acknowledge")
 		f.wantRevoked(known)
+		const request = `{"namespace":"plant","name":"meter","state":"DEVICE_STATE_REVOKED"}`
+		response := f.Node.Post(t, f.Node.Operator, "/warder.v1.FleetService/SetDeviceState", request)
+		f.Match("the API", string(response.Body), []string{"missedCertificateExpiresAt"})
 		f.WantExit(3, "device delete plant/spare --yes", "brokers may admit")
 		f.Warder("backup acknowledge --yes", "lost until")
 		f.Warder(revoke)

@@ -408,6 +408,7 @@ func TestTwoLoginsTakeTurns(t *testing.T) {
 
 		inUse, password := web.field(t, "username"), web.field(t, "password")
 		f.Restore(backup)
+		f.Fails("rotation confirm shop/app --no-wait", "the source refuses this value")
 		f.Await(showRotation, "refuses the active value")
 		f.Fails("rotation start shop/app --timeout 70s", "forget --restore")
 		session, err = server.Connect(inUse, password, "postgres")

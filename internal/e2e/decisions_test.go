@@ -222,7 +222,7 @@ func TestDecisionsAreThoseOfTheLastRelease(t *testing.T) {
 		}
 	}
 	t.Log(reasons)
-	for _, reason := range strings.Fields("UNSPECIFIED PERMISSION_DENIED NAMESPACE_FOREIGN TOKEN_SCOPE NOT_FOUND SECOND_FACTOR_REQUIRED") {
+	for reason := range strings.FieldsSeq("UNSPECIFIED PERMISSION_DENIED NAMESPACE_FOREIGN TOKEN_SCOPE NOT_FOUND SECOND_FACTOR_REQUIRED") {
 		if reasons["REASON_"+reason] == 0 {
 			t.Errorf("no request has ended with %s", reason)
 		}

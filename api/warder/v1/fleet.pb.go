@@ -904,9 +904,11 @@ type SetDeviceStateResponse struct {
 	// Such a token expires by this time.
 	MissedTokensExpireAt *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=missed_tokens_expire_at,json=missedTokensExpireAt,proto3" json:"missed_tokens_expire_at,omitempty"`
 	// Set if a restore may have forgotten a certificate of the device, which no CRL then has, until BackupService.AcknowledgeRestore.
-	Warnings      []string `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Warnings []string `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// Set in the same case. Such a certificate expires by this time, with the last CA of the namespace.
+	MissedCertificateExpiresAt *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=missed_certificate_expires_at,json=missedCertificateExpiresAt,proto3" json:"missed_certificate_expires_at,omitempty"`
+	unknownFields              protoimpl.UnknownFields
+	sizeCache                  protoimpl.SizeCache
 }
 
 func (x *SetDeviceStateResponse) Reset() {
@@ -956,6 +958,13 @@ func (x *SetDeviceStateResponse) GetMissedTokensExpireAt() *timestamppb.Timestam
 func (x *SetDeviceStateResponse) GetWarnings() []string {
 	if x != nil {
 		return x.Warnings
+	}
+	return nil
+}
+
+func (x *SetDeviceStateResponse) GetMissedCertificateExpiresAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.MissedCertificateExpiresAt
 	}
 	return nil
 }
@@ -1122,11 +1131,12 @@ const file_warder_v1_fleet_proto_rawDesc = "" +
 	"\x05state\x18\x03 \x01(\x0e2\x16.warder.v1.DeviceStateB\n" +
 	"\xbaH\a\x82\x01\x04\x10\x01 \x00R\x05state\x12\x18\n" +
 	"\x02id\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x80\bR\x02id\x12#\n" +
-	"\rkeep_readings\x18\x05 \x01(\bR\fkeepReadings\"\xb2\x01\n" +
+	"\rkeep_readings\x18\x05 \x01(\bR\fkeepReadings\"\x91\x02\n" +
 	"\x16SetDeviceStateResponse\x12)\n" +
 	"\x06device\x18\x01 \x01(\v2\x11.warder.v1.DeviceR\x06device\x12Q\n" +
 	"\x17missed_tokens_expire_at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x14missedTokensExpireAt\x12\x1a\n" +
-	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"\x8d\x01\n" +
+	"\bwarnings\x18\x03 \x03(\tR\bwarnings\x12]\n" +
+	"\x1dmissed_certificate_expires_at\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x1amissedCertificateExpiresAt\"\x8d\x01\n" +
 	"\x13DeleteDeviceRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\"2\n" +
@@ -1197,21 +1207,22 @@ var file_warder_v1_fleet_proto_depIdxs = []int32{
 	0,  // 9: warder.v1.SetDeviceStateRequest.state:type_name -> warder.v1.DeviceState
 	2,  // 10: warder.v1.SetDeviceStateResponse.device:type_name -> warder.v1.Device
 	15, // 11: warder.v1.SetDeviceStateResponse.missed_tokens_expire_at:type_name -> google.protobuf.Timestamp
-	4,  // 12: warder.v1.FleetService.ImportDevices:input_type -> warder.v1.ImportDevicesRequest
-	7,  // 13: warder.v1.FleetService.GetDevice:input_type -> warder.v1.GetDeviceRequest
-	9,  // 14: warder.v1.FleetService.ListDevices:input_type -> warder.v1.ListDevicesRequest
-	11, // 15: warder.v1.FleetService.SetDeviceState:input_type -> warder.v1.SetDeviceStateRequest
-	13, // 16: warder.v1.FleetService.DeleteDevice:input_type -> warder.v1.DeleteDeviceRequest
-	6,  // 17: warder.v1.FleetService.ImportDevices:output_type -> warder.v1.ImportDevicesResponse
-	8,  // 18: warder.v1.FleetService.GetDevice:output_type -> warder.v1.GetDeviceResponse
-	10, // 19: warder.v1.FleetService.ListDevices:output_type -> warder.v1.ListDevicesResponse
-	12, // 20: warder.v1.FleetService.SetDeviceState:output_type -> warder.v1.SetDeviceStateResponse
-	14, // 21: warder.v1.FleetService.DeleteDevice:output_type -> warder.v1.DeleteDeviceResponse
-	17, // [17:22] is the sub-list for method output_type
-	12, // [12:17] is the sub-list for method input_type
-	12, // [12:12] is the sub-list for extension type_name
-	12, // [12:12] is the sub-list for extension extendee
-	0,  // [0:12] is the sub-list for field type_name
+	15, // 12: warder.v1.SetDeviceStateResponse.missed_certificate_expires_at:type_name -> google.protobuf.Timestamp
+	4,  // 13: warder.v1.FleetService.ImportDevices:input_type -> warder.v1.ImportDevicesRequest
+	7,  // 14: warder.v1.FleetService.GetDevice:input_type -> warder.v1.GetDeviceRequest
+	9,  // 15: warder.v1.FleetService.ListDevices:input_type -> warder.v1.ListDevicesRequest
+	11, // 16: warder.v1.FleetService.SetDeviceState:input_type -> warder.v1.SetDeviceStateRequest
+	13, // 17: warder.v1.FleetService.DeleteDevice:input_type -> warder.v1.DeleteDeviceRequest
+	6,  // 18: warder.v1.FleetService.ImportDevices:output_type -> warder.v1.ImportDevicesResponse
+	8,  // 19: warder.v1.FleetService.GetDevice:output_type -> warder.v1.GetDeviceResponse
+	10, // 20: warder.v1.FleetService.ListDevices:output_type -> warder.v1.ListDevicesResponse
+	12, // 21: warder.v1.FleetService.SetDeviceState:output_type -> warder.v1.SetDeviceStateResponse
+	14, // 22: warder.v1.FleetService.DeleteDevice:output_type -> warder.v1.DeleteDeviceResponse
+	18, // [18:23] is the sub-list for method output_type
+	13, // [13:18] is the sub-list for method input_type
+	13, // [13:13] is the sub-list for extension type_name
+	13, // [13:13] is the sub-list for extension extendee
+	0,  // [0:13] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_fleet_proto_init() }

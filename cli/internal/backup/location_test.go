@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"warder/api/archive/storage"
-	"warder/cli/internal/output"
 	"warder/cli/internal/session"
 )
 
@@ -19,7 +18,7 @@ func (lockedBucket) ListDeleted(context.Context, string) (map[string]string, err
 }
 
 func TestABucketThatMayHideBackupsIsUnchecked(t *testing.T) {
-	sess := &session.Session{Printer: output.Printer{Stderr: io.Discard}}
+	sess := &session.Session{Stderr: io.Discard}
 	var got location
 	err := withDeleted(t.Context(), sess, lockedBucket{}, func(l location) error { got = l; return nil })
 	if err != nil || len(got.unchecked) != 1 {

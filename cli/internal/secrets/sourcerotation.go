@@ -74,7 +74,8 @@ func newRotationConfirmCmd(sess *session.Session) *cobra.Command {
 	return following(sess, &cobra.Command{
 		Use: "confirm SECRET", Short: "Let programs read a value from a restored backup",
 		Long: `After a cluster's restore, state that the stored value still works. Running programs with a later value then take it.
-The command refuses a value that the source has refused. If Warder cannot test the value, the first confirmation only lets
+The command tests a database login first, and refuses a value that its source refuses.
+If Warder cannot test the value, the first confirmation only lets
 programs read it again, and running programs switch after a second one.`,
 		Example: "  warder rotation confirm shop/db --no-wait",
 	}, changeRotation(warderv1.RotationChange_ROTATION_CHANGE_CONFIRM))

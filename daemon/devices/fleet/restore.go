@@ -314,3 +314,19 @@ func forgottenUntil(tx *kv.Tx, namespace identity.Name) (time.Time, error) {
 	}
 	return period.Until, nil
 }
+
+// ForgottenCertificateEnd returns by when the certificates of [Store.WarnOfForgotten] expire, or zero if there are none.
+func ForgottenCertificateEnd(tx *kv.Tx, namespace identity.Name) (time.Time, error) {
+	end, err := forgottenUntil(tx, namespace)
+	if err != nil || end.IsZero() {
+		return time.Time{}, err
+	}
+	confirmed, err := ca.List(tx, namespace)
+	kept, keptErr := ca.ListKept(tx, namespace)
+	for _, issuer := range append(confirmed, kept...) {
+		if issuer.NotAfter().After(end) {
+			end = issuer.NotAfter()
+		}
+	}
+	return end, errors.Join(err, keptErr)
+}

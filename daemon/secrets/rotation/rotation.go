@@ -213,16 +213,35 @@ func (s *Store) Cancel(ctx context.Context, h credential.Handle) (*Record, error
 
 // Confirm lets programs read the value of a restored backup.
 func (s *Store) Confirm(ctx context.Context, h credential.Handle) (*Record, error) {
+	isRefused := s.databaseRefusesActive(ctx, h)
 	return s.update(ctx, h, func(_ *kv.Tx, r *Record, now time.Time) error {
-		if r.RefusesActive() {
-			return fmt.Errorf("%w: the source refuses this value, so programs would fail with it; warder rotation start replaces it", errState)
-		}
-		isUntested := r.Step == machine.Confirming && r.Failures == 0 && r.Error == ""
-		if isUntested && r.isDatabase() {
-			return fmt.Errorf("%w: Warder is about to test this value at its database; repeat the command in a moment", errState)
+		if isRefused || r.RefusesActive() {
+			const format = "%w: the source refuses this value, so programs would fail with it; %s"
+			return fmt.Errorf(format, errState, r.stepToReplace())
 		}
 		return refuseUnless(r.Confirm(r.Settings.RevokeAfter, now), "the value waits for no confirmation")
 	})
+}
+
+// databaseRefusesActive tests a restored login now. Without a clear response it reports false, so that an outage locks no program out.
+func (s *Store) databaseRefusesActive(ctx context.Context, h credential.Handle) bool {
+	r, err := s.Get(ctx, h)
+	if err != nil || !r.isDatabase() || !r.IsHeldBack {
+		return false
+	}
+	active := r.login(r.Active)
+	if active.Name == "" {
+		return false
+	}
+	isAccepted, err := s.Databases.TestLogin(ctx, active)
+	return err == nil && !isAccepted
+}
+
+func (r *Record) stepToReplace() string {
+	if r.CanStart() {
+		return "warder rotation start replaces it"
+	}
+	return "to replace it, run warder rotation finish, which revokes the later logins, and then warder rotation start"
 }
 
 func refuseUnless(isPossible bool, why string) error {

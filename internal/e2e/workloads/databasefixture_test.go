@@ -78,7 +78,7 @@ func (f *storeFixture) startCluster() {
 	}
 	f.Store, f.log, f.identities = database.New(f.config), log, registry.New(db, time.Now, nil)
 	f.holder = f.newHolder(strings.Repeat("long-", 12) + "web")
-	_, _, err := f.Put(f.Context(), f.id, f.server, firstPassword)
+	_, _, err := f.Put(f.Context(), f.id, f.server, firstPassword, false)
 	f.check(err)
 	f.check(f.putRole())
 }

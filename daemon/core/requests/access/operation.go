@@ -179,7 +179,7 @@ type Read interface {
 	Facts(tx *kv.Tx) (Facts, error)
 	// Load decrypts the data, and keeps it or its error for the handler. It returns the notes that tell the audit log what was read.
 	Load(tx *kv.Tx) (notes map[string]string)
-	// Abandon is called instead of Load if the request is refused.
+	// Abandon is called instead of Load if Facts or the policies refuse the request. After a later refusal, only its context ends.
 	Abandon()
 }
 
