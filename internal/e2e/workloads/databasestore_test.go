@@ -58,7 +58,7 @@ func testExpiry(f *storeFixture) {
 func testAnotherAddress(f *storeFixture) {
 	u := f.logIn()
 	f.server.Address, f.server.TLS = strings.Replace(f.pg.Address, "127.0.0.1", "localhost", 1), engine.VerifyCA
-	_, warnings, err := f.Put(f.Context(), f.id, f.server, "")
+	_, warnings, err := f.Put(f.Context(), f.id, f.server, "", false)
 	f.check(err)
 	lease, err := f.Renew(f.Context(), f.id, database.Holder{Identity: f.holder}, u.name, 0)
 	if _, failure := u.Query("SELECT 1"); err != nil || failure != nil || !lease.Replace || strings.Contains(fmt.Sprint(warnings), "ended") {
@@ -70,7 +70,7 @@ func testAnotherAddress(f *storeFixture) {
 	ca, err := os.ReadFile(other.CAFile)
 	f.check(err)
 	f.server.Address, f.server.DBName, f.server.CA = other.Address, "postgres", string(ca)
-	_, warnings, err = f.Put(f.Context(), f.id, f.server, "")
+	_, warnings, err = f.Put(f.Context(), f.id, f.server, "", false)
 	if _, failure := u.Query("SELECT 1"); err != nil || failure == nil || !strings.Contains(fmt.Sprint(warnings), "were ended at localhost") {
 		f.Errorf("a session at the former server must end: %v, %v, %q", err, failure, warnings)
 	}
@@ -171,7 +171,7 @@ func testSetup(f *storeFixture) {
 	put := func(password string, change func(*engine.Server)) error {
 		server := f.server
 		change(&server)
-		_, _, err := f.Put(f.Context(), f.id, server, password)
+		_, _, err := f.Put(f.Context(), f.id, server, password, false)
 		return err
 	}
 	byName := strings.Replace(f.pg.Address, "127.0.0.1", "localhost", 1)
@@ -181,7 +181,8 @@ func testSetup(f *storeFixture) {
 	f.wantError(put("", func(s *engine.Server) { s.TLS, s.CA = engine.VerifyCA, "" }), "own CA")
 	f.check(put("", func(s *engine.Server) { s.TLS, s.Address = engine.VerifyCA, byName }))
 	f.check(put("", func(s *engine.Server) { s.TLS, s.CA = engine.NoTLS, "" }))
-	_, _, err := f.Put(f.Context(), database.ID{Namespace: f.id.Namespace, Name: identity.MustName("twice")}, f.server, firstPassword)
+	twice := database.ID{Namespace: f.id.Namespace, Name: identity.MustName("twice")}
+	_, _, err := f.Put(f.Context(), twice, f.server, firstPassword, false)
 	f.wantError(err, "another entry")
 	for _, attribute := range []string{"CREATEROLE", "INHERIT"} {
 		f.sql("ALTER ROLE " + f.admin + " NO" + attribute)
@@ -397,10 +398,10 @@ func testStandby(f *storeFixture) {
 	standby := f.pg.StartStandby(f.T)
 	wrong := f.server
 	wrong.Address = standby.Address
-	_, _, err := f.Put(f.Context(), f.id, wrong, "")
+	_, _, err := f.Put(f.Context(), f.id, wrong, "", false)
 	f.wantError(err, "is a standby")
 	f.server.Standbys = []string{standby.Address}
-	_, _, err = f.Put(f.Context(), f.id, f.server, "")
+	_, _, err = f.Put(f.Context(), f.id, f.server, "", false)
 	f.check(err)
 	u := f.logIn()
 	var reader programs.Session
@@ -442,7 +443,7 @@ func testDeletion(f *storeFixture) {
 		f.Errorf("abandoned %v, %v", abandoned, err)
 	}
 	f.sql("ALTER ROLE " + f.admin + " LOGIN")
-	_, _, err = f.Put(f.Context(), f.id, f.server, firstPassword)
+	_, _, err = f.Put(f.Context(), f.id, f.server, firstPassword, false)
 	f.check(errors.Join(err, f.Check(f.Context())))
 	f.ahead += 5 * time.Minute
 	f.wantGone(u.Session)

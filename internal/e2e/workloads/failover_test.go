@@ -33,7 +33,7 @@ func TestDatabaseUsersSurvive(t *testing.T) {
 func (f *storeFixture) addStandby() *programs.Postgres {
 	standby := f.pg.StartStandby(f.T)
 	f.server.Standbys = append(f.server.Standbys, standby.Address)
-	_, _, err := f.Put(f.Context(), f.id, f.server, "")
+	_, _, err := f.Put(f.Context(), f.id, f.server, "", false)
 	f.check(err)
 	return standby
 }
