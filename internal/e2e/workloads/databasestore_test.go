@@ -71,7 +71,7 @@ func testAnotherAddress(f *storeFixture) {
 	f.check(err)
 	f.server.Address, f.server.DBName, f.server.CA = other.Address, "postgres", string(ca)
 	_, warnings, err = f.Put(f.Context(), f.id, f.server, "", false)
-	if _, failure := u.Query("SELECT 1"); err != nil || failure == nil || !strings.Contains(fmt.Sprint(warnings), "were ended at localhost") {
+	if _, failure := u.Query("SELECT 1"); err != nil || failure == nil || len(warnings) > 0 {
 		f.Errorf("a session at the former server must end: %v, %v, %q", err, failure, warnings)
 	}
 	f.wantError(f.CheckHolder(f.Context(), identity.Principal{Kind: identity.Workload, Namespace: f.id.Namespace, Name: identity.MustName("typo")}), "no such identity")
