@@ -105,7 +105,7 @@ func TestCloseLeavesTheExitOfCoinsOnCredit(t *testing.T) {
 		assign := func(qty float64) string {
 			return fmt.Sprintf("limit assign bot --identity workload:bot %s=%.8f", s.Symbols[0], qty)
 		}
-		u.refuse(assign(2*half), "nothing was assigned", "--orders")
+		u.refuse(assign(1.9*half), "assign at least")
 		u.refuse(assign(1.9*half)+" --orders none", "assign at least") // the book has both sales as the bot's
 		u.refuse(assign(2.1*half)+" --orders all", "can have bought at most")
 		u.run("status", "limit assign")
