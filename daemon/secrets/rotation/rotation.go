@@ -241,7 +241,7 @@ func (r *Record) stepToReplace() string {
 	if r.CanStart() {
 		return "warder rotation start replaces it"
 	}
-	return "to replace it, run warder rotation finish, which revokes the later logins, and then warder rotation start"
+	return "to replace it before programs take it, run warder rotation finish --no-wait, and at once warder rotation start"
 }
 
 func refuseUnless(isPossible bool, why string) error {
