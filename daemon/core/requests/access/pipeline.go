@@ -2,79 +2,20 @@ package access
 
 import (
 	"context"
+	"encoding/hex"
 	"errors"
-	"fmt"
-	"log/slog"
+	"maps"
 	"net/netip"
-	"sync/atomic"
-	"time"
 
-	"warder/daemon/core/audit"
 	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/authorization/token"
 	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/product"
 	"warder/daemon/core/requests/ratelimit"
 	"warder/internal/connlimit"
 	"warder/keystore/kv"
 )
-
-// Config configures a Pipeline. Every field is required.
-type Config struct {
-	Registry *registry.Registry
-	Policies *policy.Store
-	// Tokens holds the keys and revocations of tokens in memory.
-	Tokens   Cache
-	Audit    *audit.Log
-	DB       *kv.DB           // for each [Judge]
-	Products *product.Setting // may be nil
-
-	Limiter *ratelimit.Limiter
-	Lanes   *ratelimit.Lanes
-
-	Seal    Seal
-	Cluster Cluster
-	// Barrier waits until the node has applied every change that was acknowledged before the call.
-	Barrier func(context.Context) error
-	// StalenessBound is how long a node keeps serving requests after it last confirmed that it was up to date.
-	StalenessBound time.Duration
-	// CheckCompatible returns an error if this program may misread the cluster's data. It may be nil.
-	CheckCompatible func() error
-	// IsMigrated reports whether the cluster uses the formats that this program writes without asking. It may be nil.
-	IsMigrated func() bool
-	Watcher    Watcher // may be nil
-	// StoredContext returns what policies see of a stored secret in every request that changes it. It may be nil.
-	StoredContext func(*kv.Tx, policy.Resource) (map[string]any, error)
-
-	// Reason returns the name of an error's reason for the audit log, such as "not_found". It is "internal" for unknown errors.
-	Reason func(error) string
-	Clock  func() time.Time
-	Logger *slog.Logger
-}
-
-// Pipeline authenticates, rate-limits, authorizes and audits requests. It is safe for concurrent use.
-type Pipeline struct {
-	Config
-	methods map[string]Authenticator
-	caches  cacheFreshness
-
-	throttled      *ratelimit.Limiter // see throttle
-	throttleLogged atomic.Int64       // the minute of the last log line about it
-}
-
-// New returns a pipeline. Call Register and Reload before the first request.
-func New(cfg Config) *Pipeline {
-	return &Pipeline{Config: cfg, methods: map[string]Authenticator{}, caches: cacheFreshness{started: time.Now()}, throttled: ratelimit.New(throttledRates(), cfg.Clock)}
-}
-
-// Register adds a method of authentication. Call it before the first request.
-func (p *Pipeline) Register(method Authenticator) error {
-	if p.methods[method.Method()] != nil {
-		return fmt.Errorf("the method of authentication %q is registered twice", method.Method())
-	}
-	p.methods[method.Method()] = method
-	return nil
-}
 
 // Request is an incoming request, before authentication.
 type Request struct {
@@ -245,65 +186,6 @@ func (p *Pipeline) decide(ctx context.Context, g *Grant) error {
 	return nil
 }
 
-// resolveAndAuthorize finds a request's target, judges its change, and asks the policies.
-func (p *Pipeline) resolveAndAuthorize(ctx context.Context, g *Grant) error {
-	if err := p.Products.Check(g.operation.Product); err != nil && !g.operation.StaysOn {
-		return err
-	}
-	g.caller.operation = nil // that of a plan or a dry run
-	target, err := g.operation.Resolve(ctx, g.Caller(), g.request.Message)
-	if err == nil {
-		err = checkRecordable(target.Context)
-	}
-	for _, part := range target.Parts {
-		if err == nil {
-			err = checkRecordable(part)
-		}
-	}
-	g.target = target
-	if target.Action != "" {
-		g.operation = new(*g.operation)
-		g.operation.Action = target.Action
-	}
-	if err != nil {
-		g.target.Context = nil // invalid facts may be too long for the audit log
-		return p.maskNotFound(g, err)
-	}
-	g.target.Context = g.withStoredContext(ctx, Permission{g.operation.Action, target.Resource, target.Context})
-	if err := g.checkRehearsable(); err != nil {
-		return err
-	}
-	if err := p.judge(ctx, g); err != nil {
-		return err
-	}
-	if target.Read != nil {
-		return p.authorizeAndRead(ctx, g)
-	}
-	return p.authorize(ctx, g)
-}
-
-// authorizeAndRead asks the policies about what one snapshot of the store has, and then reads the answer from that same snapshot.
-// So no change can come between the decision and the value.
-func (p *Pipeline) authorizeAndRead(ctx context.Context, g *Grant) error {
-	read := g.target.Read
-	err := p.DB.View(ctx, func(tx *kv.Tx) error {
-		facts, err := read.Facts(tx)
-		if err != nil {
-			return p.maskNotFound(g, err)
-		}
-		g.stored, g.target.Context = &facts, facts.Context
-		if err := p.authorize(ctx, g); err != nil || g.isDryRun {
-			return err
-		}
-		g.target.Notes = read.Load(tx)
-		return nil
-	})
-	if err != nil {
-		read.Abandon()
-	}
-	return err
-}
-
 // authenticate finds out who the caller is. Failed attempts are rate-limited by IP address, so that nobody can guess tokens
 // quickly.
 func (p *Pipeline) authenticate(ctx context.Context, g *Grant) error {
@@ -399,4 +281,118 @@ func (p *Pipeline) checkCaller(g *Grant, caller *Caller) error {
 		return p.Products.Check(product.Devices)
 	}
 	return nil
+}
+
+// authorizeInlineToken decides about a request's inline token as [InlineToken.Issue] would. If the token is permitted, it limits the
+// caller from then on. Otherwise the grant becomes that of the token, so that the refusal and its audit record name the missing permit.
+func (p *Pipeline) authorizeInlineToken(ctx context.Context, g *Grant) error {
+	inline := g.request.InlineToken
+	if inline == nil {
+		return nil
+	}
+	g.request.InlineToken = nil // whoever authenticates the caller again must not find a token that is yet to be decided
+	operation, request := g.operation, g.request
+	forToken := *request
+	forToken.Message = inline.Message
+	g.operation, g.request = inline.Issue, &forToken
+	if err := p.resolveAndAuthorize(ctx, g); err != nil {
+		return err
+	}
+	if err := p.redeem(ctx, g); err != nil {
+		return err
+	}
+	id := token.NewID(token.Access, g.caller.Principal)
+	scope := &inlineScope{id: hex.EncodeToString(id[:]), grants: g.target.Wanted(), permits: g.policies}
+	if g.target.Approval != nil { // a record names only one approval, and the request itself may need another
+		scope.permits = nil
+		if err := p.recordDecision(ctx, g, nil); err != nil {
+			return err
+		}
+	}
+	g.operation, g.request, g.target, g.policies, g.required = operation, request, Target{}, nil, policy.Requirements{}
+	g.caller.Method, g.caller.Scope = TokenMethod, scope
+	return nil
+}
+
+// resolveAndAuthorize finds a request's target, judges its change, and asks the policies.
+func (p *Pipeline) resolveAndAuthorize(ctx context.Context, g *Grant) error {
+	if err := p.Products.Check(g.operation.Product); err != nil && !g.operation.StaysOn {
+		return err
+	}
+	g.caller.operation = nil // that of a plan or a dry run
+	target, err := g.operation.Resolve(ctx, g.Caller(), g.request.Message)
+	if err == nil {
+		err = checkRecordable(target.Context)
+	}
+	for _, part := range target.Parts {
+		if err == nil {
+			err = checkRecordable(part)
+		}
+	}
+	g.target = target
+	if target.Action != "" {
+		g.operation = new(*g.operation)
+		g.operation.Action = target.Action
+	}
+	if err != nil {
+		g.target.Context = nil // invalid facts may be too long for the audit log
+		return p.maskNotFound(g, err)
+	}
+	g.target.Context = g.withStoredContext(ctx, Permission{g.operation.Action, target.Resource, target.Context})
+	if err := g.checkRehearsable(); err != nil {
+		return err
+	}
+	if err := p.judge(ctx, g); err != nil {
+		return err
+	}
+	if target.Read != nil {
+		return p.authorizeAndRead(ctx, g)
+	}
+	return p.authorize(ctx, g)
+}
+
+// authorizeAndRead asks the policies about what one snapshot of the store has, and then reads the answer from that same snapshot.
+// So no change can come between the decision and the value.
+func (p *Pipeline) authorizeAndRead(ctx context.Context, g *Grant) error {
+	read := g.target.Read
+	err := p.DB.View(ctx, func(tx *kv.Tx) error {
+		facts, err := read.Facts(tx)
+		if err != nil {
+			return p.maskNotFound(g, err)
+		}
+		g.stored, g.target.Context = &facts, facts.Context
+		if err := p.authorize(ctx, g); err != nil || g.isDryRun {
+			return err
+		}
+		g.target.Notes = read.Load(tx)
+		return nil
+	})
+	if err != nil {
+		read.Abandon()
+	}
+	return err
+}
+
+// withStoredContext returns the context of a permission. If that is for a change of a secret, [Config.StoredContext] fills in what the
+// context lacks. Many requests need such a permission, and none may get around a policy about the stored facts.
+func (g *Grant) withStoredContext(ctx context.Context, needed Permission) map[string]any {
+	if g.pipeline.StoredContext == nil || !needed.Action.ChangesSecret() {
+		return needed.Context
+	}
+	var stored map[string]any
+	read := func(tx *kv.Tx) (err error) {
+		stored, err = g.pipeline.StoredContext(tx, needed.Resource)
+		return err
+	}
+	// A damaged secret has no facts, so that it can be deleted.
+	if g.rehearsal != nil {
+		_ = read(g.rehearsal.Tx)
+	} else {
+		_ = g.pipeline.DB.View(context.WithoutCancel(ctx), read)
+	}
+	if stored == nil {
+		return needed.Context
+	}
+	maps.Copy(stored, needed.Context)
+	return stored
 }

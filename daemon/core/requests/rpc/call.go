@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"net/netip"
 	"path"
@@ -14,13 +13,17 @@ import (
 
 	"connectrpc.com/connect/v2"
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/approval"
 	"warder/daemon/core/requests/listener"
-	"warder/daemon/core/requests/ratelimit"
+	"warder/keystore/kv"
 )
+
+// This file leads an RPC from its HTTP request to the pipeline of package access, and then to its handler. direct.go has a shortcut.
 
 // ConsistencyHeader is the header by which a caller asks for a response that includes every change that was acknowledged before the
 // request, on any node. Its only value is Linearizable. Without it, a response may be as old as the staleness bound.
@@ -96,6 +99,82 @@ func isRPCPath(asked string) bool {
 	return strings.HasPrefix(asked, "/warder.v1.") || strings.HasPrefix(asked, "/grpc.reflection.") || path.Clean(asked) != asked
 }
 
+// intercept is Connect's interceptor. It authorizes and records each request when the generated handler receives it, so before the
+// method runs, and judges the method's writes again.
+func (s *Server) intercept(next connect.ServerFunc) connect.ServerFunc {
+	return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
+		call := callFromContext(ctx)
+		info, _ := connect.CallInfoForServerContext(ctx) // Connect sets it for every handler
+		if spec.StreamType != connect.StreamTypeUnary || info.Protocol != connect.ProtocolNameConnect {
+			call.trailer = info.ResponseTrailer()
+		}
+		ofMethod := call.judgingWrites(ctx)
+		if spec.StreamType == connect.StreamTypeUnary {
+			unary := &authorizedUnary{ServerStream: stream, ctx: ctx, call: call, procedure: spec.Procedure}
+			return unary.respond(next(ofMethod, spec, unary))
+		}
+		authorized := &authorizedStream{ServerStream: stream, ctx: ctx, call: call, procedure: spec.Procedure}
+		if err := next(ofMethod, spec, authorized); err != nil {
+			return s.toClientError(ctx, err)
+		}
+		return nil
+	}
+}
+
+// judgingWrites returns the context for the code that serves a call. Each transaction with it judges the request again, and fails with a
+// conflict if the change would now do more than was authorized: see [access.Grant.Rejudge]. The call need not be authorized yet.
+func (c *callState) judgingWrites(ctx context.Context) context.Context {
+	return kv.WithCheck(ctx, func(tx *kv.Tx) error {
+		if c.grant == nil { // the handler writes before it has received its request
+			return errMethodUnknown
+		}
+		return c.grant.Rejudge(context.WithoutCancel(ctx), tx) // a handler may finish its change after the caller has gone
+	})
+}
+
+// authorizedUnary is a call with one request and one response. It holds the response back until the handler has returned.
+type authorizedUnary struct {
+	connect.ServerStream
+	ctx        context.Context //nolint:containedctx // the context has the same lifetime as the call
+	call       *callState
+	procedure  string
+	isReceived bool
+	response   any
+}
+
+// Receive implements connect.ServerStream.
+func (a *authorizedUnary) Receive(message any) error {
+	if err := a.ServerStream.Receive(message); err != nil {
+		return err
+	}
+	a.isReceived = true
+	if err := a.call.server.beginUnary(a.ctx, a.procedure, message); err != nil {
+		return err
+	}
+	return a.ctx.Err() // a caller that has given up must not cause a change
+}
+
+// Send implements connect.ServerStream.
+func (a *authorizedUnary) Send(message any) error {
+	a.response = message
+	return nil
+}
+
+// respond sends the response, or returns the error for the caller. handlerErr is the result of the generated handler.
+func (a *authorizedUnary) respond(handlerErr error) error {
+	s := a.call.server
+	if a.call.unread != nil && !a.isReceived {
+		return s.toClientError(a.ctx, a.call.unread)
+	}
+	if handlerErr != nil && !a.isReceived {
+		return handlerErr // Connect cannot read the request, and auditedResponse records the refusal
+	}
+	if err := s.endUnary(a.ctx, handlerErr); err != nil {
+		return err
+	}
+	return a.ServerStream.Send(a.response)
+}
+
 // beginUnary authorizes a request that has one message and one response, and announces its change. It returns nil if the method may run.
 // Call endUnary afterwards, whatever the result.
 func (s *Server) beginUnary(ctx context.Context, procedure string, message any) error {
@@ -158,84 +237,26 @@ func (s *Server) authorize(ctx context.Context, procedure string, message any) e
 	return err
 }
 
-// overloadNotingBody is a request body that notes when the listener's memory budget is used up, so that the caller gets OVERLOADED.
-type overloadNotingBody struct {
-	io.ReadCloser
-	call *callState
+// InlineTokenHeader saves a workload the request for a token. With the value "true", a request to a method with
+// [access.Operation.InlineTokenFor] also asks for a token with a single grant: see [access.InlineToken].
+// Each response of a node that offers this has the same header.
+const InlineTokenHeader = "Warder-Inline-Token"
+
+// headerTrue is the value of InlineTokenHeader. All responses share it.
+var headerTrue = []string{"true"}
+
+// asksForInlineToken reports whether a request has the header, and no token. A caller that sends a token wants to be limited by it.
+func asksForInlineToken(header http.Header) bool {
+	return slices.Equal(header[InlineTokenHeader], headerTrue) && len(header["Authorization"]) == 0
 }
 
-func (b *overloadNotingBody) Read(p []byte) (int, error) {
-	n, err := b.ReadCloser.Read(p)
-	if errors.Is(err, ratelimit.ErrOverloaded) {
-		b.call.unread = err
+// newInlineToken returns the token with one grant that a request asks for.
+func (s *Server) newInlineToken(operation *access.Operation, request namedRequest) *access.InlineToken {
+	resource := &warderv1.Resource{
+		Type: access.ResourceTypeName(operation.InlineTokenFor), Namespace: request.GetNamespace(), Name: request.GetName(),
 	}
-	return n, err
-}
-
-// auditedResponse sends nothing before the decision about the request is in the audit log. A request that did not reach
-// Server.authorize, because its body is malformed or its method unknown, is recorded here as refused.
-type auditedResponse struct {
-	http.ResponseWriter
-	server  *Server
-	call    *callState
-	ctx     context.Context //nolint:containedctx // the context has the same lifetime as the request
-	begun   bool
-	blocked bool // the audit log cannot be written
-}
-
-// WriteHeader implements http.ResponseWriter.
-func (a *auditedResponse) WriteHeader(status int) {
-	if !a.ensureAudited() {
-		return
-	}
-	if message := emptyRefusals[status]; message != "" && a.Header().Get("Content-Type") == "" {
-		http.Error(a.ResponseWriter, message, status)
-		return
-	}
-	a.ResponseWriter.WriteHeader(status)
-}
-
-// emptyRefusals has a message for each status that Connect sends without a body.
-var emptyRefusals = map[int]string{
-	http.StatusMethodNotAllowed: "an RPC needs the method POST, with the request in the body",
-	http.StatusUnsupportedMediaType: "the Content-Type is missing or does not suit this RPC: " +
-		"send application/json, or application/connect+json if its response is a stream",
-}
-
-// Write implements http.ResponseWriter.
-func (a *auditedResponse) Write(body []byte) (int, error) {
-	if !a.ensureAudited() {
-		return len(body), nil
-	}
-	return a.ResponseWriter.Write(body)
-}
-
-// ensureAudited reports whether the response may be sent. If the request cannot be written to the audit log, it sends an error instead.
-func (a *auditedResponse) ensureAudited() bool {
-	if a.begun || a.call.recorded {
-		a.begun = true
-		return !a.blocked
-	}
-	a.begun = true
-	cause := a.call.unread
-	if cause == nil {
-		cause = errMethodUnknown
-	}
-	err := a.server.Access.Refuse(context.WithoutCancel(a.ctx), unknownMethod, &a.call.request, cause)
-	a.blocked = errors.Is(err, access.ErrAudit) && !a.call.auditFailed
-	a.call.reason = ReasonOf(err)
-	if a.blocked {
-		http.Error(a.ResponseWriter, access.ErrAudit.Error(), http.StatusServiceUnavailable)
-	}
-	return !a.blocked
-}
-
-// Unwrap lets http.ResponseController find the server's own ResponseWriter.
-func (a *auditedResponse) Unwrap() http.ResponseWriter { return a.ResponseWriter }
-
-// Flush sends what a stream has written so far.
-func (a *auditedResponse) Flush() {
-	if a.ensureAudited() {
-		_ = http.NewResponseController(a.ResponseWriter).Flush() // without support for flushing, the response is sent at its end
-	}
+	return &access.InlineToken{Issue: s.issueToken, Message: &warderv1.IssueTokenRequest{
+		Grants: []*warderv1.Grant{{Actions: []string{string(operation.Action)}, Resource: resource}},
+		Ttl:    &durationpb.Duration{Seconds: policy.OwnTokenTTL},
+	}}
 }
