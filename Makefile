@@ -11,8 +11,9 @@ BIN   := $(CURDIR)/$(BUILD)/bin
 # All clones share the tools in this folder.
 CACHE := $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/warder-build
 # With the same flags, all go commands share one build cache. Only a debugger needs DWARF; for one, run `go build` yourself.
-# Packages compile a quarter faster without inlining. The standard library, releases and the targets below keep it: the last flag wins.
-export GOFLAGS := $(GOFLAGS) -trimpath '-gcflags=all=-dwarf=false -l' -gcflags=std=-dwarf=false
+# Our packages compile a quarter faster without inlining. Libraries, releases and the targets below keep it: the last flag wins.
+# Select packages by their paths only. The pattern "std" misses those that only tests import, so builds would differ by their arguments.
+export GOFLAGS := $(GOFLAGS) -trimpath -gcflags=all=-dwarf=false '-gcflags=warder/...=-dwarf=false -l'
 bench benchmarks simulate simulate-rollouts race race-long: GOFLAGS += -gcflags=all=-dwarf=false
 # The versions of all tools. actionlint, ruff and mypy are from conda-forge, and the others are built from source.
 BUF            := github.com/bufbuild/buf/cmd/buf@v1.76.0
