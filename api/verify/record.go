@@ -168,6 +168,14 @@ const (
 	NoteSerial       = NotePrefix + "serial"        // of the certificate that a name has got into, in hexadecimal
 )
 
+// Notes about a federated token or an SSH certificate.
+const (
+	NoteIssuedFor = NotePrefix + "issued_for" // free text: the whole audience, or all principals
+	NoteSignerKey = NotePrefix + "signer_key" // the ID of the key that signs
+	NoteSSHKey    = NotePrefix + "ssh_key"    // the fingerprint of the user's key
+	NoteForwards  = NotePrefix + "forwards"   // the certificate's extensions besides permit-pty
+)
+
 // NoteTurnover is the value of a request's entries as a decimal number, if a limit's turnover counts fills.
 const NoteTurnover = NotePrefix + "turnover"
 

@@ -74,8 +74,11 @@ func outcomeOfRefusal(refusal error) detect.Outcome {
 	}
 }
 
-// SawCredentialRequest implements [access.Watcher].
-func (w *Observer) SawCredentialRequest(r access.CredentialRequest) {
+// Saw implements [access.Watcher].
+func (w *Observer) Saw(r access.DecidedRequest) {
+	if r.Resource.Type != policy.Credential {
+		return
+	}
 	class, _ := r.Context["class"].(string)
 	// The caller sends a signed request by itself, and may do so later.
 	canMoveMoney := r.Action == policy.CredentialSign || class == string(broker.ClassTransfer) || class == string(broker.ClassWithdraw)
@@ -110,7 +113,7 @@ func (w *Observer) SawCredentialRequest(r access.CredentialRequest) {
 }
 
 // readsBackOwnSecret reports whether an operator reads a secret that holds only what they have just stored, as an import does to compare.
-func (w *Observer) readsBackOwnSecret(r access.CredentialRequest) bool {
+func (w *Observer) readsBackOwnSecret(r access.DecidedRequest) bool {
 	if r.Action != policy.CredentialReveal || r.Principal.Kind != identity.Operator {
 		return false
 	}
@@ -219,8 +222,13 @@ func (w *Observer) IsThrottled(p identity.Principal) bool { return w.alerts.IsTh
 // AdmitEntry implements [risk.Watcher].
 func (w *Observer) AdmitEntry(p identity.Principal) error { return w.alerts.Admit(p) }
 
-// AdmitReveal implements [access.Watcher].
-func (w *Observer) AdmitReveal(p identity.Principal) error { return w.alerts.Admit(p) }
+// Admit implements [access.Watcher]. An alert holds back only the reads of values.
+func (w *Observer) Admit(p identity.Principal, action policy.Action) error {
+	if action != policy.CredentialReveal {
+		return nil
+	}
+	return w.alerts.Admit(p)
+}
 
 // queue keeps findings until they are stored.
 func (w *Observer) queue(findings ...detect.Finding) {

@@ -42,7 +42,7 @@ func credentialSettings(tx *kv.Tx, namespace, name identity.Name) ([]any, error)
 }
 
 func judgeProfile(_ context.Context, _ *kv.Tx, change *access.Change) error {
-	change.IsAboutKey = change.Message.(*warderv1.PutCredentialRequest).GetProfile() != credential.Static
+	change.IsRestricted = change.Message.(*warderv1.PutCredentialRequest).GetProfile() != credential.Static
 	return nil
 }
 

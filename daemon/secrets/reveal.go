@@ -71,7 +71,7 @@ func (r *secretRead) Facts(tx *kv.Tx) (_ access.Facts, err error) {
 	if path == "" && r.needsPath {
 		path, _, err = credential.VaultPathIn(tx, r.Secret, r.request.GetVersion())
 	}
-	return access.Facts{Context: credential.ContextOfPath(path), IsAboutKey: r.found.IsKey()}, err
+	return access.Facts{Context: credential.ContextOfPath(path), IsRestricted: r.found.IsKey()}, err
 }
 
 // Load implements [access.Read].

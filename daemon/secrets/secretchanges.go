@@ -43,7 +43,7 @@ func judgeBy(read historyReader, clock func() time.Time, judge func(*credential.
 		if err != nil {
 			history = &credential.History{}
 		}
-		change.IsAboutKey = history.Exists() && history.Profile != credential.Static
+		change.IsRestricted = history.Exists() && history.Profile != credential.Static
 		judge(history, change)
 		return nil
 	})

@@ -38,7 +38,7 @@ func (s signerService) issuanceTarget(ctx context.Context, message any, i *issua
 	if err != nil {
 		return access.Target{}, err
 	}
-	notes, fits := verify.EncodeFreeText(access.NoteIssuedFor, issuedFor)
+	notes, fits := verify.EncodeFreeText(verify.NoteIssuedFor, issuedFor)
 	if !fits {
 		return access.Target{}, fmt.Errorf("%w: the principals have more than 384 characters together", signer.ErrInvalid)
 	}
@@ -50,7 +50,7 @@ func (s signerService) issuanceTarget(ctx context.Context, message any, i *issua
 		i.signer, unusable = s.store.Get(ctx, signerID(resource))
 	}
 	if unusable == nil {
-		notes[access.NoteSignerKey], unusable = i.signer.Active().ID, i.signer.CheckSigns(i.ssh != nil)
+		notes[verify.NoteSignerKey], unusable = i.signer.Active().ID, i.signer.CheckSigns(i.ssh != nil)
 	}
 	return access.Target{Resource: resource, Object: i, Notes: notes, Check: func(access.Caller) error { return unusable }}, nil
 }
@@ -104,7 +104,7 @@ func (s signerService) sshTarget(ctx context.Context, caller access.Caller, mess
 	forwards("forwards_ports", "permit-port-forwarding", request.GetForwardsPorts())
 	forwards("forwards_agent", "permit-agent-forwarding", request.GetForwardsAgent())
 	forwards("forwards_x11", "permit-X11-forwarding", request.GetForwardsX11())
-	target.Notes[access.NoteSSHKey], target.Notes[access.NoteForwards] = ssh.FingerprintSHA256(key), strings.Join(i.ssh.Extensions, " ")
+	target.Notes[verify.NoteSSHKey], target.Notes[verify.NoteForwards] = ssh.FingerprintSHA256(key), strings.Join(i.ssh.Extensions, " ")
 
 	// Each run of "warder ssh" makes a new key, so an approval names the caller's own key. With --sign-in, that is new each time too.
 	shown := proto.CloneOf(request)

@@ -93,7 +93,7 @@ func (s leaseService) renewalTarget(ctx context.Context, caller access.Caller, m
 	request := message.(*warderv1.RenewLeaseRequest)
 	target, err := rpc.TargetByCaller(policy.Identity)(ctx, caller, message)
 	target.Context = map[string]any{"ttl": request.GetTtl().GetSeconds()}
-	target.Notes, _ = verify.EncodeFreeText(access.NoteIssuedFor, s.leases.CredentialOf(caller.Principal, request.GetLease())) // names fit
+	target.Notes, _ = verify.EncodeFreeText(verify.NoteIssuedFor, s.leases.CredentialOf(caller.Principal, request.GetLease())) // names fit
 	return target, err
 }
 

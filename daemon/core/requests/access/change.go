@@ -45,8 +45,8 @@ type Change struct {
 	CutsOff []identity.Principal
 	// SamePerson has the further identities of the person whom the request disables or revokes.
 	SamePerson []identity.Principal
-	// IsAboutKey means that the credential is an exchange's key, or becomes one. No permit for plain secrets counts then.
-	IsAboutKey bool
+	// IsRestricted means that the resource is restricted, or becomes so: see [Facts].
+	IsRestricted bool
 	// IsPlan means that the request has steps, which must not loosen more than Effects say. They need not meet Waives.
 	IsPlan bool
 	Waives policy.Requirements
@@ -214,10 +214,10 @@ func (g *Grant) policyRequest(needed Permission) policy.Request {
 	asked := g.caller.PolicyRequest(needed.Action, needed.Resource, needed.Context)
 	asked.Approves = g.target.Approves
 	if g.stored != nil && needed.Resource == g.target.Resource {
-		asked.IsAboutKey, asked.IsLookedUp = g.stored.IsAboutKey, true
+		asked.IsAboutKey, asked.IsLookedUp = g.stored.IsRestricted, true
 	}
 	if g.change != nil && needed.Resource == g.target.Resource {
-		asked.IsAboutKey = g.change.IsAboutKey
+		asked.IsAboutKey = g.change.IsRestricted
 	}
 	if g.change != nil && (needed.Action == g.operation.Action || needed.Action.MayLoosen()) {
 		asked.Loosens, asked.Destroys = new(g.loosens()), new(g.Effects().Destroys())
@@ -250,7 +250,7 @@ func (g *Grant) Rejudge(ctx context.Context, tx *kv.Tx) error {
 	if err != nil {
 		return err
 	}
-	if now.IsAboutKey && !g.change.IsAboutKey { // a key has taken the name
+	if now.IsRestricted && !g.change.IsRestricted { // another resource has taken the name
 		return kv.ErrConflict
 	}
 	isNewNeed := func(n Permission) bool {

@@ -8,14 +8,6 @@ import (
 	"warder/api/verify"
 )
 
-// The notes about a federated token or an SSH certificate.
-const (
-	NoteIssuedFor = "note_issued_for" // free text: the whole audience, or all principals
-	NoteSignerKey = "note_signer_key" // the ID of the key that signs
-	NoteSSHKey    = "note_ssh_key"    // the fingerprint of the user's key
-	NoteForwards  = "note_forwards"   // the certificate's extensions besides permit-pty
-)
-
 // NoteNoCertificate marks the creation of an identity that gets no certificate with it.
 const NoteNoCertificate = "note_no_certificate"
 

@@ -185,8 +185,9 @@ type Read interface {
 
 // Facts are what policies see of a stored resource.
 type Facts struct {
-	Context    map[string]any
-	IsAboutKey bool // see [policy.Request]
+	Context map[string]any
+	// IsRestricted means that the permits for ordinary resources of this type do not count. An exchange's key is restricted.
+	IsRestricted bool
 }
 
 // Permission is an action on a resource.

@@ -47,7 +47,7 @@ type Grant struct {
 	target    Target
 	policies  []string       // the IDs of the policies that decided
 	further   []Permission   // see [NoteAlso]
-	limits    string         // which trading limit or halt decided
+	limits    string         // which further check decided: see [Decision]
 	lane      ratelimit.Lane // the lane in which the request holds a concurrency slot; 0 if none
 	// evidenceChecked means that the request's certificate or token was already checked, successfully or not.
 	evidenceChecked bool
@@ -143,20 +143,24 @@ func (p *Pipeline) Refuse(ctx context.Context, operation string, request *Reques
 	return p.recordDecision(ctx, &Grant{operation: &Operation{Name: operation}, request: request}, cause)
 }
 
-// decide runs the access checks on a request in order, and returns the first error.
+// decide runs the access checks on a request in order, and returns the first error. The steps are those of docs/develop/internals.md.
 func (p *Pipeline) decide(ctx context.Context, g *Grant) error {
 	operation, request := g.operation, g.request
-	if err := p.checkNodeReady(ctx, operation); err != nil {
+	if err := p.checkNodeReady(ctx, operation); err != nil { // it is unsealed, has its policies, and its clock is right
 		return err
 	}
+
+	// Step 2: authenticate.
 	if err := p.authenticate(ctx, g); err != nil {
 		return err
 	}
+
+	// Step 3: limit the rate, and validate.
 	if !g.isStep() { // a plan counts once, so that it does not stop half way
 		if err := p.Limiter.Allow(g.caller.Principal, operation.Limit); err != nil {
 			return err
 		}
-		if err := p.consumeEvidence(ctx, g); err != nil {
+		if err := p.consumeEvidence(ctx, g); err != nil { // only a proof for a single use
 			return err
 		}
 	}
@@ -165,19 +169,23 @@ func (p *Pipeline) decide(ctx context.Context, g *Grant) error {
 			return err
 		}
 	}
+
+	// Step 4: check that the node is up to date.
 	if err := p.enforceConsistency(ctx, g); err != nil {
 		return err
 	}
+
+	// Steps 5 and 6: resolve and authorize, first for an inline token and then for the request.
 	if err := p.authorizeInlineToken(ctx, g); err != nil {
 		return err
 	}
 	if err := p.resolveAndAuthorize(ctx, g); err != nil {
 		return err
 	}
-	if err := p.checkWatcher(g); err != nil {
+	if err := p.checkWatcher(g); err != nil { // an alert can hold the caller's reads back
 		return err
 	}
-	if err := p.redeem(ctx, g); err != nil {
+	if err := p.redeem(ctx, g); err != nil { // demands and uses up approvals, if a policy asks for them
 		return err
 	}
 	if g.caller.Scope != nil {

@@ -204,12 +204,12 @@ func AuditAttributeKinds() map[string]verify.Kind {
 		verify.NoteTrigger: verify.Text, verify.NoteDryRun: verify.Text, verify.NoteProfile: verify.Text, verify.NoteDigest: verify.Text, verify.NoteKeyVersion: verify.Text,
 		verify.NoteDatabaseUser: verify.Text, verify.NoteSerial: verify.Text, NoteAlso: verify.Text, verify.NoteTurnover: verify.Text,
 		verify.NoteVersion: verify.Text, verify.NoteStored: verify.Text, verify.NoteConsumer: verify.Text, NoteNoCertificate: verify.Text,
-		NoteSignerKey: verify.Text, NoteSSHKey: verify.Text, NoteForwards: verify.Text, verify.NoteSignInRun: verify.Text,
-		NoteEndpoint: verify.Text, NoteTokenPermits: verify.Text,
+		verify.NoteSignerKey: verify.Text, verify.NoteSSHKey: verify.Text, verify.NoteForwards: verify.Text,
+		verify.NoteSignInRun: verify.Text, NoteEndpoint: verify.Text, NoteTokenPermits: verify.Text,
 		verify.NoteAlert: verify.Text, verify.NoteAlertKind: verify.Text, verify.NoteAlertResponse: verify.Text, verify.NoteAlertIdentity: verify.Text,
 		verify.NoteDeletedFrom: verify.Number, verify.NoteDeletedTo: verify.Number, verify.NoteRetention: verify.Text, verify.NoteArchived: verify.Flag,
 	}
-	freeTexts := []string{verify.NoteRejection, verify.NoteBreakGlass, verify.NoteReason, verify.NoteNewLimit, NoteIssuedFor}
+	freeTexts := []string{verify.NoteRejection, verify.NoteBreakGlass, verify.NoteReason, verify.NoteNewLimit, verify.NoteIssuedFor}
 	for _, note := range append(freeTexts, verify.NoteSignInGroups, verify.NoteLimits, verify.NoteChanged) {
 		for _, name := range verify.FreeTextNames(note) {
 			inputs[name] = verify.Text

@@ -9,16 +9,16 @@ import (
 	"warder/daemon/core/base/identity"
 )
 
-// Watcher learns how registered callers use credentials. Its methods run during requests, and must not block.
+// Watcher learns what registered callers ask for. Its methods run during requests, and must not block.
 type Watcher interface {
-	// AdmitReveal can refuse to reveal a credential although the policies permit it.
-	AdmitReveal(identity.Principal) error
-	// SawCredentialRequest is called after the decision is in the audit log.
-	SawCredentialRequest(CredentialRequest)
+	// Admit can refuse an action although the policies permit it.
+	Admit(identity.Principal, policy.Action) error
+	// Saw is called for each permission that a request has asked for, after the decision is in the audit log.
+	Saw(DecidedRequest)
 }
 
-// CredentialRequest is a decided request whose resource is a credential.
-type CredentialRequest struct {
+// DecidedRequest is one permission that a request has asked for, with the decision about the whole request.
+type DecidedRequest struct {
 	ID          string
 	Remote      netip.AddrPort
 	Principal   identity.Principal
@@ -30,11 +30,15 @@ type CredentialRequest struct {
 }
 
 func (p *Pipeline) checkWatcher(g *Grant) error {
-	also := g.target.Also
-	if p.Watcher == nil || g.operation.Action != policy.CredentialReveal && (also == nil || also.Action != policy.CredentialReveal) {
+	if p.Watcher == nil {
 		return nil
 	}
-	return p.Watcher.AdmitReveal(g.caller.Principal)
+	if also := g.target.Also; also != nil {
+		if err := p.Watcher.Admit(g.caller.Principal, also.Action); err != nil {
+			return err
+		}
+	}
+	return p.Watcher.Admit(g.caller.Principal, g.operation.Action)
 }
 
 func (p *Pipeline) tellWatcher(g *Grant, refused error) {
@@ -46,12 +50,10 @@ func (p *Pipeline) tellWatcher(g *Grant, refused error) {
 		certificate = [sha256.Size]byte{}
 	}
 	tell := func(asked Permission) {
-		if asked.Resource.Type == policy.Credential {
-			p.Watcher.SawCredentialRequest(CredentialRequest{
-				ID: g.request.ID, Remote: g.request.Remote, Principal: g.caller.Principal, Certificate: certificate,
-				Action: asked.Action, Resource: asked.Resource, Context: asked.Context, Refusal: refused,
-			})
-		}
+		p.Watcher.Saw(DecidedRequest{
+			ID: g.request.ID, Remote: g.request.Remote, Principal: g.caller.Principal, Certificate: certificate,
+			Action: asked.Action, Resource: asked.Resource, Context: asked.Context, Refusal: refused,
+		})
 	}
 	tell(Permission{Action: g.operation.Action, Resource: g.target.Resource, Context: g.target.Context})
 	if errors.Is(refused, ErrTokenNeeded) { // the request was refused before it had a target

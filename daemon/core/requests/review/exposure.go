@@ -23,7 +23,7 @@ type Use struct {
 	Method    string // without its service
 	Action    policy.Action
 	Resource  policy.Resource
-	IssuedFor string    // see [access.NoteIssuedFor]
+	IssuedFor string    // see [verify.NoteIssuedFor]
 	Stored    time.Time // of the secret's version that they have read; zero if the records name none
 	// HasNoCertificate means that the requests have created an identity, and issued nothing.
 	HasNoCertificate bool
@@ -107,7 +107,7 @@ func (n *Node) trailOf(ctx context.Context, who identity.Principal) (Trail, erro
 		} else if r.method == "RevealCredential" {
 			n.addGap("reads before release 0.6.0 name no version, so each counts for all values that were stored before it")
 		}
-		issuedFor := verify.DecodeFreeText(access.NoteIssuedFor, text)
+		issuedFor := verify.DecodeFreeText(verify.NoteIssuedFor, text)
 		for _, c := range r.checks() {
 			if c.role != access.Needs && c.role != access.NeedsScope {
 				continue

@@ -79,7 +79,7 @@ func (s *scan) noteHolding(record *audit.Record) {
 		h.Action = policy.CredentialUse
 	}
 	if record.Method == renewLease { // without the note, the zero resource stands for any
-		credential := verify.DecodeFreeText(access.NoteIssuedFor, func(note string) string { return inputOf(record, note).Text })
+		credential := verify.DecodeFreeText(verify.NoteIssuedFor, func(note string) string { return inputOf(record, note).Text })
 		namespace, name, _ := strings.Cut(credential, "/")
 		h.Resource = policy.Resource{}
 		if name != "" {
