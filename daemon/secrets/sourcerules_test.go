@@ -128,6 +128,8 @@ func TestOperatorConfirmsARestoredValue(t *testing.T) {
 		f.Fails("secret get shop/bystander --timeout 1s", "from a backup")
 		f.Warder(confirm, "!running programs keep")
 		f.Fails(confirm, "waits for no confirmation")
+		f.Warder("rotation confirm shop/bystander --no-wait", "running programs keep any later value")
+		f.Warder("rotation start shop/bystander --no-wait", "creating a new value")
 	})
 }
 

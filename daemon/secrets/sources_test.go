@@ -407,7 +407,17 @@ func TestTwoLoginsTakeTurns(t *testing.T) {
 		}
 
 		inUse, password := web.field(t, "username"), web.field(t, "password")
+		server.Stop()
 		f.Restore(backup)
+		f.Warder("rotation confirm shop/app --no-wait")
+		f.Warder("secret get shop/app --timeout 1s", "!"+password)
+		f.Fails("rotation confirm shop/app --no-wait", "Warder cannot test this one")
+		f.Fails("rotation finish shop/app --yes", "no rotation waits")
+		time.Sleep(time.Minute)
+		if web.field(t, "password") != password {
+			t.Fatal("a running program has taken the untested password of the backup")
+		}
+		server.Start(t)
 		f.Fails("rotation confirm shop/app --no-wait", "the source refuses this value")
 		f.Await(showRotation, "refuses the active value")
 		f.Fails("rotation start shop/app --timeout 70s", "forget --restore")

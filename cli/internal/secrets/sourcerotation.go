@@ -75,8 +75,8 @@ func newRotationConfirmCmd(sess *session.Session) *cobra.Command {
 		Use: "confirm SECRET", Short: "Let programs read a value from a restored backup",
 		Long: `After a cluster's restore, state that the stored value still works. Running programs with a later value then take it.
 The command tests a database login first, and refuses a value that its source refuses.
-If Warder cannot test the value, the first confirmation only lets
-programs read it again, and running programs switch after a second one.`,
+If Warder cannot test the value, a confirmation only lets programs read it again. Running programs switch after
+another one: at a database, only once Warder has logged in with the value.`,
 		Example: "  warder rotation confirm shop/db --no-wait",
 	}, changeRotation(warderv1.RotationChange_ROTATION_CHANGE_CONFIRM))
 }

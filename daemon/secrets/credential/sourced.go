@@ -178,6 +178,12 @@ func SetUnconfirmed(tx *kv.Tx, h Handle, to bool) error {
 	return noteOwnChange(tx, entry)
 }
 
+// IsUnconfirmed reports whether [SetUnconfirmed] makes reads of a secret fail. It is false for a secret that cannot be read anyway.
+func IsUnconfirmed(tx *kv.Tx, h Handle) bool {
+	entry, _ := keystore.Get(tx, h.ref())
+	return slices.ContainsFunc(entry.Versions, func(v keystore.Version) bool { return v.State == keystore.Active && isUnconfirmed(v) })
+}
+
 func isUnconfirmed(v keystore.Version) bool {
 	info, _ := versionInfoOf(v) // damaged metadata does not withhold the value
 	return info.IsUnconfirmed

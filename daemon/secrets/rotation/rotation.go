@@ -120,6 +120,9 @@ func (s *Store) Start(ctx context.Context, h credential.Handle, request Request)
 			urgency.ExposedTo = []identity.Principal{exposedTo}
 			urgency.RevokeAfter = cmp.Or(revokeAfter, revokeExposedAfter)
 		}
+		if r.HoldsBack(r.Settings.RevokeAfter) { // running programs go straight to the new value, and never get the restored one
+			r.Restore(now)
+		}
 		switch {
 		case r.CanStart():
 			return s.startRequested(ctx, tx, r, urgency, request.AcceptsLosses, now)
@@ -209,39 +212,6 @@ func (s *Store) Cancel(ctx context.Context, h credential.Handle) (*Record, error
 		}
 		return refuseUnless(isPossible, why)
 	})
-}
-
-// Confirm lets programs read the value of a restored backup.
-func (s *Store) Confirm(ctx context.Context, h credential.Handle) (*Record, error) {
-	isRefused := s.databaseRefusesActive(ctx, h)
-	return s.update(ctx, h, func(_ *kv.Tx, r *Record, now time.Time) error {
-		if isRefused || r.RefusesActive() {
-			const format = "%w: the source refuses this value, so programs would fail with it; %s"
-			return fmt.Errorf(format, errState, r.stepToReplace())
-		}
-		return refuseUnless(r.Confirm(r.Settings.RevokeAfter, now), "the value waits for no confirmation")
-	})
-}
-
-// databaseRefusesActive tests a restored login now. Without a clear response it reports false, so that an outage locks no program out.
-func (s *Store) databaseRefusesActive(ctx context.Context, h credential.Handle) bool {
-	r, err := s.Get(ctx, h)
-	if err != nil || !r.isDatabase() || !r.IsHeldBack {
-		return false
-	}
-	active := r.login(r.Active)
-	if active.Name == "" {
-		return false
-	}
-	isAccepted, err := s.Databases.TestLogin(ctx, active)
-	return err == nil && !isAccepted
-}
-
-func (r *Record) stepToReplace() string {
-	if r.CanStart() {
-		return "warder rotation start replaces it"
-	}
-	return "to replace it before programs take it, run warder rotation finish --no-wait, and at once warder rotation start"
 }
 
 func refuseUnless(isPossible bool, why string) error {

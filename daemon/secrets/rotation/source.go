@@ -111,7 +111,7 @@ func (r *Record) MayHaveRevoked(version uint32) bool {
 }
 
 // AwaitsOperator reports whether running programs keep their later values after a restore. They must not once those may be revoked.
-func (r *Record) AwaitsOperator() bool { return r.HoldsBack(r.Settings.RevokeAfter) }
+func (r *Record) AwaitsOperator() bool { return r.IsUnconfirmed || r.HoldsBack(r.Settings.RevokeAfter) }
 
 func (r *Record) isDatabase() bool { return !r.Settings.Role.IsZero() }
 
@@ -315,7 +315,7 @@ func (s *Store) Delete(ctx context.Context, h credential.Handle) (r *Record, err
 		if err != nil && !r.UsesKeystore { // a source with damaged values can be removed
 			return err
 		}
-		if r.IsUnconfirmed {
+		if credential.IsUnconfirmed(tx, h) {
 			return fmt.Errorf("%w: programs would get a value from a backup; first run warder rotation confirm or start", errState)
 		}
 		return errors.Join(r.leaveLock(tx), deleteRecord(tx, h), credential.ReleaseHeld(tx, h, false, s.Clock()))

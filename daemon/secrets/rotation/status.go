@@ -26,7 +26,7 @@ var stepTexts = map[machine.Step]string{
 	machine.Locking: "locking the old login for a test", machine.ProbingLocked: "asking the programs while the old login is locked",
 	machine.Unlocking: "unlocking the old login", machine.ProbingUnlocked: "asking the programs that have failed during the lock",
 	machine.Returning:  "testing the old value",
-	machine.Confirming: "reads fail until the source accepts the value from the backup",
+	machine.Confirming: "waiting until the source accepts the value from the backup; unless you have confirmed it, reads fail",
 }
 
 // IsUnfinished reports whether only the end of the login from before the source is missing.
@@ -60,7 +60,7 @@ func (r *Record) Summary(now time.Time) string {
 	if r.Expired > 0 {
 		text += fmt.Sprintf("; consumers that have only expired, and whose programs may still run: %d", r.Expired)
 	}
-	if r.AwaitsOperator() {
+	if r.HoldsBack(r.Settings.RevokeAfter) {
 		text += "; running programs keep any later value until you run warder rotation confirm"
 	}
 	if r.Outcome != "" && r.IsRunning() {
