@@ -144,6 +144,11 @@ func (c *Client) reveal(
 			return nil, err
 		}
 	}
+	return c.Reveal(ctx, request)
+}
+
+// Reveal is like [Client.ReadCredential], for any request of RevealCredential, such as one for an earlier version.
+func (c *Client) Reveal(ctx context.Context, request *warderv1.RevealCredentialRequest) (*warderv1.RevealCredentialResponse, error) {
 	if c.needsOwnToken(ctx) {
 		return c.revealWithNewToken(ctx, request)
 	}

@@ -194,6 +194,7 @@ func transcriptOfRandomReads(t *testing.T, seed uint64, read readFunc) (transcri
 		r.noteRead("shop/ann", "shop/a", "")
 		r.Warder("secret allow shop/a workload:shop/ann")
 		r.noteRead("shop/ann", "shop/a", "")
+		r.Warder("secret get shop/a --context $DIR/shop-ann/context.yaml") // it needs no token of its own either
 		for range seedtest.Size(2, 100) {
 			r.round()
 		}

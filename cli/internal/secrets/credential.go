@@ -249,8 +249,8 @@ For scripts, --field prints a single value exactly as it is stored. It adds a li
 
 // revealCredential prints all fields, or only one. fieldPrefix says how the command takes the name of a field.
 func revealCredential(sess *session.Session, text string, version uint32, only, fieldPrefix string) error {
-	return sess.WithScopedToken(text, "credential.reveal", "credential", func(c *session.Client, namespace, name string) error {
-		reply, err := c.Credentials.RevealCredential(c.Context(), &warderv1.RevealCredentialRequest{Namespace: namespace, Name: name, Version: version})
+	return sess.WithClientAndName(text, func(c *session.Client, namespace, name string) error {
+		reply, err := c.Reveal(c.Context(), &warderv1.RevealCredentialRequest{Namespace: namespace, Name: name, Version: version})
 		if version == 0 {
 			hint := "check the name with warder secret list -A; to undo a deletion, run warder secret restore " + output.FullName(namespace, name)
 			err = failure.WithHint(err, client.ErrNotFound, hint)

@@ -43,14 +43,9 @@ func reveal(c *session.Client, name secretName) (revealedSecret, error) {
 }
 
 // revealForCopy is [reveal] with the proof that lets the node follow the values into their copy.
-func revealForCopy(issuer *session.Client, name secretName) (revealedSecret, error) {
-	c, err := issuer.DialWithGrant(session.NewGrant("credential.reveal", "credential", name.namespace, name.name), time.Minute)
-	if err != nil {
-		return revealedSecret{}, err
-	}
-	defer c.Close()
+func revealForCopy(c *session.Client, name secretName) (revealedSecret, error) {
 	request := &warderv1.RevealCredentialRequest{Namespace: name.namespace, Name: name.name, ForCopy: true}
-	reply, err := c.Credentials.RevealCredential(client.Linearizable(c.Context()), request)
+	reply, err := c.Reveal(client.Linearizable(c.Context()), request)
 	if err != nil {
 		return revealedSecret{}, fmt.Errorf("read %s: %w", name, err)
 	}
