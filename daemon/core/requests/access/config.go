@@ -60,7 +60,10 @@ type Pipeline struct {
 
 // New returns a pipeline. Call Register and Reload before the first request.
 func New(cfg Config) *Pipeline {
-	return &Pipeline{Config: cfg, methods: map[string]Authenticator{}, caches: cacheFreshness{started: time.Now()}, throttled: ratelimit.New(throttledRates(), cfg.Clock)}
+	return &Pipeline{
+		Config: cfg, methods: map[string]Authenticator{}, caches: cacheFreshness{started: time.Now()},
+		throttled: ratelimit.New(throttledRates(), cfg.Clock),
+	}
 }
 
 // Register adds a method of authentication. Call it before the first request.

@@ -71,7 +71,8 @@ const unknownMethod = "unknown"
 func (s *Server) Handler(evidence func(*http.Request) access.Evidence) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		remote, _ := netip.ParseAddrPort(r.RemoteAddr) // zero on the Unix socket
-		call := &callState{server: s, method: unknownMethod, request: access.Request{ID: listener.RequestID(r.Context()), Remote: remote, Evidence: evidence(r)}}
+		call := &callState{server: s, method: unknownMethod}
+		call.request = access.Request{ID: listener.RequestID(r.Context()), Remote: remote, Evidence: evidence(r)}
 		call.header, call.responseHeader = r.Header, w.Header()
 		ctx := context.WithValue(r.Context(), callContextKey{}, call)
 		r = r.WithContext(ctx)
