@@ -413,6 +413,8 @@ func TestTwoLoginsTakeTurns(t *testing.T) {
 		f.Warder("secret get shop/app --timeout 1s", "!"+password)
 		f.Fails("rotation confirm shop/app --no-wait", "Warder cannot test this one")
 		f.Fails("rotation finish shop/app --yes", "no rotation waits")
+		f.Fails("secret update shop/app --generate note --timeout 1s", "from a backup")
+		f.Fails("rotation source shop/app --off", "from a backup")
 		time.Sleep(time.Minute)
 		if web.field(t, "password") != password {
 			t.Fatal("a running program has taken the untested password of the backup")

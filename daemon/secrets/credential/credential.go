@@ -170,6 +170,7 @@ type versionInfo struct {
 	Since         []uint32 `json:"since,omitzero"`
 	IsFirst       bool     `json:"first,omitempty"`       // version 1 needs no such mark
 	IsUnconfirmed bool     `json:"unconfirmed,omitempty"` // see [SetUnconfirmed]
+	IsReadable    bool     `json:"readable,omitempty"`    // see [AllowUnconfirmedReads]; without it, a node of 0.9.0 refuses the read
 	Guesses       guesses  `json:"guesses,omitzero"`
 	HasLapsed     bool     `json:"lapsed,omitempty"` // only the end of its grace period has destroyed it
 	// Ended is a big-endian number, whose bit i is set if the value of the sorted field i was destroyed with another version.

@@ -57,7 +57,7 @@ func (f Found) reveal(tx *kv.Tx, number uint32, now time.Time) (Values, keystore
 	if err != nil {
 		return nil, keystore.Version{}, err
 	}
-	if isUnconfirmed(version) {
+	if isWithheld(version) {
 		material.Wipe()
 		return nil, keystore.Version{}, errUnconfirmed
 	}

@@ -166,11 +166,21 @@ func ReleaseHeld(tx *kv.Tx, h Handle, isRevoked bool, now time.Time) error {
 	return nil
 }
 
-// SetUnconfirmed makes reads of the active version fail as in an outage, or ends that. Running programs then keep their values.
+// SetUnconfirmed makes reads and changes of the active version fail as in an outage, or ends that. Running programs then keep their values.
 func SetUnconfirmed(tx *kv.Tx, h Handle, to bool) error {
+	return editActiveOf(tx, h, func(v *versionInfo) { v.IsUnconfirmed, v.IsReadable = to, false })
+}
+
+// AllowUnconfirmedReads lets programs read an unconfirmed version. Changes still fail, because running programs would take their result.
+func AllowUnconfirmedReads(tx *kv.Tx, h Handle) (wereAllowed bool, err error) {
+	err = editActiveOf(tx, h, func(v *versionInfo) { wereAllowed, v.IsReadable = v.IsReadable, true })
+	return wereAllowed, err
+}
+
+func editActiveOf(tx *kv.Tx, h Handle, edit func(*versionInfo)) error {
 	entry, err := keystore.Get(tx, h.ref())
 	if err == nil {
-		err = editActive(entry, func(v *versionInfo) error { v.IsUnconfirmed = to; return nil })
+		err = editActive(entry, func(v *versionInfo) error { edit(v); return nil })
 	}
 	if err != nil {
 		return err
@@ -178,13 +188,13 @@ func SetUnconfirmed(tx *kv.Tx, h Handle, to bool) error {
 	return noteOwnChange(tx, entry)
 }
 
-// IsUnconfirmed reports whether [SetUnconfirmed] makes reads of a secret fail. It is false for a secret that cannot be read anyway.
-func IsUnconfirmed(tx *kv.Tx, h Handle) bool {
-	entry, _ := keystore.Get(tx, h.ref())
-	return slices.ContainsFunc(entry.Versions, func(v keystore.Version) bool { return v.State == keystore.Active && isUnconfirmed(v) })
+// isWithheld reports whether reads of a version fail: see [SetUnconfirmed].
+func isWithheld(v keystore.Version) bool {
+	info, _ := versionInfoOf(v) // damaged metadata does not withhold the value
+	return info.IsUnconfirmed && !info.IsReadable
 }
 
 func isUnconfirmed(v keystore.Version) bool {
-	info, _ := versionInfoOf(v) // damaged metadata does not withhold the value
+	info, _ := versionInfoOf(v) // damaged metadata does not prevent a change
 	return info.IsUnconfirmed
 }

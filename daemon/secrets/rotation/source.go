@@ -315,8 +315,8 @@ func (s *Store) Delete(ctx context.Context, h credential.Handle) (r *Record, err
 		if err != nil && !r.UsesKeystore { // a source with damaged values can be removed
 			return err
 		}
-		if credential.IsUnconfirmed(tx, h) {
-			return fmt.Errorf("%w: programs would get a value from a backup; first run warder rotation confirm or start", errState)
+		if r.IsUnconfirmed {
+			return fmt.Errorf("%w: programs would get a value from a backup; first confirm or replace it: see warder rotation status", errState)
 		}
 		return errors.Join(r.leaveLock(tx), deleteRecord(tx, h), credential.ReleaseHeld(tx, h, false, s.Clock()))
 	})

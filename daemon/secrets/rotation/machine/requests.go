@@ -135,6 +135,12 @@ func (s *State) Confirm(revokeAfter time.Duration, now time.Time) bool {
 	return true
 }
 
+// ConfirmTested is [State.Confirm] in the step Confirming, for a value that the source has just accepted. One word is then enough.
+func (s *State) ConfirmTested(now time.Time) {
+	s.accept(now)
+	s.IsHeldBack = false
+}
+
 // Claim leaves the present attempt to an agent until a time. If an earlier claim has run out, it fails the attempt and reports false.
 func (s *State) Claim(until, now time.Time) bool {
 	if s.Claimed == s.Attempt {

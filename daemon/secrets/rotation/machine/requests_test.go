@@ -82,6 +82,15 @@ func TestNobodyConfirmsAValueThatTheSourceRefuses(t *testing.T) {
 	}
 }
 
+func TestOneConfirmationReleasesATestedValue(t *testing.T) {
+	s := waiting()
+	s.Restore(start)
+	s.ConfirmTested(start)
+	if s.IsUnconfirmed || s.HoldsBack(0) {
+		t.Errorf("the state is %+v", s)
+	}
+}
+
 func TestEachAttemptIsClaimedOnce(t *testing.T) {
 	var s machine.State
 	s.Start(fields("new"), machine.Urgency{}, start)
