@@ -163,12 +163,22 @@ func TestLostAuditLogIsReported(t *testing.T) {
 			if code != 1 || hint == nil {
 				t.Fatalf("%s: exit code %d\n%s", name, code, printed)
 			}
+			expectGap := func(who string, want bool) {
+				_, _ = n.RunCommand(t, "identity", "create", who) // it may exist
+				if _, printed := n.RunCommand(t, "identity", "exposure", who); strings.Contains(printed, "not covered") != want {
+					t.Errorf("%s: the exposure of %s is\n%s", name, who, printed)
+				}
+			}
+			expectGap("operator:shop/early", true)
 			if code, printed := n.RunCommand(t, "audit", "acknowledge", hint[1], "--entries", hint[2], "--reason", name+", Datenträger 故障"); code != 0 {
 				t.Fatalf("%s: acknowledging it: exit code %d\n%s", name, code, printed)
 			}
 			if code, printed := n.RunCommand(t, "audit", "verify"); code != 0 || !strings.Contains(printed, "operator:system/admin") || !strings.Contains(printed, name) {
 				t.Errorf("%s, and acknowledged: exit code %d\n%s", name, code, printed)
 			}
+			time.Sleep(time.Second)
+			expectGap("operator:shop/early", true)
+			expectGap("operator:shop/"+strings.Fields(name)[0], false)
 			if recorded := searchAuditLog(t, n, &warderv1.SearchAuditRequest{Action: "audit.acknowledge"}); len(recorded) != 1 {
 				t.Errorf("%s: %d records of the acknowledgement", name, len(recorded))
 			}

@@ -652,6 +652,14 @@ components:
           title: if_revision
           format: int64
           description: If set, the request fails with CONFLICT if somebody has changed the credential since this revision. 0 means that it must not exist.
+        notSecret:
+          type:
+            - string
+            - "null"
+          title: not_secret
+          description: |
+            If set, the fields that need no new value after a leak, separated by commas. It replaces the earlier list.
+            string.max_bytes = 2048
       title: AnnotateSecretRequest
       required:
         - metadata
@@ -5152,6 +5160,7 @@ components:
         - EXPOSURE_STATE_EXPOSED
         - EXPOSURE_STATE_UNKNOWN
         - EXPOSURE_STATE_PERMANENT
+        - EXPOSURE_STATE_NOT_SECRET
       description: ExposureState says whether something that an identity knows still works. If nodes differ, the highest number counts.
     warder.v1.Factor:
       type: object

@@ -194,6 +194,8 @@ func (k knowledge) fields(history *credential.History, firstStored map[string]ti
 		switch first, exists := firstStored[name]; {
 		case name == "" && history.Exists(): // the secret was created again, or has forgotten its oldest versions
 			e.State, e.Next = warderv1.ExposureState_EXPOSURE_STATE_UNKNOWN, compareOldValue
+		case !history.IsSecret(name):
+			e.State = warderv1.ExposureState_EXPOSURE_STATE_NOT_SECRET
 		case !exists:
 			e.State, e.Next = warderv1.ExposureState_EXPOSURE_STATE_DELETED, endOldValue
 		case k.hidesChanges && history.Active().Created.After(k.newest):

@@ -39,6 +39,12 @@ func TestExposureFollowsEachField(t *testing.T) {
 		change("secret update shop/db --generate b --generate c")
 		f.WantExit(2, exposureOfBob, "exposed +secret +shop/db:a", "replaced +secret +shop/db:b", "!db:c", "!revoked", "!identity +shop")
 		change("secret rotate shop/db --field a=env:KEY --generate b --grace 0s --yes") // the same value again
+		f.WantExit(2, exposureOfBob, "exposed +secret +shop/db:a", "--not-secret")
+		f.Fails("secret annotate shop/db --not-secret A", `no field "A"`)
+		f.Warder("secret annotate shop/db --not-secret a,c")
+		change("secret update shop/db --generate c --owner ann")
+		f.Warder(exposureOfBob, "not-secret +secret +shop/db:a", "replaced +secret +shop/db:b")
+		f.Warder("secret annotate shop/db --not-secret=")
 		f.WantExit(2, exposureOfBob, "exposed +secret +shop/db:a")
 		change("secret update shop/db --generate a")
 		f.Warder(exposureOfBob, "replaced +secret +shop/db:a")

@@ -104,8 +104,12 @@ func judgeRestore(history *credential.History, change *access.Change) {
 }
 
 func judgeAnnotation(history *credential.History, change *access.Change) {
-	before, after := history.Active().Expires, toMetadata(change.Message.(*warderv1.AnnotateSecretRequest).GetMetadata()).Expires
+	request := change.Message.(*warderv1.AnnotateSecretRequest)
+	before, after := history.Active().Expires, toMetadata(request.GetMetadata()).Expires
 	change.Replaces(before, history.Labels)
+	if fields := request.GetNotSecret(); fields != "" {
+		change.AddQuoting("", effect.Loosens("lets identity exposure pass without a new value for %s", fields).AsTyped())
+	}
 	if after != nil && credential.DelaysExpiry(before, *after) {
 		change.AddQuoting("", delaysReminders)
 	}

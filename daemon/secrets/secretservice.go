@@ -66,7 +66,7 @@ func secretParts(
 		"ListSecretReaders": {Action: policy.PolicyTest, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
 		"AnnotateSecret": {
 			Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: byName, ForWorkloads: true,
-			Judge: withPresent(n.Clock, judgeAnnotation), JudgedFields: 8,
+			Judge: withPresent(n.Clock, judgeAnnotation), JudgedFields: 9,
 		},
 		"RestoreSecret": {
 			Action: credentialRestore, Callers: access.Registered, Limit: ratelimit.Write, Resolve: byName,
@@ -124,7 +124,9 @@ func (s secretService) GetSecretHistory(
 func (s secretService) AnnotateSecret(
 	ctx context.Context, request *warderv1.AnnotateSecretRequest,
 ) (*warderv1.AnnotateSecretResponse, error) {
-	stored, err := s.credentials.Annotate(ctx, AuthorizedCredential(ctx), toMetadata(request.GetMetadata()), request.IfRevision)
+	metadata := toMetadata(request.GetMetadata())
+	metadata.NotSecret = request.NotSecret
+	stored, err := s.credentials.Annotate(ctx, AuthorizedCredential(ctx), metadata, request.IfRevision)
 	return &warderv1.AnnotateSecretResponse{Credential: s.fromCredential(ctx, stored)}, err
 }
 

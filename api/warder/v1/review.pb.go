@@ -163,6 +163,8 @@ const (
 	ExposureState_EXPOSURE_STATE_UNKNOWN ExposureState = 6
 	// Only for a node: it cannot be replaced.
 	ExposureState_EXPOSURE_STATE_PERMANENT ExposureState = 7
+	// Only for an identity: an operator has said with AnnotateSecret that the field needs no new value.
+	ExposureState_EXPOSURE_STATE_NOT_SECRET ExposureState = 8
 )
 
 // Enum value maps for ExposureState.
@@ -176,6 +178,7 @@ var (
 		5: "EXPOSURE_STATE_EXPOSED",
 		6: "EXPOSURE_STATE_UNKNOWN",
 		7: "EXPOSURE_STATE_PERMANENT",
+		8: "EXPOSURE_STATE_NOT_SECRET",
 	}
 	ExposureState_value = map[string]int32{
 		"EXPOSURE_STATE_UNSPECIFIED": 0,
@@ -186,6 +189,7 @@ var (
 		"EXPOSURE_STATE_EXPOSED":     5,
 		"EXPOSURE_STATE_UNKNOWN":     6,
 		"EXPOSURE_STATE_PERMANENT":   7,
+		"EXPOSURE_STATE_NOT_SECRET":  8,
 	}
 )
 
@@ -1316,7 +1320,7 @@ const file_warder_v1_review_proto_rawDesc = "" +
 	"\x10SECRET_ACCESS_NO\x10\x01\x12\x1b\n" +
 	"\x17SECRET_ACCESS_SOMETIMES\x10\x02\x12\x1c\n" +
 	"\x18SECRET_ACCESS_WITH_STEPS\x10\x03\x12\x15\n" +
-	"\x11SECRET_ACCESS_YES\x10\x04*\xf5\x01\n" +
+	"\x11SECRET_ACCESS_YES\x10\x04*\x94\x02\n" +
 	"\rExposureState\x12\x1e\n" +
 	"\x1aEXPOSURE_STATE_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16EXPOSURE_STATE_REVOKED\x10\x01\x12\x1b\n" +
@@ -1325,7 +1329,8 @@ const file_warder_v1_review_proto_rawDesc = "" +
 	"\x15EXPOSURE_STATE_ISSUED\x10\x04\x12\x1a\n" +
 	"\x16EXPOSURE_STATE_EXPOSED\x10\x05\x12\x1a\n" +
 	"\x16EXPOSURE_STATE_UNKNOWN\x10\x06\x12\x1c\n" +
-	"\x18EXPOSURE_STATE_PERMANENT\x10\a2\x82\x03\n" +
+	"\x18EXPOSURE_STATE_PERMANENT\x10\a\x12\x1d\n" +
+	"\x19EXPOSURE_STATE_NOT_SECRET\x10\b2\x82\x03\n" +
 	"\rReviewService\x12]\n" +
 	"\x0fListReviewNodes\x12!.warder.v1.ListReviewNodesRequest\x1a\".warder.v1.ListReviewNodesResponse\"\x03\x90\x02\x02\x12\\\n" +
 	"\x0eReplayPolicies\x12 .warder.v1.ReplayPoliciesRequest\x1a!.warder.v1.ReplayPoliciesResponse\"\x03\x90\x02\x020\x01\x12V\n" +

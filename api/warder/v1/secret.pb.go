@@ -599,7 +599,9 @@ type AnnotateSecretRequest struct {
 	Name      string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	Metadata  *SecretMetadata        `protobuf:"bytes,3,opt,name=metadata,proto3" json:"metadata,omitempty"`
 	// If set, the request fails with CONFLICT if somebody has changed the credential since this revision. 0 means that it must not exist.
-	IfRevision    *uint64 `protobuf:"varint,4,opt,name=if_revision,json=ifRevision,proto3,oneof" json:"if_revision,omitempty"`
+	IfRevision *uint64 `protobuf:"varint,4,opt,name=if_revision,json=ifRevision,proto3,oneof" json:"if_revision,omitempty"`
+	// If set, the fields that need no new value after a leak, separated by commas. It replaces the earlier list.
+	NotSecret     *string `protobuf:"bytes,5,opt,name=not_secret,json=notSecret,proto3,oneof" json:"not_secret,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -660,6 +662,13 @@ func (x *AnnotateSecretRequest) GetIfRevision() uint64 {
 		return *x.IfRevision
 	}
 	return 0
+}
+
+func (x *AnnotateSecretRequest) GetNotSecret() string {
+	if x != nil && x.NotSecret != nil {
+		return *x.NotSecret
+	}
+	return ""
 }
 
 type AnnotateSecretResponse struct {
@@ -1087,14 +1096,17 @@ const file_warder_v1_secret_proto_rawDesc = "" +
 	"\x04only\x18\x05 \x01(\tB\b\xbaH\x05r\x03\x18\xa0\x01R\x04only\"t\n" +
 	"\x19ListSecretReadersResponse\x12/\n" +
 	"\areaders\x18\x01 \x03(\v2\x15.warder.v1.SecretUserR\areaders\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\x84\x02\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xc1\x02\n" +
 	"\x15AnnotateSecretRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12=\n" +
 	"\bmetadata\x18\x03 \x01(\v2\x19.warder.v1.SecretMetadataB\x06\xbaH\x03\xc8\x01\x01R\bmetadata\x12$\n" +
 	"\vif_revision\x18\x04 \x01(\x04H\x00R\n" +
-	"ifRevision\x88\x01\x01B\x0e\n" +
-	"\f_if_revision\"O\n" +
+	"ifRevision\x88\x01\x01\x12,\n" +
+	"\n" +
+	"not_secret\x18\x05 \x01(\tB\b\xbaH\x05r\x03(\x80\x10H\x01R\tnotSecret\x88\x01\x01B\x0e\n" +
+	"\f_if_revisionB\r\n" +
+	"\v_not_secret\"O\n" +
 	"\x16AnnotateSecretResponse\x125\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x15.warder.v1.CredentialR\n" +

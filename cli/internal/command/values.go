@@ -20,6 +20,7 @@ var emptyMeanings = map[string]string{
 	"rotation source --field":          "returns to the default",
 	"rotation source --url-parameters": "removes it",
 	"secret annotate --description":    "removes it",
+	"secret annotate --not-secret":     "makes all fields secret again",
 	"secret annotate --owner":          "removes it",
 }
 

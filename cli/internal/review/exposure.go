@@ -114,11 +114,17 @@ func (e exposure) addRows(t *output.Table) {
 	}
 }
 
+const stepAfterExposure = "take the next step for each exposed item, and repeat the command; " +
+	"for a field such as LOG_LEVEL, run warder secret annotate NAME --not-secret FIELD"
+
 // check returns an error unless the nodes have seen everything, and nothing is left.
 func (e exposure) check() error {
 	for _, item := range e.items {
+		if item.GetState() == warderv1.ExposureState_EXPOSURE_STATE_NOT_SECRET {
+			continue
+		}
 		if item.GetState() >= warderv1.ExposureState_EXPOSURE_STATE_EXPOSED {
-			return failure.Refusal("take the next step for each exposed item, and repeat the command", "something is still exposed")
+			return failure.Refusal(stepAfterExposure, "something is still exposed")
 		}
 	}
 	if len(e.coverage.Gaps) > 0 {

@@ -1,6 +1,7 @@
 package secrets
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -127,6 +128,7 @@ values are encoded in base64.`,
 
 func newSecretAnnotateCmd(sess *session.Session) *cobra.Command {
 	var metadata metadataFlags
+	var notSecret []string
 	request := &warderv1.AnnotateSecretRequest{}
 	cmd := &cobra.Command{
 		Use: "annotate NAME", Short: "Set a secret's description, owner or expiry date",
@@ -136,14 +138,22 @@ The date belongs to the active version. From 14 days before it, Warder warns in 
 can still be read.`,
 		Example: "  warder secret annotate shop/cards --owner payments --expires 2030-06-30",
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
-			request.Namespace, request.Name, request.Metadata = namespace, name, metadata.message
+			request.Namespace, request.Name, request.Metadata = namespace, name, cmp.Or(metadata.message, &warderv1.SecretMetadata{})
+			if c.Cmd.Flags().Changed("not-secret") {
+				request.NotSecret = new(strings.Join(notSecret, ","))
+			}
 			reply, err := secretService(c).AnnotateSecret(c.Context(), request)
-			return c.ShowResponse(reply, err, func(t *output.Table) { addResultRows(t, reply.GetCredential()) })
+			return c.ShowResponse(reply, err, func(t *output.Table) {
+				addResultRows(t, reply.GetCredential())
+				t.RowIfSet("not secret", strings.Join(notSecret, " "))
+			})
 		}),
 	}
 	metadata.add(cmd)
 	addRevisionFlag(cmd, &request.IfRevision)
-	cmd.MarkFlagsOneRequired("description", "owner", "expires")
+	cmd.Flags().StringSliceVar(&notSecret, "not-secret", nil,
+		"all `fields` for which identity exposure demands no new value, such as LOG_LEVEL")
+	cmd.MarkFlagsOneRequired("description", "owner", "expires", "not-secret")
 	return cmd
 }
 

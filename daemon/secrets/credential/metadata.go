@@ -13,6 +13,8 @@ import (
 
 	"warder/daemon/core/base/effect"
 	"warder/daemon/core/base/identity"
+	"warder/daemon/core/lifecycle/upgrade"
+	"warder/internal/version"
 	"warder/keystore"
 	"warder/keystore/kv"
 )
@@ -21,12 +23,19 @@ import (
 type Labels struct {
 	Description string `json:"description,omitempty"`
 	Owner       string `json:"owner,omitempty"`
+	// NotSecret has the names of the fields that need no new value after a leak, separated by commas.
+	NotSecret string `json:"not_secret,omitempty"`
+}
+
+// IsSecret reports whether a field needs a new value after a leak.
+func (l Labels) IsSecret(field string) bool {
+	return l.NotSecret == "" || !slices.Contains(strings.Split(l.NotSecret, ","), field)
 }
 
 // Metadata is a change of a secret's labels, and of its active version's expiry date. Nil fields change nothing.
 type Metadata struct {
-	Description, Owner *string
-	Expires            *time.Time // the zero time means never
+	Description, Owner, NotSecret *string
+	Expires                       *time.Time // the zero time means never
 }
 
 // apply changes an entry's info and that of a version in memory.
@@ -44,11 +53,27 @@ func (m Metadata) apply(entry *keystore.Entry, v *versionInfo) error {
 	if m.Expires != nil && (m.Expires.Year() < 1 || m.Expires.Year() > 9999) {
 		return fmt.Errorf("%w: the expiry date must be in the years 1 to 9999", ErrInvalid)
 	}
-	info.Labels = Labels{*cmp.Or(m.Description, &info.Description), *cmp.Or(m.Owner, &info.Owner)}
+	if err := m.checkNotSecret(v.Fields); err != nil {
+		return err
+	}
+	info.Labels = Labels{*cmp.Or(m.Description, &info.Description), *cmp.Or(m.Owner, &info.Owner), *cmp.Or(m.NotSecret, &info.NotSecret)}
 	if text := info.Description + info.Owner; text != effect.OneLine(text) { // reminders quote the owner
 		return fmt.Errorf("%w: the description and the owner must each be one line, without control characters", ErrInvalid)
 	}
 	entry.Info, v.Expires = info.encode(), cmp.Or(m.Expires, v.Expires)
+	return nil
+}
+
+// checkNotSecret refuses a mistyped name, which could otherwise cover a later field.
+func (m Metadata) checkNotSecret(fields []string) error {
+	if m.NotSecret == nil || *m.NotSecret == "" {
+		return nil
+	}
+	for name := range strings.SplitSeq(*m.NotSecret, ",") {
+		if !slices.Contains(fields, name) {
+			return fmt.Errorf("%w: the secret has no field %q", ErrInvalid, name)
+		}
+	}
 	return nil
 }
 
@@ -81,6 +106,9 @@ func describeVersion(tx *kv.Tx, entry *keystore.Entry, change Change, values Val
 func (s *Store) Annotate(ctx context.Context, h Handle, m Metadata, ifRevision *uint64) (Credential, error) {
 	return s.change(ctx, h, func(tx *kv.Tx) (keystore.Entry, error) {
 		entry, err := getUnchanged(tx, h, ifRevision)
+		if err == nil && m.NotSecret != nil {
+			err = upgrade.Require(tx, version.Release0100, "a field that is not secret")
+		}
 		if err == nil {
 			err = editActive(entry, func(v *versionInfo) error { return m.apply(&entry, v) })
 		}

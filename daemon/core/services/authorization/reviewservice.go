@@ -171,6 +171,10 @@ func (s reviewService) ReviewExposure(
 	var all []*warderv1.Exposure
 	report := func(p *warderv1.Progress) error { return stream.Send(&warderv1.ReviewExposureResponse{Progress: p}) }
 	coverage, err := s.run(ctx, timestamppb.New(time.Unix(0, 0)), 0, report, func(node *review.Node) (err error) {
+		known, _ := s.node.Identities.Lookup(who) // Exposure reports a missing identity
+		if err := s.keepGapsSince(ctx, node.Coverage, known.Created); err != nil {
+			return err
+		}
 		all, err = node.Exposure(ctx, who)
 		return err
 	})
@@ -253,4 +257,27 @@ func (s reviewService) coverage(ctx context.Context, since time.Time) (*warderv1
 		}
 	}
 	return c, err
+}
+
+// keepGapsSince removes the gaps of a coverage that had ended before an identity was created. A lost log ends only with its
+// acknowledgement, because a restore can lose both a log's last anchors and an identity that somebody then creates again.
+func (s reviewService) keepGapsSince(ctx context.Context, c *warderv1.ReviewCoverage, created time.Time) error {
+	if s.node.Audit.Start().Until.Before(created) {
+		c.Gaps = nil // so far, it has only the records that retention has deleted
+	}
+	var kept []*warderv1.AuditAnchor
+	for _, log := range c.GetLogs() {
+		acknowledged, err := s.node.Anchors.AcknowledgedLosses(ctx, log.GetNodeId())
+		if err != nil {
+			return err
+		}
+		hasEnded := func(a verify.Acknowledgement) bool {
+			return a.Origin.String() == log.GetOrigin() && a.Time.Before(created)
+		}
+		if !slices.ContainsFunc(acknowledged, hasEnded) {
+			kept = append(kept, log)
+		}
+	}
+	c.Logs = kept
+	return nil
 }
