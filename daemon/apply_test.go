@@ -99,7 +99,7 @@ func TestExportAppliesToANewCluster(t *testing.T) {
 		expectExit(fresh, 2, applyConfig, "warder credential put shop/main", "warder device ca create shop/devices", noneDone)
 		fresh.Warder(storeKey)
 		fresh.Warder(createCA)
-		expectExit(fresh, 3, "apply $DIR/config --check", `create policy shop/web\n +\+// für alle`, noneDone)
+		expectExit(fresh, 3, "apply $DIR/config --check", "create policy shop/web", "!für alle", noneDone)
 		expectExit(fresh, 1, "apply $DIR/config", "--yes", noneDone)
 		fresh.Warder(applyConfig, `(?s)done: create workload shop/con.*done: create limit.*done: create policy.*done: create issuer.*done: create link`, "skip issuer shop/gone")
 		fresh.Warder(applyConfig+" --prune", "no changes")
@@ -227,7 +227,8 @@ func TestApplyNamesEachBotThatItCouldStop(t *testing.T) {
 		files := map[string]string{
 			own: grid, "shop/workloads/grid.yaml": "{}", "shop/workloads/dca.yaml": "groups: [bots, blue]", "system/policies/bots.cedar": group,
 			"shop/policies/paused.cedar": `forbid (principal in Group::"shop/paused", action, resource);`, "shop/policies/token.cedar": token,
-			"shop/policies/sign.cedar": sign, "shop/workloads/old.yaml": "groups: [signers]", "web/workloads/app.yaml": "groups: [a]", "web/policies/app.cedar": reveal,
+			"shop/policies/sign.cedar": sign, "shop/workloads/old.yaml": "groups: [signers]", "web/workloads/app.yaml": "groups: [a]",
+			"web/policies/app.cedar": reveal + testnode.WithoutToken,
 		}
 		for path, text := range files {
 			editConfig(f, path, text)

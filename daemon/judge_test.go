@@ -181,7 +181,7 @@ func openRightsWorld(t *testing.T, random *rand.Rand) rightsWorld {
 
 func folderReader(workload, folder string) string {
 	return fmt.Sprintf(`permit (principal == Workload::"shop/%s", action == Action::"credential.reveal", resource)
-		when { context.vault_path like "secret/%s/*" };`, workload, folder)
+		when { context.vault_path like "secret/%s/*" };`, workload, folder) + testnode.WithoutToken
 }
 
 // TestNeutralChangesOfRightsLoosenNothing compares the judge with what identities may do. It makes all changes, to pass through many states.

@@ -44,8 +44,8 @@ func TestEachWayToChangeAPolicyShowsTheReplay(t *testing.T) {
 		f.Fails("policy replay shop/web $DIR/web/context.yaml", "is invalid")
 		f.Fails("policy replay --delete shop/web --since 2200-01-01", "in the future")
 		stdout, stderr, _ := f.Try("policy put shop/web $DIR/other.cedar", "")
-		if strings.Contains(stdout, "replay") || !strings.Contains(stderr, webRefused) {
-			t.Errorf("got %s, and on stderr %s; want the summary only there", stdout, stderr)
+		if strings.Contains(stdout, "replay") || !strings.Contains(stderr, webRefused) || strings.Count(stderr, "replay:") != 1 {
+			t.Errorf("got %s, and on stderr %s; want one line of the replay, and only there", stdout, stderr)
 		}
 		if stdout, stderr, _ := f.Try("policy put shop/web - --format json", webMayRead); !json.Valid([]byte(stdout)) || stderr != "" {
 			t.Errorf("got %s, and on stderr %s; want only the result", stdout, stderr)
@@ -61,9 +61,6 @@ func TestEachWayToChangeAPolicyShowsTheReplay(t *testing.T) {
 			f.Says("approval show "+asBob, webRefused)
 			f.Warder("policy replay --approval "+asBob, webRefused)
 		}
-		editConfig(f, "shop/workloads/web.yaml", "groups: [other]")
-		_, stderr, _ = f.Try(applyConfig, "")
-		f.Match(applyConfig, stderr, []string{"not covered: the plan's changes to identities"})
 	})
 }
 
@@ -90,7 +87,7 @@ func TestReplayAndReviewNeedTheirRight(t *testing.T) {
 		f.Fails("policy replay --delete system/tokens --context $DIR/guest/context.yaml", "no policy permits")
 
 		f.Pipe(`@second_factor("5m") forbid (principal, action == Action::"policy.review", resource);`, "policy put shop/factor -")
-		f.Says("policy delete shop/new --yes"+asOwner, "left out, because it needs a second factor", "is deleted")
+		f.Says("policy delete shop/new --yes"+asOwner, "!replay", "is deleted")
 	})
 }
 
@@ -110,7 +107,7 @@ func TestASlowReplayIsLeftOutOfPolicyPut(t *testing.T) {
 		f.StartEmptyNode("one")
 		f.Warder("operator init --socket $SOCKET")
 		f.WriteFile("other.cedar", []byte(otherPermit("x")))
-		f.WantExit(0, "policy put shop/new $DIR/other.cedar", "revision", "left out, because it takes longer than two seconds; see warder policy replay")
+		f.WantExit(0, "policy put shop/new $DIR/other.cedar", "revision", "!replay")
 		f.Warder("policy replay --delete shop/new", "no difference")
 	})
 }

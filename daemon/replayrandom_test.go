@@ -136,7 +136,7 @@ func TestReplayAndReviewPredictWhatThreeNodesDo(t *testing.T) {
 		testnode.FailOn(t, third.End())
 		one.WantOutput(t, 2, []string{"policy", "replay", "--delete", "shop/random"}, "on 2 nodes (one, two)", "not covered: node three")
 		one.WantOutput(t, 2, []string{"policy", "review", "--namespace", "shop"}, "nothing in namespace:shop counts as unused", "not covered: node three")
-		one.WantOutput(t, 0, []string{"policy", "delete", "shop/random", "--yes"}, "replay: not covered: node three", "is deleted")
+		one.WantOutput(t, 0, []string{"policy", "delete", "shop/random", "--yes"}, "is deleted")
 	})
 }
 

@@ -37,10 +37,12 @@ func TestWorkloadAppliesItsFolderWithOneApproval(t *testing.T) {
 		f.Pipe(`permit (principal == Workload::"shop/ci", action, resource);`, "policy put system/ci -")
 		expectExit(f, 2, "export $DIR/config shop"+asJob, "names Workload and the action")
 		f.Pipe(writerPermit, "policy put system/ci -")
+		f.Warder("identity create operator:shop/a")
 		f.Warder("export $DIR/config shop" + asJob)
 
 		const web, limit = "shop/policies/web.cedar", "shop/limits/main.yaml"
-		editConfig(f, "shop/workloads/web.yaml", "{}", web, `permit (principal == Workload::"shop/web"`+revealDB, limit, "symbols: [BTCUSDT]\nmax_position: 100",
+		editConfig(f, "shop/workloads/web.yaml", "{}", web, `permit (principal == Workload::"shop/web"`+revealDB+testnode.WithoutToken,
+			limit, "symbols: [BTCUSDT]\nmax_position: 100",
 			"shop/issuers/web.yaml", strings.Replace(f.ReadFile("config/shop/issuers/ci.yaml"), "shop/ci", "shop/web", 1), "shop/policies/other.cedar", otherPermit("a"))
 		f.Warder("apply $DIR/config/shop --dry-run"+asJob, "needs 1 approval for the policy system/ci")
 		f.Warder("approval list", "!shop/ci")
@@ -94,7 +96,7 @@ func TestWorkloadStoresAndRotatesSecrets(t *testing.T) {
 			"credential set-environment shop/main testnet":                 "only operators",
 			"credential delete shop/db --yes":                              "PERMISSION_DENIED|TOKEN",
 			"limit assign shop/main --identity workload:shop/ci BTCUSDT=1": "only operators",
-			"identity create operator:shop/eve":                            "never applies to operators",
+			"identity create operator:shop/eve":                            "never changes an operator",
 		} {
 			expectExit(f.Fixture, 2, command+asJob, cause, "!APPROVAL_REQUIRED")
 		}

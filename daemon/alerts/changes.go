@@ -88,7 +88,7 @@ func judgePutReceiver(_ context.Context, tx *kv.Tx, change *access.Change) error
 	r := change.Target.Object.(notify.Receiver)
 	exists, err := noteStoredReceiver(tx, change, r.Name)
 	if exists {
-		silence(change, r.Name, "replaces the receiver %s, whose messages may stop or go elsewhere")
+		silence(change, r.Name, effect.Loosens("replaces the receiver %s, whose messages may stop or go elsewhere", r.Name))
 	} else {
 		change.Add(effect.Loosens("adds the receiver %s, which learns what happens in the namespace", r.Name).AsTyped())
 	}
@@ -111,12 +111,13 @@ func noteStoredReceiver(tx *kv.Tx, change *access.Change, name identity.Name) (e
 
 func judgeDeleteReceiver(_ context.Context, tx *kv.Tx, change *access.Change) error {
 	_, _ = noteStoredReceiver(tx, change, change.Target.Object.(identity.Name)) // a damaged one must stay removable
-	silence(change, change.Target.Object.(identity.Name), "removes the receiver %s, which gets no further message")
+	name := change.Target.Object.(identity.Name)
+	silence(change, name, effect.Loosens("removes the receiver %s, which gets no further message", name).AsTyped())
 	return nil
 }
 
-func silence(change *access.Change, receiver identity.Name, format string) {
-	change.AddQuoting(notifyWrite.Reader(), effect.Loosens(format, receiver).Announce())
+func silence(change *access.Change, receiver identity.Name, e effect.Effect) {
+	change.AddQuoting(notifyWrite.Reader(), e.Announce())
 	change.Silences = append(change.Silences, receiver)
 }
 
@@ -143,7 +144,7 @@ func judgeReceiverCredential(_ context.Context, tx *kv.Tx, change *access.Change
 	all, err := notify.ListIn(tx, at.Namespace)
 	for _, r := range all {
 		if r.Credential == at.Name {
-			silence(change, r.Name, "changes the credential of the receiver %s, whose messages may stop")
+			silence(change, r.Name, effect.Loosens("changes the credential of the receiver %s, whose messages may stop", r.Name))
 		}
 	}
 	return err

@@ -95,7 +95,7 @@ func (r *randomReads) writePolicy(namespace string) {
 	for range 1 + r.random.IntN(7) {
 		text += r.statement(namespace)
 	}
-	r.WriteFile(namespace, []byte(text))
+	r.WriteFile(namespace, []byte(text+testnode.WithoutToken))
 }
 
 // varying matches what differs between two nodes: times, the IDs of requests, and hashes. It also matches the widths of columns.

@@ -64,16 +64,21 @@ func TestAPlannerFindsWhatTheDeployerWould(t *testing.T) {
 		} {
 			r.write("policies/a.cedar", permit)
 			f.Fails(dryRun+planner, "does not exist", "did you mean")
+			f.Fails(applyFolder+r.asJob, "does not exist", "did you mean")
 			r.write("policies/a.cedar", "// may be missing: Workload::\"shop/wbe\"\n// may be missing: Credential::\"shop/dbb\"\n"+permit)
 			f.Warder(dryRun + planner)
 			f.Check(os.Remove(f.Dir + "/config/shop/policies/a.cedar"))
 		}
+		r.write("policies/a.cedar", `permit (principal, action == Action::"credential.read", resource == Credential::"shop/stored-later");`)
+		f.Warder(dryRun + planner)
+		f.Warder(dryRun + r.asJob)
 		const read = `permit (principal == Workload::"shop/web", action == Action::"credential.reveal", resource);`
 		r.write("workloads/web.yaml", "groups: [backend]")
 		r.write("policies/a.cedar", `permit (principal in Group::"shop/backedn", action == Action::"credential.read", resource);`)
 		f.Fails(dryRun+planner, "did you mean shop/backend")
 		r.write("policies/a.cedar", read)
 		f.Fails(dryRun+planner, "can get no token for it: workload:shop/web")
+		f.Fails(applyFolder, "can get no token for it: workload:shop/web")
 		r.write("policies/b.cedar", `permit (principal in Group::"shop/backend", action == Action::"token.issue", resource);`)
 		f.Warder(dryRun + planner)
 		r.write("issuers/ci.yaml", strings.Replace(issuer, "- ci", "- other", 1))
@@ -98,6 +103,15 @@ func TestAPlannerFindsWhatTheDeployerWould(t *testing.T) {
 		f.Warder("approval approve --yes " + r.pending(applyFolder))
 		f.Warder(applyFolder+r.asJob, "done: create issuer shop/web")
 
+		f.Warder("identity create workload:shop/job")
+		readsAll := strings.Replace(read, "shop/web", "shop/job", 1)
+		f.WriteFile("job.cedar", []byte(readsAll))
+		f.Fails("policy put shop/job $DIR/job.cedar", `add the line .permit \(principal == Workload::"shop/job", .*token.issue`)
+		f.Pipe(readsAll+testnode.WithoutToken, "policy put shop/job -")
+		f.Warder("policy put shop/job $DIR/job.cedar") // the permit is stored already
+
+		r.write("workloads/job.yaml", "{}")
+		r.write("policies/job.cedar", readsAll)
 		r.write("workloads/api.yaml", "{}")
 		f.Warder("policy grant workload:shop/web deployer")
 		f.Fails(dryRun+planner, "several workloads may apply the plan: workload:shop/ci, workload:shop/web")
@@ -114,6 +128,13 @@ func TestAPlannerPrunesAsTheDeployer(t *testing.T) {
 			f.Check(os.Remove(f.Dir + "/config/shop/" + file))
 		}
 		f.Warder(dryRun+planner, "disable workload shop/pr", "skip workload shop/ci", "skip issuer shop/ci")
+
+		f.Warder("identity create operator:shop/zoe")
+		for _, job := range []string{planner, r.asJob} {
+			f.Fails(dryRun+job, "run warder export and commit shop/operators/zoe.yaml", "warder identity disable operator:shop/zoe")
+		}
+		r.write("operators/zoe.yaml", "{}")
+		f.Warder(dryRun+r.asJob, "!zoe")
 	})
 }
 

@@ -243,8 +243,8 @@ func TestAllowGivesTokensOnlyForItsSecret(t *testing.T) {
 		for _, name := range []string{"shop/one", "shop/two", "shop/other"} {
 			f.PutSecret(name)
 		}
-		f.Pipe(`permit (principal, action == Action::"credential.reveal", resource == Credential::"shop/other");`, "policy put shop/other -")
 		f.Pipe(`permit (principal, action == Action::"token.issue", resource) when { context.ttl <= 300 };`, "policy put shop/tokens -")
+		f.Pipe(`permit (principal, action == Action::"credential.reveal", resource == Credential::"shop/other");`, "policy put shop/other -")
 		f.Warder("secret allow shop/one workload:shop/web")
 		f.Warder("secret allow shop/two workload:shop/web")
 		f.Warder(issue + "1h" + grant + "one" + grant + "two")

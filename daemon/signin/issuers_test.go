@@ -104,7 +104,8 @@ func TestIssuerGivesNoRightsThatItsCreatorLacks(t *testing.T) {
 			f.Warder("identity create " + name)
 		}
 		f.Pipe(`permit (principal == Operator::"system/clerk", action in [Action::"issuer.add", Action::"identity.set-groups"], resource);
-		permit (principal == Workload::"system/strong", action == Action::"credential.reveal", resource);`, "policy put system/clerk -")
+		permit (principal == Workload::"system/strong", action == Action::"credential.reveal", resource);`+testnode.WithoutToken,
+			"policy put system/clerk -")
 		const asClerk = " --context $DIR/clerk/context.yaml"
 		f.Warder("issuer add weak --preset jwt --require sub=job --identity workload:system/weak" + flags + asClerk)
 		f.Fails("issuer add strong --preset jwt --require sub=job --identity workload:system/strong"+flags+asClerk, "RIGHTS_NOT_HELD")

@@ -300,7 +300,7 @@ func TestPermitForOneSecretCoversNoOtherScope(t *testing.T) {
 		c, n := startOAuthClient(t)
 		n.Permit(t, "default", "clients", `@only("secret") permit (principal, action == Action::"token.issue", resource);
 			@only("secret") permit (principal, action == Action::"credential.reveal", resource == Credential::"default/two");
-			permit (principal, action == Action::"credential.reveal", resource);`)
+			permit (principal, action == Action::"credential.reveal", resource);`+testnode.WithoutToken)
 		c.byAssertion().with("scope", scopeTwo).issued()
 		c.byAssertion().with("scope", scopeTwo+" credential.reveal=credential:default/one").wants("unauthorized_client PERMISSION_DENIED")
 	})

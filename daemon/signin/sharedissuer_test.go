@@ -72,7 +72,8 @@ func TestRightsAndMistakesAtASharedIssuer(t *testing.T) {
 		f.Warder("identity create workload:shop/new")
 		f.Warder("identity create workload:shop/mighty")
 		f.Pipe(`permit (principal is Operator, action in [Action::"issuer.add", Action::"issuer.remove"], resource);
-			permit (principal == Workload::"shop/mighty", action == Action::"credential.reveal", resource);`, "policy put system/issuers -")
+			permit (principal == Workload::"shop/mighty", action == Action::"credential.reveal", resource);`+testnode.WithoutToken,
+			"policy put system/issuers -")
 		for _, flags := range []string{"", " --replace"} {
 			f.Fails(f.add+flags+contextOf("ann"), "only administrators")
 			f.Fails(f.add+flags+contextOf("bob"), "PERMISSION_DENIED|RIGHTS_NOT_HELD")

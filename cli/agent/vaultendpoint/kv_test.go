@@ -266,7 +266,7 @@ func TestEachCallerGetsWhatItGetsAtANode(t *testing.T) {
 		seen := map[string]int{}
 		for range seedtest.Size(12, 300) {
 			policy := randomPolicy(random, paths)
-			f.Pipe(policy, "policy put shop/random -")
+			f.Pipe(policy+testnode.WithoutToken, "policy put shop/random -")
 			for _, name := range []string{"one", "two"} {
 				path, c := paths[random.IntN(len(paths))], clients[name]
 				compare := func(line, want string) {

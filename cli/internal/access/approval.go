@@ -66,7 +66,7 @@ func newApprovalShowCmd(sess *session.Session) *cobra.Command {
 
 func showApproval(c *session.Client, hash string) error {
 	reply, err := c.Approvals.GetApproval(c.Context(), &warderv1.GetApprovalRequest{Hash: hash})
-	defer review.PrintSummary(c, "--approval "+hash, reply.GetPolicyChanges()...)
+	defer review.PrintForApprover(c, "--approval "+hash, reply.GetPolicyChanges()...)
 	return c.ShowResponse(reply, err, func(t *output.Table) {
 		r := reply.GetApproval()
 		t.Row("hash", r.GetHash())

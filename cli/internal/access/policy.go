@@ -54,10 +54,11 @@ func newPolicyPutCmd(sess *session.Session) *cobra.Command {
 		Long: `Store a Cedar policy (https://docs.cedarpolicy.com) under NAME. An existing policy with this name is replaced.
 
 A request is denied unless a policy permits it. The command prints the identities and resources that each rule matches. If you may run
-"warder policy replay", it first prints a summary of that on stderr.
+"warder policy replay", it first names on stderr a recent request that the new text would refuse.
 
 The command refuses to compare an attribute with an impossible value, such as context.side == "SELL". In a forbid, it also refuses an
 unknown identity or resource, or one in a namespace that the forbid does not reach; the error shows how to say that you mean it.
+It refuses a permit for workloads to which no permit gives a token.
 A statement that is stored already gets only a warning, as do empty groups, misspelled symbols, and very small amounts.
 The command refuses a text that would take a secret from a running program, except by a forbid without "unless".`,
 		Example: `  warder policy put trading/bots - <<'END'

@@ -98,10 +98,7 @@ func (c *cluster) apply(ctx context.Context, dir string, o applyOptions) error {
 		p.print(c.Stderr)
 	}
 	if len(p.Refusals) == 0 && unchecked == nil && !o.check { // a check prints the same for the same difference
-		isShown := review.PrintSummary(c.Client, "--help", p.policyChanges()...)
-		if isShown && slices.ContainsFunc(p.Changes, func(ch *change) bool { return ch.ref.kind.isIdentity() && ch.stored != nil }) {
-			c.Notice("replay: not covered: the plan's changes to identities and their groups, which can also take access away")
-		}
+		review.PrintSummary(c.Client, "--help", p.policyChanges()...)
 	}
 	if len(p.Prunable) > 0 && !c.JSON() {
 		c.printPrunable(p, o.check)
@@ -211,8 +208,10 @@ func (p *plan) print(to io.Writer) {
 	var text strings.Builder
 	for _, ch := range p.Changes {
 		fmt.Fprintf(&text, "%s %s\n", ch.Action, ch.ref)
-		for line := range strings.Lines(ch.Diff) {
-			text.WriteString("    " + line)
+		if isNewPolicy := ch.Action == create && ch.ref.kind == policy; !isNewPolicy { // its difference is its whole file
+			for line := range strings.Lines(ch.Diff) {
+				text.WriteString("    " + line)
+			}
 		}
 		for _, effect := range ch.Stops {
 			fmt.Fprintf(&text, "  STOPS: %s\n", effect)

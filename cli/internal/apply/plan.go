@@ -299,6 +299,11 @@ func (c *cluster) planPruning(p *plan, r ref) {
 		p.skip(r, "it has no file, but stays, because "+reason)
 		return
 	}
+	if r.kind == operator && c.user.kind == workload {
+		p.refuse(r, "it has no file, and a job may not disable a person; run warder export and commit %s, "+
+			"or let an administrator run: warder identity disable operator:%s", r.path(), r.fullName())
+		return
+	}
 	if listed := c.exported[r]; listed != 0 && listed != p.stored[r].version {
 		_, remover := commandsOf(r, p.stored[r])
 		p.refuse(r, "its file is deleted, but it has changed since the export; keep it with warder export, or use %s",

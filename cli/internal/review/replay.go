@@ -172,6 +172,8 @@ type Line struct {
 	Text string `json:"text"`
 	// IsWarning is set for a difference, and for what the replay does not cover.
 	IsWarning bool `json:"isWarning"`
+
+	isRefusal bool
 }
 
 // lines returns the replay as sentences, with at most limit differences of each outcome.
@@ -188,7 +190,7 @@ func (r replay) lines(limit int) (lines []Line) {
 			line = fmt.Sprintf("a request %s %s, whose program may still run", what, r.Coverage.ago(d.LastAt))
 		}
 		text := strings.TrimSuffix(cmp.Or(verbs[d.outcome], d.Outcome)+" "+line+": "+d.Detail, ": ")
-		lines = append(lines, Line{Text: text, IsWarning: true})
+		lines = append(lines, Line{Text: text, IsWarning: true, isRefusal: d.outcome == warderv1.ReplayOutcome_REPLAY_OUTCOME_REFUSED})
 	}
 	if more := len(r.Differences) - len(lines); more > 0 {
 		lines = append(lines, Line{Text: fmt.Sprintf("and %d more, which warder policy replay lists", more)})
@@ -252,15 +254,26 @@ func (r replay) summary() []Line {
 	}
 }
 
-// PrintSummary prints a [Summary] on stderr, because it is no part of a command's result. With --format json, it prints none: scripts
+// PrintForApprover prints a [Summary] on stderr, because it is no part of a command's result. With --format json, it prints none: scripts
 // parse stderr as one error.
-func PrintSummary(c *session.Client, arguments string, changes ...*warderv1.PolicyChange) (isShown bool) {
+func PrintForApprover(c *session.Client, arguments string, changes ...*warderv1.PolicyChange) {
 	if c.JSON() {
-		return false
+		return
 	}
-	lines := Summary(c.Context(), c, arguments, changes...)
-	for _, line := range lines {
+	for _, line := range Summary(c.Context(), c, arguments, changes...) {
 		c.Notice("replay: " + line.Text)
 	}
-	return len(lines) > 0
+}
+
+// PrintSummary is [PrintForApprover] for the author of a change. It prints one line, and only if the change would have refused requests.
+func PrintSummary(c *session.Client, arguments string, changes ...*warderv1.PolicyChange) {
+	if c.JSON() {
+		return
+	}
+	lines := slices.DeleteFunc(Summary(c.Context(), c, arguments, changes...), func(line Line) bool { return !line.isRefusal })
+	if len(lines) == 1 {
+		c.Notice("replay: " + lines[0].Text)
+	} else if len(lines) > 1 {
+		c.Notice("replay: " + lines[0].Text + "; warder policy replay lists further requests")
+	}
 }

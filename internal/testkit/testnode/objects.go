@@ -47,3 +47,6 @@ func (n *Node) CheckReason(t *testing.T, what string, who Caller, procedure, bod
 		t.Errorf("%s: status %d, reason %q; want %q\n%s", what, got.Status, got.Reason, reason, got.Body)
 	}
 }
+
+// WithoutToken ends a policy that gives workloads a permit, and no token for it.
+const WithoutToken = "\n" + `// may be missing: Action::"token.issue"` + "\n"

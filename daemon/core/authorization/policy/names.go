@@ -52,6 +52,7 @@ func (r statementReviewer) checkExists(uid types.EntityUID) {
 	case !isMissing:
 	case isNeeded:
 		r.refuseUnlessMeant(uid, message, hint)
+	case uid.Type == "Group" && r.IsPlan && !r.resemblesAnother(uid): // a folder often has a group's policy before its first member
 	default:
 		r.warn(string(uid.ID), message, hint)
 	}
@@ -78,7 +79,7 @@ func (r statementReviewer) needs(uid types.EntityUID) bool {
 	case "Device": // devices enrol by themselves
 		return false
 	case "Group": // its forbid must come before its first member, so only a likely misspelling counts
-		return r.reliesOn(uid) && r.resemblesAGroup(uid)
+		return r.reliesOn(uid) && r.resemblesAnother(uid)
 	case "Workload", "Operator":
 		if r.mayBeCreated(uid) { // a rebuilt cluster has none of its people yet
 			return r.statement.isOnlyForSecret && !r.IsPlan
@@ -92,11 +93,14 @@ func (r statementReviewer) needs(uid types.EntityUID) bool {
 }
 
 func (r statementReviewer) reliesOn(uid types.EntityUID) bool {
-	return r.IsStrict || slices.Contains(r.statement.neededEntities(), uid)
+	if r.IsStrict && r.resemblesAnother(uid) { // a folder may name a secret that is stored later
+		return true
+	}
+	return slices.Contains(r.statement.neededEntities(), uid)
 }
 
-// resemblesAGroup compares the names without their namespaces, beside which any two short names would be similar.
-func (r statementReviewer) resemblesAGroup(uid types.EntityUID) bool {
+// resemblesAnother compares the names without their namespaces, beside which any two short names would be similar.
+func (r statementReviewer) resemblesAnother(uid types.EntityUID) bool {
 	nearest := r.nearestTo(uid)
 	return nearest != "" && spelling.Nearest(path.Base(string(uid.ID)), []string{path.Base(nearest)}) != ""
 }

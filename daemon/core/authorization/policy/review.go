@@ -33,7 +33,7 @@ type Inventory struct {
 	// PlannedPolicies are those that the plan stores.
 	PlannedPolicies []Document
 	IsPlan          bool
-	// IsStrict makes a missing name an error in a permit too. The job of a pull request shows no warnings.
+	// IsStrict makes a missing identity, or a likely misspelling, an error in a permit too. Nobody reads the warnings of a CI job.
 	IsStrict bool
 	// IsIncomplete means that some credentials could not be listed.
 	IsIncomplete bool
@@ -250,20 +250,16 @@ func (r *Reviewer) describe(s statement) string {
 func (r *Reviewer) describeResources(s statement, onlyCredentials bool) string {
 	scope := s.tree().Resource
 	kind, entity := scopeType(scope), scopeEntity(scope)
-	if kind == Credential || kind == "" && onlyCredentials {
-		var names []string
-		count := 0
-		for c := range r.credentialsOf(s) {
-			if count++; count <= shownNames {
-				names = append(names, "credential:"+c.id())
-			}
-		}
-		return firstOf(names, count, "no credential yet")
+	if kind == "" && onlyCredentials {
+		kind = Credential
 	}
 	if kind != "" && kind == ResourceType(entity.Type) {
 		return strings.ToLower(string(kind)) + ":" + string(entity.ID)
 	}
 	what, namespace := "every "+strings.ToLower(cmp.Or(string(kind), "resource")), cmp.Or(string(entity.ID), s.document.namespace.String())
+	if kind == Credential && s.isOnlyForSecret {
+		what = "every secret"
+	}
 	if entity == (types.EntityUID{}) && namespace == System {
 		return what
 	}
@@ -273,12 +269,9 @@ func (r *Reviewer) describeResources(s statement, onlyCredentials bool) string {
 const shownNames = 5
 
 // shortList joins the first names of a list, and counts the others.
-func shortList(names []string, ifEmpty string) string { return firstOf(names, len(names), ifEmpty) }
-
-// firstOf is shortList for a list of count names, of which only the first are given.
-func firstOf(names []string, count int, ifEmpty string) string {
-	if count > shownNames {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:shownNames], ", "), count-shownNames)
+func shortList(names []string, ifEmpty string) string {
+	if len(names) > shownNames {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:shownNames], ", "), len(names)-shownNames)
 	}
 	return cmp.Or(strings.Join(names, ", "), ifEmpty)
 }

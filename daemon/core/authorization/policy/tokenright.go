@@ -69,10 +69,7 @@ func (s *Set) permitsWithoutToken(among iter.Seq[Subject]) map[cedar.PolicyID]id
 		}
 		for _, use.Action = range usesWithToken {
 			for _, permit := range s.permitsOnAnyResource(use) {
-				use.Resource = permit.onlyResource()
-				if permit.isForNamespacesSecrets() {
-					use.Resource = placeholderResource(Credential, identity.MustName(scopeNamespace(permit.tree().Resource)))
-				}
+				use.Resource = permit.someResource()
 				first, isKnown := found[permit.id]
 				isFirst := !isKnown || who.Principal.String() < first.String()
 				if isFirst && s.EstimateToken(use).Denies() {
@@ -102,6 +99,14 @@ func (s *Set) permitsOnAnyResource(use Request) []statement {
 	}
 	e := s.Estimate(asked)
 	return slices.DeleteFunc(e.matching, func(one statement) bool { return !slices.Contains(e.Permits, string(one.id)) })
+}
+
+// someResource returns a resource that stands for those of a statement in a question about its token.
+func (s statement) someResource() Resource {
+	if s.isForNamespacesSecrets() {
+		return placeholderResource(Credential, identity.MustName(scopeNamespace(s.tree().Resource)))
+	}
+	return s.onlyResource()
 }
 
 // onlyResource returns the credential that a statement's scope names, or zero. Only a credential can have a token with @only.

@@ -25,8 +25,10 @@ func workloadDenial(policies *policy.Set, asked policy.Request) error {
 	if !asked.Action.NeedsWorkloadPermit(asked.Principal.Kind) {
 		return ErrDenied
 	}
-	isAboutOperator := asked.Context["kind"] == identity.Operator.String()
-	if !isAboutOperator && policies.CouldPermit(asked) { // a condition or a forbid is the cause
+	if asked.Context["kind"] == identity.Operator.String() {
+		return fmt.Errorf("%w: a workload never changes an operator, so an administrator must do that", ErrDenied)
+	}
+	if policies.CouldPermit(asked) { // a condition or a forbid is the cause
 		return ErrDenied
 	}
 	since := "0.4.0"
@@ -34,5 +36,5 @@ func workloadDenial(policies *policy.Set, asked policy.Request) error {
 		since = "0.9.0"
 	}
 	return fmt.Errorf("%w: a workload needs a permit that names Workload and the action, stored by release %s or later; "+
-		"it never applies to operators, to %s or to another namespace", ErrDenied, since, policy.System)
+		"it never applies to %s or to another namespace", ErrDenied, since, policy.System)
 }

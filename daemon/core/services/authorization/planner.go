@@ -4,9 +4,7 @@ package authorization
 
 import (
 	"fmt"
-	"strings"
 
-	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/authorization/registry"
 	"warder/daemon/core/base/identity"
@@ -53,26 +51,6 @@ func (s planService) deployerFor(caller access.Caller) (deployer access.Caller, 
 	deployer = caller
 	deployer.Identity, deployer.SignIn.Issuer, deployer.SignIn.Subject = deployers[0], "", ""
 	return deployer, true, nil
-}
-
-// findTokenlessPermits gives a problem to each policy of the plan that a workload of its namespace could not use afterwards.
-func (r *rehearsal) findTokenlessPermits(results []stepResult) error {
-	for i, request := range r.plan.requests {
-		if _, isPolicy := request.(*warderv1.PutPolicyRequest); !isPolicy {
-			continue
-		}
-		doc := policyWriteOf(resourceStoredBy(request), request).Document
-		workloads, err := registry.ListTx(r.Tx, doc.Namespace, identity.Workload)
-		if err != nil {
-			return err
-		}
-		for _, known := range workloads {
-			if results[i].problem == nil && strings.Contains(doc.Text, known.Principal.Name.String()) { // only to save time
-				results[i].problem = r.Policies.CheckTokens(doc, policy.Subject{Principal: known.Principal, Groups: known.Groups})
-			}
-		}
-	}
-	return nil
 }
 
 func mayCheckAs(policies *policy.Set, caller access.Caller, who identity.Principal) bool {

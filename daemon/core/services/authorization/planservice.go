@@ -50,6 +50,7 @@ type plan struct {
 	namespaces []identity.Name
 	isDryRun   bool
 	isPlanners bool                // see [planService.deployerFor]
+	isOfJob    bool                // a workload applies or checks it
 	deployer   *warderv1.Principal // nil unless isPlanners
 	results    []stepResult        // from the rehearsal
 }
@@ -98,6 +99,7 @@ func namespaceOf(request proto.Message) string {
 func (s planService) judgePlan(ctx context.Context, tx *kv.Tx, change *access.Change) (err error) {
 	p := change.Target.Object.(*plan)
 	caller := change.Caller
+	p.isOfJob = caller.Principal.Kind == identity.Workload
 	if p.isDryRun {
 		if caller, p.isPlanners, err = s.deployerFor(caller); err != nil {
 			return err
@@ -238,7 +240,7 @@ func (e stepError) AddDetails(info *warderv1.ErrorInfo) {
 
 // describeTo tells a reviewer of policies what the plan's steps store.
 func (p *plan) describeTo(reviewer *policy.Reviewer) {
-	reviewer.IsPlan, reviewer.IsStrict = true, p.isPlanners
+	reviewer.IsPlan, reviewer.IsStrict = true, p.isOfJob
 	reviewer.Planned, reviewer.PlannedPeople, reviewer.PlannedPolicies = nil, nil, nil
 	for _, request := range p.requests {
 		stored := resourceStoredBy(request)

@@ -135,6 +135,9 @@ func (s policyService) write(ctx context.Context, within *plan, grants ...*acces
 			reviewer.Planned = []policy.Resource{grant.Resource()}
 		}
 		warnings, coverage, err := reviewer.Check(writes[i].Document)
+		if err == nil && within == nil {
+			err = s.checkTokens(writes[i])
+		}
 		if err != nil {
 			invalid = append(invalid, policy.WriteError{Err: err, Index: i})
 		}

@@ -71,10 +71,7 @@ func (s planService) rehearse(ctx context.Context, tx *kv.Tx, caller access.Call
 		}
 	}
 	markReplacedIssuers(requests, results)
-	if p.isPlanners {
-		return results, r.findTokenlessPermits(results)
-	}
-	return results, nil
+	return results, r.findTokenlessPermits(results)
 }
 
 // transaction rehearses the requests of one transaction, and fills in their results.
