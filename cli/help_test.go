@@ -56,11 +56,13 @@ func TestTheProgramsHelpFitsOneScreen(t *testing.T) {
 	if lines := strings.Count(help, "\n"); lines > 40 {
 		t.Errorf("the help has %d lines, want at most 40:\n%s", lines, help)
 	}
-	if tasks, _, _ := strings.Cut(help, "\nCommands:"); len(warderCalls(tasks)) != 10 {
-		t.Errorf("the help does not begin with ten tasks:\n%s", tasks)
+	if described := regexp.MustCompile(`(?m)^  [a-z]+  +[A-Z]`).FindAllString(help, -1); len(described) != 16 {
+		t.Errorf("the help describes %d commands, want the 16 common ones:\n%s", len(described), help)
 	}
+	var all bytes.Buffer
+	cli.Run(t.Context(), helpEnv(&all, "help", "all"))
 	for _, cmd := range root.Commands() {
-		if listed := regexp.MustCompile(`(?m)^    (.*, )?` + cmd.Name() + `(,|$)`).MatchString(help); listed != cmd.IsAvailableCommand() {
+		if listed := strings.Contains(all.String(), "\n  "+cmd.Name()+" "); listed != cmd.IsAvailableCommand() {
 			t.Errorf("%s: listed is %t, want %t", cmd.Name(), listed, !listed)
 		}
 	}

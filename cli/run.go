@@ -70,15 +70,10 @@ func newRootCmd(sess *session.Session, args []string) *cobra.Command {
 	root := command.Root(sess.Stdout, "Store secrets and signing keys, and let others use them without seeing them", groups...)
 	root.Long = "Warder is a zero-trust secrets and key management daemon for services, trading bots and devices."
 	root.Example = `  warder server --dev                                 # try Warder; then paste its "export" line
-  sudo warder setup                                   # set up a real node
   warder secret put shop/db --generate password       # store a secret
   warder identity create workload:shop/web --out web  # register a program
   warder secret allow shop/db workload:shop/web       # let it read the secret
-  warder exec --context web/context.yaml --env-from shop/db -- ./server   # run it with the secret
-  warder rotation start shop/db                       # replace it at its "rotation source"
-  warder bot add trading/grid                         # let a bot trade without the exchange's key
-  warder halt --reason "a fault in the bot"           # stop all trading
-  warder device token plant/meter-7                   # let a device enrol`
+  warder exec --context web/context.yaml --env-from shop/db -- ./server   # run it with the secret`
 	root.Version, root.PersistentPreRunE = sess.Env.Version, sess.Begin
 	sess.AddGlobalFlags(root)
 	return root

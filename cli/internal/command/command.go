@@ -175,7 +175,12 @@ func rejectUnknownCommand(cmd *cobra.Command, args []string) error {
 		return nil
 	}
 	next := "see " + cmd.CommandPath() + " --help"
-	if near := suggestions(cmd, args[0]); len(near) > 0 {
+	if !cmd.HasParent() {
+		next = "see warder help all"
+	}
+	if ours := otherToolsWords[args[0]]; ours != "" && !cmd.HasParent() {
+		next = "in Warder, that is " + ours
+	} else if near := suggestions(cmd, args[0]); len(near) > 0 {
 		next = "did you mean " + cmd.CommandPath() + " " + strings.Join(near, " or ") + "?"
 	} else if meansRotation(cmd, args[0]) {
 		next = rotationCommands()

@@ -12,7 +12,7 @@ type Group struct {
 	entries        []Entry
 }
 
-// NewGroup returns a group for [Root]. The program's help shows its title, its summary, and the names of its commands.
+// NewGroup returns a group for [Root]. "warder help all" shows its title, its summary, and its commands.
 func NewGroup(title, summary string, entries ...Entry) Group {
 	return Group{title, summary, entries}
 }

@@ -56,20 +56,20 @@ func printHelp(cmd *cobra.Command, _ []string) {
 	}
 	switch {
 	case !cmd.HasParent():
-		add("Common tasks:\n", cmd.Example)
-		add("Commands:\n", listGroups(cmd))
+		add("Commands:\n", listCommands(commonCommandsOf(cmd)))
+		add("First steps:\n", cmd.Example)
 		add("", wrap("", `New here? "warder help first-secret" and, for bots, "warder help tutorial" take ten minutes each.
-"warder COMMAND --help" explains a command, and "warder help flags" the global flags. "warder help topics" lists the manual's pages.`))
+"warder help all" lists all commands, "warder help flags" the global flags, and "warder help topics" the manual's pages.`))
 	case cmd.IsAdditionalHelpTopicCommand():
 		add("Global flags:\n", cmd.InheritedFlags().FlagUsagesWrapped(helpWidth))
 	case cmd.DisableFlagsInUseLine || !cmd.Runnable(): // it only contains other commands
 		add("Usage:\n  ", cmd.CommandPath()+" COMMAND")
-		add("Commands:\n", listCommands(cmd))
+		add("Commands:\n", listCommands(cmd.Commands()))
 		add("Examples:\n", cmd.Example)
 	default:
 		own, global := splitFlags(cmd)
 		add("Usage:\n  ", cmd.UseLine())
-		add("Commands:\n", listCommands(cmd))
+		add("Commands:\n", listCommands(cmd.Commands()))
 		add("Examples:\n", cmd.Example)
 		for _, group := range groupFlags(own) {
 			add(group.Name()+":\n", group.FlagUsagesWrapped(helpWidth))
@@ -108,21 +108,31 @@ func groupFlags(all *pflag.FlagSet) (groups []*pflag.FlagSet) {
 	return groups
 }
 
-func listGroups(root *cobra.Command) (text string) {
-	for _, group := range root.Groups() {
-		var names []string
-		for _, cmd := range root.Commands() {
-			if cmd.GroupID == group.ID && cmd.IsAvailableCommand() {
-				names = append(names, cmd.Name())
-			}
+// commonCommands are those on the help's first page, in their order there.
+const commonCommands = "secret exec rotation identity policy login bot agent halt device console audit status server setup backup"
+
+func commonCommandsOf(root *cobra.Command) (common []*cobra.Command) {
+	for name := range strings.FieldsSeq(commonCommands) {
+		if cmd, _, _ := root.Find([]string{name}); cmd != root { // the client's program has fewer commands
+			common = append(common, cmd)
 		}
-		text += "  " + group.ID + ": " + group.Title + "\n" + wrap("    ", strings.Join(names, ", ")) + "\n"
 	}
-	return text
+	return common
 }
 
-func listCommands(parent *cobra.Command) (text string) {
-	for _, cmd := range parent.Commands() {
+// listGroups returns the text of "warder help all".
+func listGroups(root *cobra.Command) string {
+	var sections []string
+	for _, group := range root.Groups() {
+		isOutside := func(cmd *cobra.Command) bool { return cmd.GroupID != group.ID }
+		members := slices.DeleteFunc(slices.Clone(root.Commands()), isOutside)
+		sections = append(sections, group.ID+": "+group.Title+"\n"+listCommands(members))
+	}
+	return strings.Join(sections, "\n")
+}
+
+func listCommands(commands []*cobra.Command) (text string) {
+	for _, cmd := range commands {
 		if cmd.IsAvailableCommand() {
 			text += wrap(fmt.Sprintf("  %-*s  ", cmd.NamePadding(), cmd.Name()), cmd.Short) + "\n"
 		}

@@ -24,7 +24,7 @@ func newHelpCmd() *cobra.Command {
 		Use: "help [TOPIC…]", Short: "Explain a command, or show a page of the manual",
 		Long: `Explain a command, or show a page of the manual. "warder help topics" lists the pages. If a page has the name of a command, ` +
 			`add its folder, as in guides/apply.`,
-		Example: "  warder help bot add\n  warder help topics\n  warder help limits | less",
+		Example: "  warder help bot add\n  warder help all\n  warder help topics\n  warder help limits | less",
 		RunE: func(help *cobra.Command, args []string) error {
 			cmd, rest, _ := help.Root().Find(args) // every command has Args, so Find does not fail
 			if len(rest) == 0 || cmd.HasParent() && checkSubcommand(cmd, rest) == nil {
@@ -32,11 +32,14 @@ func newHelpCmd() *cobra.Command {
 				return errors.Join(cmd.Help(), namePages(help.OutOrStdout(), strings.Join(args, " ")))
 			}
 			text, isPage := readTopic(strings.Join(args, " "))
+			if slices.Equal(args, []string{"all"}) {
+				text, isPage = listGroups(help.Root()), true
+			}
 			if isPage {
 				_, err := fmt.Fprint(help.OutOrStdout(), text)
 				return err
 			}
-			if cmd.HasParent() || len(suggestions(cmd, rest[0])) > 0 {
+			if cmd.HasParent() || len(suggestions(cmd, rest[0])) > 0 || otherToolsWords[rest[0]] != "" {
 				return rejectUnknownCommand(cmd, rest)
 			}
 			if similar := similarTopics(strings.Join(args, "-")); len(similar) > 0 {
@@ -45,7 +48,7 @@ func newHelpCmd() *cobra.Command {
 			if pages := topicsAbout(strings.Join(args, " ")); len(pages) > 0 {
 				return failure.New("the manual mentions it: see warder help "+strings.Join(pages, " or "), "unknown command or topic")
 			}
-			return failure.New(`"warder help" lists the commands, and "warder help topics" the pages`, "unknown command or topic")
+			return failure.New(`"warder help all" lists the commands, and "warder help topics" the pages`, "unknown command or topic")
 		},
 		ValidArgsFunction: completeTopic,
 	}
@@ -142,7 +145,7 @@ func completeTopic(help *cobra.Command, args []string, start string) ([]cobra.Co
 		}
 	}
 	if len(args) == 0 {
-		words = slices.Concat(words, []string{"topics"}, topics())
+		words = slices.Concat(words, []string{"all", "topics"}, topics())
 	}
 	return slices.DeleteFunc(words, func(word string) bool { return !strings.HasPrefix(word, start) }), cobra.ShellCompDirectiveNoFileComp
 }

@@ -1,0 +1,33 @@
+package command
+
+// otherToolsWords has the commands for the first words of Vault, OpenBao, the 1Password and Doppler programs, and step.
+var otherToolsWords = map[string]string{
+	"run":         "warder exec, or for a trading bot, warder agent run",
+	"inject":      "warder agent secrets",
+	"kv":          "warder secret",
+	"secrets":     "warder secret",
+	"item":        "warder secret",
+	"read":        "warder secret get",
+	"get":         "warder secret get",
+	"write":       "warder secret put, or warder secret update",
+	"put":         "warder secret put",
+	"set":         "warder secret put, or warder secret update",
+	"list":        "warder secret list",
+	"ls":          "warder secret list",
+	"delete":      "warder secret delete",
+	"pki":         "warder device ca; see warder help mtls",
+	"ca":          "warder device ca; see warder help mtls",
+	"certificate": "warder device ca; see warder help mtls",
+	"transit":     "warder key; see warder help encryption",
+	"encrypt":     "warder key encrypt",
+	"decrypt":     "warder key decrypt",
+	"auth":        "warder issuer, or to sign in, warder login",
+	"signin":      "warder login",
+	"user":        "warder identity",
+	"group":       "warder identity groups",
+	"role":        "warder policy grant",
+	"namespace":   "the first part of a name, as in shop/db; a namespace needs no command",
+	"init":        "warder setup, or to try it, warder server --dev",
+	"unseal":      "automatic; warder status says why a node is sealed",
+	"ui":          "warder console",
+}
