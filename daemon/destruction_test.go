@@ -55,7 +55,7 @@ func TestAnOlderProtectionStaysUntilItIsUpdated(t *testing.T) {
 		f.Fails("policy protect --update", "APPROVAL_REQUIRED")
 		f.Warder("policy protect --update --socket $SOCKET")
 		f.Warder("policy protect --update")
-		f.Warder("policy show system/confirm-changes", `reveals \|\| context.destroys } unless { principal is Workload }`)
+		f.Warder("policy show system/confirm-changes", `reveals \|\| context.destroys }\nunless { principal is Workload }`)
 		f.Fails("signer delete shop/b --yes", "APPROVAL_REQUIRED")
 		f.Says("diagnose", "!policy protect")
 	})

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cedar-policy/cedar-go/types"
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -20,63 +21,41 @@ import (
 	"warder/cli/internal/output"
 	"warder/cli/internal/session"
 	"warder/internal/lazy"
+	"warder/internal/protection"
 )
 
 // This file stores the one policy that protects all changes that loosen.
 
-const (
-	protectionNamespace, protectionName = "system", "confirm-changes"
-	protectionQuestion                  = "A program of your user, such as a model with a shell, can use your key to raise a limit or read a secret.\n" +
-		"With a second factor, each service that reads secrets needs an exemption from warder policy protect --except.\n" +
-		"Demand a second factor for each such change? Halts and exits never wait for it. [y/N] "
+const protectionQuestion = "A program of your user, such as a model with a shell, can use your key to raise a limit or read a secret.\n" +
+	"With a second factor, each service that reads secrets needs an exemption from warder policy protect --except.\n" +
+	"Demand a second factor for each such change? Halts and exits never wait for it. [y/N] "
 
-	condition = "when { context.loosens || context.reveals || context.destroys }"
-	// Policies that were stored before release 0.6.0 have olderCondition.
-	olderCondition = "when { context.loosens || context.reveals }"
-)
-
-// protection has the options of the policy. The zero value demands a second factor from everybody.
-type protection struct {
-	approvals  int
-	exceptions []string // conditions in Cedar
-	yes        bool
+// protectOptions has the options of the policy. The zero value demands a second factor from everybody.
+type protectOptions struct {
+	approvals int
+	exempt    []types.EntityUID
+	yes       bool
 }
 
 var exceptedName = lazy.Regexp(`^((workload|group):[a-z0-9-]+/|namespace:)[a-z0-9-]+$`)
 
-// except lets some workloads go on reading secrets. Nodes recognise the condition's text when they look for programs that would stop.
-func (p *protection) except(who string) error {
+// except lets some workloads go on reading secrets.
+func (p *protectOptions) except(who string) error {
 	if !exceptedName().MatchString(who) {
 		return failure.New("write it like workload:shop/web, group:shop/apps or namespace:shop", "invalid --except %q", who)
 	}
 	kind, name, _ := strings.Cut(who, ":")
-	const format = "\nunless { context.reveals && !context.loosens && principal is Workload in %s::%q }"
-	p.exceptions = append(p.exceptions, fmt.Sprintf(format, strings.ToUpper(kind[:1])+kind[1:], name))
+	p.exempt = append(p.exempt, types.NewEntityUID(types.EntityType(strings.ToUpper(kind[:1])+kind[1:]), types.String(name)))
 	return nil
 }
 
-// statement returns the policy's text up to its exceptions.
-func (p *protection) statement() string {
-	demand := `@second_factor("each")`
-	if p.approvals > 0 {
-		demand = fmt.Sprintf(`@approvals("%d")`, p.approvals)
-	}
-	return demand + "\nforbid (principal, action, resource)\n" + condition
-}
-
-func (p *protection) request() *warderv1.PutPolicyRequest {
-	text := p.statement() + strings.Join(p.exceptions, "") + ";\n"
-	return &warderv1.PutPolicyRequest{Namespace: protectionNamespace, Name: protectionName, Text: text, ExpectedRevision: new(uint64)}
-}
-
-// canExtend reports whether there are exceptions, and a stored text is this policy's one statement.
-func (p *protection) canExtend(text string) bool {
-	statement, rest, _ := strings.Cut(text, ";")
-	return len(p.exceptions) > 0 && strings.HasPrefix(statement, p.statement()) && rest == "\n"
+func (p *protectOptions) request() *warderv1.PutPolicyRequest {
+	text := protection.Text(p.approvals, p.exempt)
+	return &warderv1.PutPolicyRequest{Namespace: protection.Namespace, Name: protection.Name, Text: text, ExpectedRevision: new(uint64)}
 }
 
 func newPolicyProtectCmd(sess *session.Session) *cobra.Command {
-	var options protection
+	var options protectOptions
 	var excepted []string
 	var useApp, update bool
 	cmd := &cobra.Command{
@@ -112,7 +91,7 @@ If you have no factor yet, run the command as root on a node, with --socket and 
 			}
 			return session.Run(dial, func(c *session.Client) error {
 				show := func(reply *warderv1.PutPolicyResponse, err error) error {
-					return c.ShowResponse(reply, err, func(t *output.Table) { t.Row("policy", output.FullName(protectionNamespace, protectionName)) })
+					return c.ShowResponse(reply, err, func(t *output.Table) { t.Row("policy", output.FullName(protection.Namespace, protection.Name)) })
 				}
 				if update {
 					return show(updateProtection(c))
@@ -141,64 +120,52 @@ If you have no factor yet, run the command as root on a node, with --socket and 
 }
 
 func readProtection(c *session.Client) (*warderv1.Policy, error) {
-	request := &warderv1.GetPolicyRequest{Namespace: protectionNamespace, Name: protectionName}
+	request := &warderv1.GetPolicyRequest{Namespace: protection.Namespace, Name: protection.Name}
 	stored, err := c.Policies.GetPolicy(client.Linearizable(c.Context()), request)
 	return stored.GetPolicy(), err
 }
 
 func updateProtection(c *session.Client) (*warderv1.PutPolicyResponse, error) {
 	stored, err := readProtection(c)
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, failure.WithHint(err, client.ErrNotFound, "run the command without --update")
-	case strings.Contains(stored.GetText(), condition):
-		return &warderv1.PutPolicyResponse{Policy: stored}, nil
-	case strings.Count(stored.GetText(), olderCondition) != 1:
-		return nil, failure.Refusal(`add "|| context.destroys" to it with warder policy show and put`, "the policy has a condition of your own")
 	}
-	request := new(protection).request()
-	request.Text, request.ExpectedRevision = strings.Replace(stored.GetText(), olderCondition, condition, 1), new(stored.GetRevision())
+	return extendProtection(c, stored, nil)
+}
+
+// extendProtection gives a stored policy today's condition, and the exemptions that it lacks.
+func extendProtection(c *session.Client, stored *warderv1.Policy, exempt []types.EntityUID) (*warderv1.PutPolicyResponse, error) {
+	text, ok := protection.Parse(stored.GetText()).Extend(exempt)
+	if !ok {
+		return nil, failure.Refusal("edit it with warder policy show and put; docs/guides/changes.md has the conditions",
+			"the policy has a condition or a comment of your own")
+	}
+	if text == stored.GetText() {
+		return &warderv1.PutPolicyResponse{Policy: stored}, nil
+	}
+	request := new(protectOptions).request()
+	request.Text, request.ExpectedRevision = text, new(stored.GetRevision())
 	return c.Policies.PutPolicy(c.Context(), request)
 }
 
-// addExceptions adds the exceptions that a stored policy lacks.
-func addExceptions(c *session.Client, options protection, stored *warderv1.Policy) (*warderv1.PutPolicyResponse, error) {
-	statement := strings.TrimSuffix(stored.GetText(), ";\n")
-	for _, exception := range options.exceptions {
-		if !strings.Contains(statement, exception) {
-			statement += exception
+// storeProtection never replaces a policy of that name, which may have exemptions.
+func storeProtection(c *session.Client, options protectOptions) (*warderv1.PutPolicyResponse, error) {
+	if stored, err := readProtection(c); err == nil {
+		isSame, hasExemptions := protection.Parse(stored.GetText()).Demands(options.approvals)
+		if !isSame || (hasExemptions && len(options.exempt) == 0) {
+			return nil, failure.Refusal("change it with: warder policy put", "the policy %s/%s exists with another text",
+				protection.Namespace, protection.Name)
 		}
-	}
-	request := options.request()
-	request.Text, request.ExpectedRevision = statement+";\n", new(stored.GetRevision())
-	if request.GetText() == stored.GetText() {
-		return &warderv1.PutPolicyResponse{Policy: stored}, nil
-	}
-	return c.Policies.PutPolicy(c.Context(), request)
-}
-
-// storeProtection never replaces a policy of that name, which may have exceptions.
-func storeProtection(c *session.Client, options protection) (*warderv1.PutPolicyResponse, error) {
-	request := options.request()
-	older := strings.Replace(request.GetText(), condition, olderCondition, 1)
-	switch stored, err := readProtection(c); {
-	case stored.GetText() == older:
-		return updateProtection(c)
-	case stored.GetText() == request.GetText():
-		return &warderv1.PutPolicyResponse{Policy: stored}, nil
-	case options.canExtend(stored.GetText()):
-		return addExceptions(c, options, stored)
-	case err == nil:
-		return nil, failure.Refusal("change it with: warder policy put", "the policy %s/%s exists with another text", protectionNamespace, protectionName)
+		return extendProtection(c, stored, options.exempt)
 	}
 	if err := confirmInterruptions(c, options); err != nil {
 		return nil, err
 	}
-	return c.Policies.PutPolicy(c.Context(), request)
+	return c.Policies.PutPolicy(c.Context(), options.request())
 }
 
 // confirmInterruptions asks before the policy stops programs.
-func confirmInterruptions(c *session.Client, options protection) error {
+func confirmInterruptions(c *session.Client, options protectOptions) error {
 	var effects []string
 	verdict := c.DryRun(options.request())
 	if verdict == nil {
@@ -266,7 +233,7 @@ func OfferProtectionAsRoot(root *session.Client) error {
 	if err := addFirstFactor(root, useApp); err != nil {
 		return err
 	}
-	_, err := storeProtection(root, protection{})
+	_, err := storeProtection(root, protectOptions{})
 	return err
 }
 
@@ -282,7 +249,7 @@ func commandForRoot(c *session.Client) string {
 }
 
 func isUnprotected(root *session.Client) bool {
-	_, err := root.Policies.GetPolicy(root.Context(), &warderv1.GetPolicyRequest{Namespace: protectionNamespace, Name: protectionName})
+	_, err := root.Policies.GetPolicy(root.Context(), &warderv1.GetPolicyRequest{Namespace: protection.Namespace, Name: protection.Name})
 	return errors.Is(err, client.ErrNotFound)
 }
 
@@ -293,7 +260,7 @@ func OfferProtection(c *session.Client, loosening proto.Message) error {
 	}
 	verdict := c.DryRun(loosening)
 	isUnguarded := verdict != nil && verdict.GetSecondFactorWithin() == nil && len(verdict.GetApprovals()) == 0
-	if !isUnguarded || c.DryRun(new(protection).request()) == nil {
+	if !isUnguarded || c.DryRun(new(protectOptions).request()) == nil {
 		return nil
 	}
 	if lacksFactor(c) {
@@ -302,7 +269,7 @@ func OfferProtection(c *session.Client, loosening proto.Message) error {
 	} else if c.HasPastedCommands() {
 		c.Logf("\nA program of your user can use your key to raise this limit. To demand a second factor for that, run: warder policy protect")
 	} else if askYes(c.Session, "\n"+protectionQuestion) {
-		if _, err := storeProtection(c, protection{}); err != nil {
+		if _, err := storeProtection(c, protectOptions{}); err != nil {
 			return failure.Refusal("run warder policy protect", "all else is done, but the policy was not stored: %s", failure.Summary(err))
 		}
 	}

@@ -3,7 +3,6 @@ package rules
 import (
 	"context"
 	"errors"
-	"strings"
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/authorization/policy"
@@ -15,6 +14,7 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/exchangekey"
 	"warder/daemon/trading/risk"
+	"warder/internal/protection"
 	"warder/keystore/keyring"
 )
 
@@ -100,7 +100,8 @@ func Diagnose(ctx context.Context, pipeline *access.Pipeline, caller access.Call
 // olderProtection offers an update of the policy that "warder policy protect" stored before release 0.6.0.
 func olderProtection(doc policy.Document) diagnose.Findings {
 	r := diagnose.Report{Check: warderv1.Check_CHECK_RULES}
-	if doc.Namespace == policy.SystemNamespace() && doc.ID.String() == "confirm-changes" && !strings.Contains(doc.Text, "context.destroys") {
+	isProtection := doc.Namespace.String() == protection.Namespace && doc.ID.String() == protection.Name
+	if isProtection && !protection.Parse(doc.Text).CoversDestruction() {
 		r.Warn("run warder policy protect --update", "policy system/confirm-changes lets one stolen key destroy keys and secrets for good")
 	}
 	return r.Findings

@@ -10,7 +10,7 @@ import (
 	publicast "github.com/cedar-policy/cedar-go/ast"
 	"github.com/cedar-policy/cedar-go/x/exp/ast"
 
-	"warder/internal/lazy"
+	"warder/internal/protection"
 )
 
 // neededActions are the actions without which a running program stops. The value says whether it is one of bots.
@@ -19,17 +19,9 @@ var neededActions = map[Action]bool{
 	"token.federate": false, "ssh.sign": false,
 }
 
-// protection matches the condition that "warder policy protect" stores.
-var protection = lazy.Regexp(`\nwhen { context.loosens \|\| context.reveals( \|\| context.destroys)? }`)
-
-// exception matches a condition of "warder policy protect --except", and captures whom it names.
-var exception = lazy.Regexp(`\nunless { context.reveals && !context.loosens && principal is Workload in (\w+)::"([^"]+)" }`)
-
-// spares reports whether the rule is a forbid with an exception for one of a workload's scopes.
-func (r rule) spares(scopes []scopeKey) bool {
-	return !r.isPermit && r.action.Reveals() && slices.ContainsFunc(exception().FindAllStringSubmatch(r.text, -1), func(m []string) bool {
-		return slices.Contains(scopes, scopeKey{entity: cedar.NewEntityUID(cedar.EntityType(m[1]), cedar.String(m[2]))})
-	})
+// exempts reports whether the statement has an exemption of "warder policy protect" for one of a workload's scopes.
+func (s statement) exempts(scopes []scopeKey) bool {
+	return slices.ContainsFunc(scopes, func(scope scopeKey) bool { return !scope.entity.IsZero() && protection.Exempts(s.tree(), scope.entity) })
 }
 
 // Standing is a workload with the policies that decide about it at one moment. The zero value is a workload that cannot send requests.
@@ -115,7 +107,7 @@ func (f *LossFinder) rulesOf(s Standing) map[rule][]documentKey {
 					fmt.Fprint(&memberships, slices.Contains(entities, entity))
 				}
 				for _, r := range f.rulesIn(one) {
-					if r.spares(scopes) {
+					if !r.isPermit && r.action.Reveals() && one.exempts(scopes) {
 						continue
 					}
 					r.text += memberships.String()
@@ -154,7 +146,7 @@ func (f *LossFinder) rulesIn(s statement) []rule {
 	}
 	for _, action := range append(slices.Collect(maps.Keys(neededActions)), TokenIssue) {
 		isNeutral := neededActions[action] || action == TokenIssue || !action.MayLoosen() && !action.Reveals() // if a workload asks
-		if !r.isPermit && isNeutral && protection().MatchString(r.text) {
+		if !r.isPermit && isNeutral && slices.ContainsFunc(tree.Conditions, protection.IsCondition) {
 			continue
 		}
 		if s.coversAction(cedar.NewEntityUID("Action", cedar.String(action))) && (only == "" || slices.Contains(actionSpecs()[action].Resources, only)) {
