@@ -224,7 +224,7 @@ func TestAnExportWaitsForOneApprovalAtATime(t *testing.T) {
 		f.Pipe(`@approvals("1") forbid (principal, action == Action::"credential.reveal", resource is Credential)
 			when { resource.name like "guarded*" };
 			permit (principal in Group::"system/security", action == Action::"approval.approve", resource == Policy::"system/guard");`,
-			"policy put system/guard -")
+			"policy put system/guard - --socket $SOCKET")
 		f.Warder("secret put default/guarded-a --generate password")
 		f.Warder("secret put default/guarded-b --generate password")
 		result := f.Wait("secret export --namespace default", "reject")

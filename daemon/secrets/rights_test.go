@@ -85,7 +85,7 @@ func TestExposureComparesValuesOnlyForTheirReaders(t *testing.T) {
 		f.Warder(disableBob)
 		f.Pipe(`permit (principal, action == Action::"policy.review", resource);
 			permit (principal == Operator::"shop/ann", action, resource);
-			@approvals("1") forbid (principal, action == Action::"credential.reveal", resource);`, "policy put shop/review -")
+			@approvals("1") forbid (principal, action == Action::"credential.reveal", resource);`, "policy put shop/review - --socket $SOCKET")
 		for _, guess := range []string{"right", "wrong"} {
 			time.Sleep(time.Second)
 			f.Pipe(guess, "secret update shop/db --field secret=-"+ann)

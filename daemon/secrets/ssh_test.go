@@ -81,7 +81,7 @@ func TestPoliciesDecideWhatAnSSHCertificateSays(t *testing.T) {
 		f.Warder("identity create operator:shop/ann --out $DIR/ann")
 		f.Fails("signer rotate shop/servers --context $DIR/ann/context.yaml", "PERMISSION_DENIED")
 		f.Warder("identity issue workload:shop/web --out $DIR/twin")
-		f.Pipe(`@approvals("1") forbid (principal, action == Action::"ssh.sign", resource);`, "policy put shop/four-eyes -")
+		f.Pipe(`@approvals("1") forbid (principal, action == Action::"ssh.sign", resource);`, "policy put shop/four-eyes - --socket $SOCKET")
 		_, refusal, _ := f.Try(certify, "")
 		f.Warder("approval approve --yes " + testnode.PendingHash(t, refusal))
 		f.WriteFile("id.pub", []byte(strings.Replace(userKey, "HR4f", "HR4g", 1))) // as with an agent, the next run has another key

@@ -3,6 +3,7 @@ package signin_test
 import (
 	"crypto/x509"
 	"fmt"
+	"strings"
 	"testing"
 
 	"warder/api/challenge"
@@ -100,5 +101,36 @@ func TestPolicyPutWarnsOfAvoidableRequirements(t *testing.T) {
 			stdout, stderr, _ := f.Try("policy put system/p - --socket $SOCKET", text)
 			f.Match(text, stdout+stderr, append(want, "revision"))
 		}
+	})
+}
+
+func TestApprovalsForASecretNeedAPolicyThatNobodyChangesAlone(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewOperatorFixture(t)
+		f.Warder("identity create operator:system/bob --group admins --out $DIR/bob")
+		const reveal = `action == Action::"credential.reveal", resource)`
+		const rule, asRoot = `@approvals("1") forbid (principal, ` + reveal + ";", " --socket $SOCKET"
+		for text, isRefused := range map[string]bool{
+			rule: true,
+			`@approvals("1") forbid (principal is Operator, action, resource) when { context.reveals || context.destroys };`: true,
+			`@approvals("1") forbid (principal, action, resource) when { context.destroys };`:                                false,
+			`@approvals("1") forbid (principal, action, resource is Namespace) when { context.loosens };`:                    false,
+			`@approvals("1") forbid (principal, action == Action::"key.sign", resource);`:                                    false,
+			`@approvals("1") forbid (principal is Workload, ` + reveal + ";":                                                 false,
+			`@approvals("1") forbid (principal == Operator::"system/bob", ` + reveal + ";":                                   false,
+			`@approvals("1") forbid (principal, ` + reveal + ` unless { principal in Group::"system/admins" };`:              false,
+			`@second_factor("5m") forbid (principal, ` + reveal + ";":                                                        false,
+			rule + `@approvals("1") forbid (principal, action == Action::"policy.write", resource);`:                         false,
+		} {
+			_, stderr, code := f.Try("policy put system/p -", text)
+			if (code != 0) != isRefused || strings.Contains(stderr, "policy protect --approvals") != isRefused {
+				t.Fatalf("%s: exit code %d: %s", text, code, stderr)
+			}
+			if !isRefused {
+				f.Warder("policy delete system/p --yes" + asRoot)
+			}
+		}
+		f.Pipe(rule, "policy put system/p -"+asRoot)
+		f.Pipe("// a stored rule can be edited\n"+rule, "policy put system/p -")
 	})
 }

@@ -112,7 +112,7 @@ func NewApprovalFixture(t *testing.T, actions ...string) approvalFixture {
 	f.Pipe(CanarySecret, "credential put default/db --profile static --field secret=-")
 	f.Pipe(fmt.Sprintf(`@approvals("1") forbid (principal, action in [Action::"%s"], resource);
 		permit (principal in Group::"system/security", action == Action::"approval.approve", resource == Policy::"system/review");`,
-		strings.Join(actions, `", Action::"`)), "policy put system/review -")
+		strings.Join(actions, `", Action::"`)), "policy put system/review - --socket $SOCKET") // only root may leave out policy.write
 	return f
 }
 

@@ -149,6 +149,11 @@ func (s policyService) write(ctx context.Context, within *plan, grants ...*acces
 	if len(invalid) > 0 {
 		return nil, invalid
 	}
+	if caller := grants[0].Caller(); !caller.Local() {
+		if err := s.policies.CheckGuarded(ctx, writes); err != nil {
+			return nil, err
+		}
+	}
 	if err := s.policies.Write(ctx, writes...); err != nil {
 		return nil, err
 	}
