@@ -206,6 +206,7 @@ func (f *fake) handler(t testing.TB, local bool, log *fakeAudit) http.Handler {
 	warderv1connect.RegisterLeaseServiceHandler(rpcs, f)
 	warderv1connect.RegisterAuditServiceHandler(rpcs, log)
 	warderv1connect.RegisterRiskServiceHandler(rpcs, f.risk)
+	warderv1connect.RegisterBotServiceHandler(rpcs, fakeBots{})
 	connecthttp.Mount(mux, rpcs, codec.HandlerOptions(1<<20)...)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		time.Sleep(time.Duration(f.latency.Load()))

@@ -451,3 +451,12 @@ func (f *fake) age(path, operator string, began, ends int) error {
 	}
 	return os.WriteFile(path, []byte(certificatePEM(der)), 0o600)
 }
+
+// fakeBots has the bot grid, with a credential of its own, and the bot guest, which shares the credential binance.
+type fakeBots struct {
+	warderv1connect.UnimplementedBotServiceHandler
+}
+
+func (fakeBots) ListBots(context.Context, *warderv1.ListBotsRequest) (*warderv1.ListBotsResponse, error) {
+	return &warderv1.ListBotsResponse{Bots: []*warderv1.Bot{{Name: "grid", Credential: "grid"}, {Name: "guest", Credential: "binance"}}}, nil
+}

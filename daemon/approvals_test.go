@@ -41,7 +41,7 @@ func TestEveryRPCCanNeedApproval(t *testing.T) {
 		// SignWithGrant runs under its grant's approval: see TestApprovalsOfBothLevels. A dry run needs no approval.
 		all := slices.DeleteFunc(testnode.Procedures(t, bodies), func(procedure string) bool {
 			exempt := []string{"LeaseService/CreateLease", "FirmwareService/SignWithGrant", "ChangeService/CheckChange", "PlanService/CheckPlan"}
-			return slices.Contains(exempt, procedure)
+			return slices.Contains(exempt, procedure) || procedure == "BotService/AddBot" // it cannot be repeated: see TestBotCommands
 		})
 		call := func(procedure string) testnode.Answer {
 			return n.Post(t, n.Operator, "/warder.v1."+procedure, bodies[procedure])
@@ -86,7 +86,8 @@ func TestApprovedRequestRunsOnceInTheCluster(t *testing.T) {
 		const reveal = "CredentialService/RevealCredential"
 		bob, bodies := n.CreateOperator(t, n.Admin(), "system", "bob", "admins"), testnode.SampleRequests(t, "default")
 		n.CallJSON(t, "CredentialService/PutCredential", bodies["CredentialService/PutCredential"])
-		testnode.FailOn(t, bob.Put(t.Context(), "system", "reveal", `@approvals("1") forbid (principal, action == Action::"credential.reveal", resource);`))
+		root := testnode.Operator{Client: n.SocketClient(t)}
+		testnode.FailOn(t, root.Put(t.Context(), "system", "reveal", `@approvals("1") forbid (principal, action == Action::"credential.reveal", resource);`))
 		nodes := []*testnode.Node{n, testnode.NewMember(t, "two"), testnode.NewMember(t, "three")}
 		for _, other := range nodes[1:] {
 			other.Launch(t)

@@ -105,6 +105,9 @@ func TestNoRPCLoosensWithoutTheFactor(t *testing.T) {
 		n.WantOutput(t, 0, strings.Fields("identity create workload:default/role"))
 		n.WantOutput(t, 0, strings.Fields("issuer add default/role --preset approle --identity workload:default/role"))
 		bodies["SecretIDService/AddSecretID"] = `{"namespace":"default","name":"role"}`
+		_, csr := testnode.NewCSR(t)
+		bodies["BotService/AddBot"] = fmt.Sprintf(`{"namespace":"default","name":"added","sharedCredential":"binance","csr":%q,
+		"limit":{"namespace":"default","name":"binance"}}`, base64.StdEncoding.EncodeToString(csr))
 		const annotate = "SecretService/AnnotateSecret"
 		n.CallJSON(t, annotate, `{"namespace":"default","name":"desk","metadata":{"expiresAt":"2099-01-01T00:00:00Z"}}`)
 		bodies[annotate] = `{"namespace":"default","name":"desk","metadata":{"neverExpires":true}}`

@@ -42,6 +42,7 @@ import (
 	"warder/daemon/signin/issuer"
 	"warder/daemon/signin/session"
 	"warder/daemon/trading"
+	"warder/daemon/trading/bot"
 	"warder/daemon/trading/exchangekey"
 	"warder/daemon/trading/rules"
 	"warder/hsm"
@@ -70,7 +71,7 @@ func (m *member) wire(self seal.NodeIdentity) error {
 	policies, authority := policy.New(db, m.logger), pki.NewAuthority(db, self.TrustDomain, clock)
 	policies.Clock = clock
 	identities := registry.New(db, clock, policies.PreventAdminLockout, devices.FollowIdentities(m.holder.Derive, clock),
-		issuer.FollowIdentities)
+		issuer.FollowIdentities, bot.FollowIdentities)
 	identities.SteadyClock = m.steady.Now
 	sessions := session.New(session.Config{DB: db, Authority: authority, Registry: identities, Clock: clock})
 	issuers := issuer.New(issuer.Config{

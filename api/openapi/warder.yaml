@@ -316,6 +316,105 @@ components:
           $ref: '#/components/schemas/warder.v1.Signer'
       title: ActivateSignerKeyResponse
       additionalProperties: false
+    warder.v1.AddBotRequest:
+      type: object
+      properties:
+        namespace:
+          type: string
+          title: namespace
+          maxLength: 63
+          pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
+        name:
+          type: string
+          title: name
+          maxLength: 59
+          pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
+        sharedCredential:
+          type: string
+          title: shared_credential
+          maxLength: 63
+          description: |-
+            A stored credential of the namespace that the bot shares with others. The limit then applies only to the bot.
+             If it is empty, the credential has the bot's name, and the limit applies to all who use it.
+        profile:
+          type: string
+          title: profile
+          maxLength: 74
+          description: A new key, as in PutCredentialRequest. Without fields, the credential must exist.
+        environment:
+          type: string
+          title: environment
+          maxLength: 63
+        fields:
+          type: array
+          items:
+            $ref: '#/components/schemas/warder.v1.SecretField'
+          title: fields
+          maxItems: 16
+        limit:
+          title: limit
+          description: A new limit, such as that of PlanBot. If it is absent, the limit must exist.
+          $ref: '#/components/schemas/warder.v1.TradingLimit'
+        adopt:
+          type: array
+          items:
+            $ref: '#/components/schemas/warder.v1.AdoptedCoins'
+          title: adopt
+          maxItems: 500
+          description: The coins that the bot has bought before.
+        orders:
+          type: array
+          items:
+            $ref: '#/components/schemas/warder.v1.SeenOrder'
+          title: orders
+          maxItems: 4000
+          description: The bot's open spot orders, from the response to PlanBot. They may have ended since.
+        realMoney:
+          type: boolean
+          title: real_money
+          description: 'At an exchange of binary options: permit real accounts too, and not only demo accounts.'
+        forModel:
+          type: boolean
+          title: for_model
+          description: True if the bot is a tool of a language model.
+        csr:
+          type: string
+          title: csr
+          maxLength: 8192
+          format: byte
+          description: As in IssueCertificateRequest. It may be empty only if the bot has a certificate.
+        ttl:
+          title: ttl
+          description: |
+            duration.gte = 1m0s
+            duration.gte_lt = 1m0s
+            duration.gte_lt_exclusive = 1m0s
+            duration.gte_lte = 1m0s
+            duration.gte_lte_exclusive = 1m0s
+            duration.lte = 8784h0m0s
+          $ref: '#/components/schemas/google.protobuf.Duration'
+      title: AddBotRequest
+      additionalProperties: false
+    warder.v1.AddBotResponse:
+      type: object
+      properties:
+        certificate:
+          title: certificate
+          description: Absent if the request has no csr.
+          $ref: '#/components/schemas/warder.v1.Certificate'
+        orders:
+          type: array
+          items:
+            $ref: '#/components/schemas/warder.v1.OpenSpotOrder'
+          title: orders
+          description: The orders that the bot has got.
+        warnings:
+          type: array
+          items:
+            type: string
+          title: warnings
+      title: AddBotResponse
+      additionalProperties: false
     warder.v1.AddFactorRequest:
       type: object
       allOf:
@@ -1378,6 +1477,10 @@ components:
           type: string
           title: policy
           description: The policy that lets it trade. Empty if it has none.
+        sharesCredential:
+          type: boolean
+          title: shares_credential
+          description: True if the bot was added with a credential that is not its own.
       title: Bot
       additionalProperties: false
       description: Bot names the objects of a bot. All are in the namespace of the request.
@@ -9908,7 +10011,7 @@ components:
             $ref: '#/components/schemas/warder.v1.AdoptedCoins'
           title: adopt
           maxItems: 500
-          description: The coins in the account that the bot has bought before. The node only checks them; AssignCoins makes them the bot's own.
+          description: The coins in the account that the bot has bought before. The node only checks them; AddBot makes them the bot's own.
         withoutKey:
           type: boolean
           title: without_key
@@ -9929,7 +10032,7 @@ components:
           maxItems: 2000
           description: |-
             Which open spot orders are the bot's: "none", or as select in AssignOrdersRequest. If it is empty, these are the sales that fit the
-             adopted coins, and in a dedicated account all orders. The node only marks them; AssignOrders gives them to the bot.
+             adopted coins, and in a dedicated account all orders. The node only marks them; AddBot gives them to the bot.
         seenOrders:
           type: array
           items:
@@ -16619,6 +16722,47 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/warder.v1.PlaceTestOrderResponse'
+  /warder.v1.BotService/AddBot:
+    post:
+      tags:
+        - BotService
+      summary: AddBot
+      description: |-
+        AddBot stores a bot in one transaction, with one approval. The node writes its policy. It overwrites nothing.
+         It needs policy.read on the namespace, and what the single requests for the missing parts need: PutCredential, CreateIdentity, SetLimit,
+         AssignCoins, AssignOrders, PutPolicy and IssueCertificate. The audit log has a record for each of them.
+         For the name of a removed bot, it needs the rights of RevokeIdentity and EnableIdentity instead of CreateIdentity.
+         After a lost response, send only the names and the certificate request again.
+      operationId: BotService_AddBot
+      parameters:
+        - name: Connect-Protocol-Version
+          in: header
+          required: true
+          schema:
+            $ref: '#/components/schemas/connect-protocol-version'
+        - name: Connect-Timeout-Ms
+          in: header
+          schema:
+            $ref: '#/components/schemas/connect-timeout-header'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/warder.v1.AddBotRequest'
+        required: true
+      responses:
+        default:
+          description: Error
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/connect.error'
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/warder.v1.AddBotResponse'
   /warder.v1.BotService/InspectBot:
     post:
       tags:
@@ -16663,7 +16807,7 @@ paths:
         - BotService
       summary: ListBots
       description: |-
-        ListBots returns the bots that "warder bot add" has created or has begun to create, without the removed ones.
+        ListBots returns the bots that "warder bot add" has created, without the removed ones.
          It needs the action policy.read on the namespace.
       operationId: BotService_ListBots
       parameters:
@@ -24364,8 +24508,10 @@ tags:
        Call the methods in the order in which they are listed.
   - name: CredentialService
     description: CredentialService stores credentials, such as API keys, and signs requests to brokers with them.
+  - name: IdentityService
+    description: IdentityService registers the identities that may call Warder.
   - name: BotService
-    description: 'BotService answers the questions of "warder bot". It stores nothing: a bot consists of a credential, an identity, a policy and a limit.'
+    description: BotService adds bots, and answers the questions of "warder bot". A bot has a credential, an identity, a policy and a limit.
   - name: BotCheckService
     description: BotCheckService tries a bot's set-up at its exchange. It stores nothing.
   - name: BotStatusService
@@ -24398,8 +24544,6 @@ tags:
     description: |-
       DelegationService issues tokens with which a caller signs by itself, also offline. What verifies a namespace's tokens is public at
        /delegation/NAMESPACE. The Go package api/feed has the formats.
-  - name: IdentityService
-    description: IdentityService registers the identities that may call Warder.
   - name: DeviceService
     description: |-
       DeviceService enrols devices: a new device sends a certificate request and receives a certificate. Devices renew

@@ -31,6 +31,7 @@ import (
 	"warder/daemon/trading/exchangekey"
 	"warder/daemon/trading/gateway"
 	"warder/daemon/trading/risk"
+	"warder/keystore/kv"
 )
 
 const (
@@ -160,21 +161,16 @@ func (c botCounts) Collect(to chan<- prometheus.Metric) {
 	}
 }
 
-// botsByNamespace returns the workloads that "warder bot add" has added, or that have traded. Each status calls it, so it spends little on
-// the others.
-func (s botStates) botsByNamespace(policies *policy.Set, records map[string]*botstate.Record) map[identity.Name][]registry.Identity {
+// botsByNamespace returns the workloads that "warder bot add" has added, or that have traded.
+func (s botStates) botsByNamespace(added *bot.Directory, records map[string]*botstate.Record) map[identity.Name][]registry.Identity {
 	hasTraded := map[identity.Principal]bool{}
 	for name := range records {
 		who, _ := identity.ParsePrincipal(name) // no identity has the zero value
 		hasTraded[who] = who.Kind == identity.Workload
 	}
-	found, mayBeAdded := map[identity.Name][]registry.Identity{}, bot.Candidates(policies)
+	found := map[identity.Name][]registry.Identity{}
 	for who := range s.node.Identities.All() {
-		isBot := hasTraded[who.Principal]
-		if !isBot && mayBeAdded(who.Principal.Name, who.Groups) {
-			_, isBot = bot.Find(new(who), policies)
-		}
-		if isBot {
+		if _, isAdded := added.Find(&who); isAdded || hasTraded[who.Principal] {
 			found[who.Principal.Namespace] = append(found[who.Principal.Namespace], who)
 		}
 	}
@@ -190,8 +186,11 @@ func (s botStates) list(ctx context.Context, selects func(namespace identity.Nam
 	if err != nil {
 		return nil, err
 	}
-	current := s.node.Policies.Current()
-	for namespace, workloads := range s.botsByNamespace(current, records) {
+	added, err := kvread.View(ctx, s.db, func(tx *kv.Tx) (*bot.Directory, error) { return bot.ReadDirectory(tx, s.node.Policies.Current()) })
+	if err != nil {
+		return nil, err
+	}
+	for namespace, workloads := range s.botsByNamespace(added, records) {
 		if !selects(namespace) {
 			continue
 		}
@@ -207,7 +206,7 @@ func (s botStates) list(ctx context.Context, selects func(namespace identity.Nam
 					facts.PolicyChanged = p.Updated
 				}
 			}
-			for of, isAdded := range credentialsOf(&who, &facts, current) {
+			for of, isAdded := range credentialsOf(&who, &facts, added) {
 				bot, err := s.judge(ctx, &who, of, isAdded, facts)
 				if err != nil {
 					return nil, err
@@ -232,8 +231,8 @@ func botName(bot *warderv1.BotStatus) string {
 
 // credentialsOf returns the credentials that a workload trades with. The value is true for the one of "warder bot add".
 // A removed bot has none.
-func credentialsOf(who *registry.Identity, facts *botstate.Facts, policies *policy.Set) map[credential.Handle]bool {
-	added, isAdded := bot.Find(who, policies)
+func credentialsOf(who *registry.Identity, facts *botstate.Facts, bots *bot.Directory) map[credential.Handle]bool {
+	added, isAdded := bots.Find(who)
 	if !isAdded && who.State != registry.Enabled && len(who.Keys) == 0 {
 		return nil
 	}
@@ -245,7 +244,7 @@ func credentialsOf(who *registry.Identity, facts *botstate.Facts, policies *poli
 		}
 	}
 	if isAdded {
-		found[added.Credential] = true
+		found[added.Handle()] = true
 	}
 	return found
 }

@@ -133,9 +133,9 @@ func TestProviderMakesNoApproverAndLiftsNoForbid(t *testing.T) {
 		f.Warder("issuer link sso operator:shop/lead lead@example.com")
 		const demand = `@approvals("%d") forbid (principal, action == Action::"credential.reveal", resource);`
 		ann, bob := f.MustSignIn(stub, claimsOf("ann", "shop-devs")), f.MustSignIn(stub, claimsOf("bob", "shop-devs"))
-		_, stderr, _ := f.Try("policy put shop/four-eyes -", fmt.Sprintf(demand, 3))
+		_, stderr, _ := f.Try("policy put shop/four-eyes - --socket $SOCKET", fmt.Sprintf(demand, 3))
 		f.Match("a demand that only created people could meet", stderr, []string{"has only 2 approvers"})
-		f.Pipe(fmt.Sprintf(demand, 1), "policy put shop/four-eyes -")
+		f.Pipe(fmt.Sprintf(demand, 1), "policy put shop/four-eyes - --socket $SOCKET")
 		_, stderr, _ = f.Try("secret get shop/db"+ann.Flags, "")
 		hash := testnode.PendingHash(t, stderr)
 		f.Fails("approval approve " + hash + " --yes" + bob.Flags)
@@ -165,6 +165,7 @@ var (
 		"DeviceService/CreateEnrolmentToken", "DeviceService/EnrolDevice", "ACMEService/CreateACMEKey",
 		"ClusterService/CreateJoinToken", "FactorService/CreateInvitation", "FactorService/SignInWithFactor",
 		"IssuerService/ExchangeProof", "EndpointService/SignInThroughEndpoint", "SystemService/IssueOperatorCertificate",
+		"BotService/AddBot",
 		"TokenService/InspectToken", // it issues nothing, and the sample is no token
 	}
 )

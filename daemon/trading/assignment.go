@@ -15,6 +15,7 @@ import (
 	"warder/daemon/secrets"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/bot"
+	"warder/daemon/trading/reader"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/ledger"
@@ -64,7 +65,7 @@ func (s riskService) ordersWithCoins(
 	ctx context.Context, profile *broker.Profile, slot book.Slot, qty money.Amount, words []string,
 ) ([]*bot.OpenOrder, error) {
 	of := secrets.AuthorizedCredential(ctx)
-	limits, known := s.limitsOfBot(of, slot.Owner), s.controls.Accounts.Ledger().Book(of)
+	limits, known := limitsOfBot(s.controls, of, slot.Owner), s.controls.Accounts.Ledger().Book(of)
 	endsCredit := hasOwnCoins(profile, slot) && known.HasCredit(slot) && !bot.IsDedicated(limits)
 	switch {
 	case len(words) == 0 && !endsCredit:
@@ -89,8 +90,8 @@ func hasOwnCoins(profile *broker.Profile, slot book.Slot) bool {
 }
 
 // limitsOfBot returns the bot's own limit and that of the credential.
-func (s riskService) limitsOfBot(of credential.Handle, owner identity.Principal) []risk.Limit {
-	return slices.DeleteFunc(s.controls.Rules.LimitsOf(of), func(l risk.Limit) bool {
+func limitsOfBot(controls *risk.Controls, of credential.Handle, owner identity.Principal) []risk.Limit {
+	return slices.DeleteFunc(controls.Rules.LimitsOf(of), func(l risk.Limit) bool {
 		return l.Identity != owner && l.Identity != identity.Principal{}
 	})
 }
@@ -116,7 +117,8 @@ func (s riskService) assign(ctx context.Context, profile *broker.Profile, slot b
 		return books.AssignCredit(ctx, of, slot, book.Credit{Coins: qty, Price: lowest})
 	}
 	if own, _ := books.Book(of).CoinsOf(slot.Owner, slot.Symbol); own.Qty.Less(qty) { // taking coins away must always work
-		if err := s.checkBalance(ctx, profile, slot, qty); err != nil {
+		open := func(ctx context.Context) (reader.Source, error) { return s.controls.Accounts.Reader(of).Open(ctx) }
+		if err := checkBalance(ctx, open, profile, slot, qty); err != nil {
 			return ledger.Assignment{}, err
 		}
 	}
@@ -125,12 +127,14 @@ func (s riskService) assign(ctx context.Context, profile *broker.Profile, slot b
 
 // checkBalance refuses more coins than the account has, because a mistyped quantity lets a bot sell all of the owner's.
 // An exchange that does not answer must not keep a bot from its exit.
-func (s riskService) checkBalance(ctx context.Context, profile *broker.Profile, slot book.Slot, qty money.Amount) error {
+func checkBalance(
+	ctx context.Context, open func(context.Context) (reader.Source, error), profile *broker.Profile, slot book.Slot, qty money.Amount,
+) error {
 	ctx, cancel := context.WithTimeout(ctx, timing.Read)
 	defer cancel()
 	asset := profile.AssetIn(slot.Symbol, []string{slot.Symbol})
 	var funds map[string]trade.Balance
-	source, unread := s.controls.Accounts.Reader(secrets.AuthorizedCredential(ctx)).Open(ctx)
+	source, unread := open(ctx)
 	if unread == nil {
 		funds, unread = source.Funds(ctx, []string{asset})
 	}

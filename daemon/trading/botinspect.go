@@ -9,16 +9,25 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/requests/rpc"
+	"warder/daemon/core/storage/kvread"
 	"warder/daemon/exchange"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/bot"
 	"warder/daemon/trading/risk"
+	"warder/keystore/kv"
 )
 
 func (s botService) ListBots(ctx context.Context, _ *warderv1.ListBotsRequest) (*warderv1.ListBotsResponse, error) {
-	bots := bot.List(s.identities, s.policies.Latest(ctx), rpc.AuthorizedResource(ctx).Namespace)
+	policies := s.policies.Latest(ctx)
+	directory, err := kvread.View(ctx, s.db, func(tx *kv.Tx) (*bot.Directory, error) { return bot.ReadDirectory(tx, policies) })
+	if err != nil {
+		return nil, err
+	}
+	bots := directory.List(s.identities, rpc.AuthorizedResource(ctx).Namespace)
 	return &warderv1.ListBotsResponse{Bots: rpc.ConvertAll(bots, func(b bot.Added) *warderv1.Bot {
-		return &warderv1.Bot{Name: b.Principal.Name.String(), Credential: b.Credential.Name.String(), Policy: b.Policy.String()}
+		return &warderv1.Bot{
+			Name: b.Principal.Name.String(), Credential: b.Credential.String(), Policy: b.PolicyName.String(), SharesCredential: b.SharesCredential,
+		}
 	})}, nil
 }
 

@@ -11,10 +11,12 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/core/authorization/pki"
 	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/authorization/registry"
 	"warder/daemon/core/base/attention"
 	"warder/daemon/core/base/identity"
+	"warder/daemon/core/feature"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/core/requests/rpc"
@@ -34,6 +36,7 @@ import (
 	"warder/daemon/trading/sameaccount"
 	"warder/daemon/trading/selector"
 	"warder/internal/slicesx"
+	"warder/keystore/kv"
 )
 
 type botService struct {
@@ -45,15 +48,19 @@ type botService struct {
 	leadership  Leadership
 	watcher     Watcher
 	accounts    *sameaccount.Finder
+	db          *kv.DB
+	authority   *pki.Authority
+	clock       func() time.Time
 }
 
 // NewBotService returns warder.v1.BotService.
 func NewBotService(
-	orders *gateway.Path, controls *risk.Controls, credentials *exchangekey.Store, policies *policy.Store,
-	identities *registry.Registry, leadership Leadership, watcher Watcher, accounts *sameaccount.Finder,
+	n *feature.Node, orders *gateway.Path, controls *risk.Controls, credentials *exchangekey.Store,
+	leadership Leadership, watcher Watcher, accounts *sameaccount.Finder,
 ) *rpc.Service {
-	s := botService{orders, controls, credentials, policies, identities, leadership, watcher, accounts}
+	s := botService{orders, controls, credentials, n.Policies, n.Identities, leadership, watcher, accounts, n.DB, n.Authority, n.Clock}
 	return rpc.NewService[warderv1connect.BotServiceHandler](warderv1connect.RegisterBotServiceHandler, s, rpc.Rows{
+		"AddBot": s.addBotRow(),
 		"PlanBot": {
 			Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Write, NeedsToken: true, Resolve: s.planBotTarget,
 			Asks: access.Asks{access.MayNeed: {policy.CredentialWrite}, access.Shows: {policy.CredentialRead, policy.LimitRead, "notify.read"}},
@@ -63,7 +70,7 @@ func NewBotService(
 			Action: policy.PolicyRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget,
 			Asks: access.Asks{access.Shows: {policy.CredentialRead, policy.LimitRead}},
 		},
-	})
+	}).ForWorkloads("ListBots")
 }
 
 // planBotTarget lets only callers who could store a key make the node send one to a broker. The request itself changes nothing, so it does

@@ -111,21 +111,7 @@ func (s riskService) SetLimit(ctx context.Context, request *warderv1.SetLimitReq
 	if expected := request.ExpectedRevision; expected != nil && *expected != previous.Revision && kvwrite.Rehearsal(ctx) != nil {
 		return nil, kv.ErrConflict // a real transaction finds that when it is applied
 	}
-	others := risk.PointersTo(s.controls.Rules.LimitsOf(limit.Credential))
-	others = slices.DeleteFunc(others, func(l *risk.Limit) bool { return l.Identity == limit.Identity })
-	if limit, err = completeLimit(limit, request, &previous, others, profile); err != nil {
-		return nil, err
-	}
-	if err := limit.FitTo(profile); err != nil {
-		return nil, err
-	}
-	if err := limit.CheckNoNewCredit(&previous, others, profile); err != nil {
-		return nil, err
-	}
-	if err := s.controls.Limits.CheckFormat(ctx, &limit, &previous, profile); err != nil {
-		return nil, err
-	}
-	if err := s.controls.Limits.CheckCoinsAreAssigned(ctx, &limit, &previous, others); err != nil {
+	if limit, err = fitLimit(ctx, s.controls, limit, request, &previous, profile); err != nil {
 		return nil, err
 	}
 	if kvwrite.LeavesOut(ctx, "whether the limit fits the account at the exchange") {
@@ -157,10 +143,37 @@ func (s riskService) SetLimit(ctx context.Context, request *warderv1.SetLimitReq
 	return &warderv1.SetLimitResponse{
 		Limit: s.describeLimit(ctx, stored), NotLimited: bot.NotLimited(&stored, profile, s.controls.Rules.LimitsOf(stored.Credential)),
 		Warnings: slices.Concat(unchecked, s.selectors.SymbolWarnings(ctx, &stored, &previous, profile),
-			stored.ChangeWarnings(&previous, account), stored.MissingExits(profile, append(others, &stored)),
+			stored.ChangeWarnings(&previous, account), stored.MissingExits(profile, append(otherLimits(s.controls, &stored), &stored)),
 			stored.DeadManWarnings(&previous, profile), stored.SettingWarnings(profile, s.controls.Rules.LimitsOf(stored.Credential)),
 			bot.IdleSettings(ctx, s.controls, stored.Credential), bot.EquityWarnings(ctx, s.controls, &stored, &previous, profile)),
 	}, nil
+}
+
+// otherLimits returns the further limits of a limit's credential.
+func otherLimits(controls *risk.Controls, limit *risk.Limit) risk.Limits {
+	all := risk.PointersTo(controls.Rules.LimitsOf(limit.Credential))
+	return slices.DeleteFunc(all, func(l *risk.Limit) bool { return l.Identity == limit.Identity })
+}
+
+// fitLimit completes a limit, and makes the checks that ask no exchange.
+func fitLimit(
+	ctx context.Context, controls *risk.Controls, limit risk.Limit, request *warderv1.SetLimitRequest, previous *risk.Limit, p *broker.Profile,
+) (risk.Limit, error) {
+	others := otherLimits(controls, &limit)
+	limit, err := completeLimit(limit, request, previous, others, p)
+	if err != nil {
+		return limit, err
+	}
+	if err := limit.FitTo(p); err != nil {
+		return limit, err
+	}
+	if err := limit.CheckNoNewCredit(previous, others, p); err != nil {
+		return limit, err
+	}
+	if err := controls.Limits.CheckFormat(ctx, &limit, previous, p); err != nil {
+		return limit, err
+	}
+	return limit, controls.Limits.CheckCoinsAreAssigned(ctx, &limit, previous, others)
 }
 
 var errLosesExits = problem.Public(problem.IllegalState, "an open trade would lose its exit",

@@ -90,7 +90,7 @@ func (s riskService) AssignOrders(ctx context.Context, request *warderv1.AssignO
 		return nil, err
 	}
 	rpc.Release(ctx) // the exchange may be slow
-	limits := s.limitsOfBot(of, owner)
+	limits := limitsOfBot(s.controls, of, owner)
 	seen, err := toSeenOrders(request.GetOrders(), bot.IsDedicated(limits))
 	if err != nil {
 		return nil, err

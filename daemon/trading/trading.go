@@ -138,7 +138,7 @@ func New(n *feature.Node, credentials *exchangekey.Store, certificates access.Au
 		Services: []*rpc.Service{
 			NewLeaseService(t.Leases, credentials, profiles, n.Policies, n.Tokens, n.Identities, t.Risk.Reports.WarnOfUnreached),
 			NewRiskService(t.Risk, credentials, profiles, n.Identities, t.Orders.CancelOpen, t.leadership, t.accounts, n.Policies),
-			NewBotService(t.Orders, t.Risk, credentials, n.Policies, n.Identities, t.leadership, watcher, t.accounts),
+			NewBotService(n, t.Orders, t.Risk, credentials, t.leadership, watcher, t.accounts),
 			t.newBotCheckService(n, node),
 			t.newAllowanceService(n),
 		},

@@ -179,9 +179,11 @@ type Bot struct {
 	Name       string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	Credential string `protobuf:"bytes,2,opt,name=credential,proto3" json:"credential,omitempty"`
 	// The policy that lets it trade. Empty if it has none.
-	Policy        string `protobuf:"bytes,3,opt,name=policy,proto3" json:"policy,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Policy string `protobuf:"bytes,3,opt,name=policy,proto3" json:"policy,omitempty"`
+	// True if the bot was added with a credential that is not its own.
+	SharesCredential bool `protobuf:"varint,4,opt,name=shares_credential,json=sharesCredential,proto3" json:"shares_credential,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Bot) Reset() {
@@ -235,6 +237,224 @@ func (x *Bot) GetPolicy() string {
 	return ""
 }
 
+func (x *Bot) GetSharesCredential() bool {
+	if x != nil {
+		return x.SharesCredential
+	}
+	return false
+}
+
+type AddBotRequest struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	Name      string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// A stored credential of the namespace that the bot shares with others. The limit then applies only to the bot.
+	// If it is empty, the credential has the bot's name, and the limit applies to all who use it.
+	SharedCredential string `protobuf:"bytes,3,opt,name=shared_credential,json=sharedCredential,proto3" json:"shared_credential,omitempty"`
+	// A new key, as in PutCredentialRequest. Without fields, the credential must exist.
+	Profile     string         `protobuf:"bytes,4,opt,name=profile,proto3" json:"profile,omitempty"`
+	Environment string         `protobuf:"bytes,5,opt,name=environment,proto3" json:"environment,omitempty"`
+	Fields      []*SecretField `protobuf:"bytes,6,rep,name=fields,proto3" json:"fields,omitempty"`
+	// A new limit, such as that of PlanBot. If it is absent, the limit must exist.
+	Limit *TradingLimit `protobuf:"bytes,7,opt,name=limit,proto3" json:"limit,omitempty"`
+	// The coins that the bot has bought before.
+	Adopt []*AdoptedCoins `protobuf:"bytes,8,rep,name=adopt,proto3" json:"adopt,omitempty"`
+	// The bot's open spot orders, from the response to PlanBot. They may have ended since.
+	Orders []*SeenOrder `protobuf:"bytes,9,rep,name=orders,proto3" json:"orders,omitempty"`
+	// At an exchange of binary options: permit real accounts too, and not only demo accounts.
+	RealMoney bool `protobuf:"varint,10,opt,name=real_money,json=realMoney,proto3" json:"real_money,omitempty"`
+	// True if the bot is a tool of a language model.
+	ForModel bool `protobuf:"varint,11,opt,name=for_model,json=forModel,proto3" json:"for_model,omitempty"`
+	// As in IssueCertificateRequest. It may be empty only if the bot has a certificate.
+	Csr           []byte               `protobuf:"bytes,12,opt,name=csr,proto3" json:"csr,omitempty"`
+	Ttl           *durationpb.Duration `protobuf:"bytes,13,opt,name=ttl,proto3" json:"ttl,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AddBotRequest) Reset() {
+	*x = AddBotRequest{}
+	mi := &file_warder_v1_bot_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AddBotRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AddBotRequest) ProtoMessage() {}
+
+func (x *AddBotRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_bot_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AddBotRequest.ProtoReflect.Descriptor instead.
+func (*AddBotRequest) Descriptor() ([]byte, []int) {
+	return file_warder_v1_bot_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *AddBotRequest) GetNamespace() string {
+	if x != nil {
+		return x.Namespace
+	}
+	return ""
+}
+
+func (x *AddBotRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *AddBotRequest) GetSharedCredential() string {
+	if x != nil {
+		return x.SharedCredential
+	}
+	return ""
+}
+
+func (x *AddBotRequest) GetProfile() string {
+	if x != nil {
+		return x.Profile
+	}
+	return ""
+}
+
+func (x *AddBotRequest) GetEnvironment() string {
+	if x != nil {
+		return x.Environment
+	}
+	return ""
+}
+
+func (x *AddBotRequest) GetFields() []*SecretField {
+	if x != nil {
+		return x.Fields
+	}
+	return nil
+}
+
+func (x *AddBotRequest) GetLimit() *TradingLimit {
+	if x != nil {
+		return x.Limit
+	}
+	return nil
+}
+
+func (x *AddBotRequest) GetAdopt() []*AdoptedCoins {
+	if x != nil {
+		return x.Adopt
+	}
+	return nil
+}
+
+func (x *AddBotRequest) GetOrders() []*SeenOrder {
+	if x != nil {
+		return x.Orders
+	}
+	return nil
+}
+
+func (x *AddBotRequest) GetRealMoney() bool {
+	if x != nil {
+		return x.RealMoney
+	}
+	return false
+}
+
+func (x *AddBotRequest) GetForModel() bool {
+	if x != nil {
+		return x.ForModel
+	}
+	return false
+}
+
+func (x *AddBotRequest) GetCsr() []byte {
+	if x != nil {
+		return x.Csr
+	}
+	return nil
+}
+
+func (x *AddBotRequest) GetTtl() *durationpb.Duration {
+	if x != nil {
+		return x.Ttl
+	}
+	return nil
+}
+
+type AddBotResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Absent if the request has no csr.
+	Certificate *Certificate `protobuf:"bytes,1,opt,name=certificate,proto3" json:"certificate,omitempty"`
+	// The orders that the bot has got.
+	Orders        []*OpenSpotOrder `protobuf:"bytes,2,rep,name=orders,proto3" json:"orders,omitempty"`
+	Warnings      []string         `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AddBotResponse) Reset() {
+	*x = AddBotResponse{}
+	mi := &file_warder_v1_bot_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AddBotResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AddBotResponse) ProtoMessage() {}
+
+func (x *AddBotResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_bot_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AddBotResponse.ProtoReflect.Descriptor instead.
+func (*AddBotResponse) Descriptor() ([]byte, []int) {
+	return file_warder_v1_bot_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *AddBotResponse) GetCertificate() *Certificate {
+	if x != nil {
+		return x.Certificate
+	}
+	return nil
+}
+
+func (x *AddBotResponse) GetOrders() []*OpenSpotOrder {
+	if x != nil {
+		return x.Orders
+	}
+	return nil
+}
+
+func (x *AddBotResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
 type PlanBotRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The credential. It need not exist if there are fields.
@@ -255,14 +475,14 @@ type PlanBotRequest struct {
 	DedicatedAccount bool `protobuf:"varint,10,opt,name=dedicated_account,json=dedicatedAccount,proto3" json:"dedicated_account,omitempty"`
 	// See TradingLimit.without_quorum. Absent for one hour, and 0 for not at all.
 	WithoutQuorum *durationpb.Duration `protobuf:"bytes,28,opt,name=without_quorum,json=withoutQuorum,proto3" json:"without_quorum,omitempty"`
-	// The coins in the account that the bot has bought before. The node only checks them; AssignCoins makes them the bot's own.
+	// The coins in the account that the bot has bought before. The node only checks them; AddBot makes them the bot's own.
 	Adopt []*AdoptedCoins `protobuf:"bytes,11,rep,name=adopt,proto3" json:"adopt,omitempty"`
 	// True to check only what needs no key, before a person types one. The node then ignores fields and the stored credential.
 	WithoutKey bool `protobuf:"varint,12,opt,name=without_key,json=withoutKey,proto3" json:"without_key,omitempty"`
 	// As in TradingLimit. Empty for no limit.
 	MaxDrawdown string `protobuf:"bytes,13,opt,name=max_drawdown,json=maxDrawdown,proto3" json:"max_drawdown,omitempty"`
 	// Which open spot orders are the bot's: "none", or as select in AssignOrdersRequest. If it is empty, these are the sales that fit the
-	// adopted coins, and in a dedicated account all orders. The node only marks them; AssignOrders gives them to the bot.
+	// adopted coins, and in a dedicated account all orders. The node only marks them; AddBot gives them to the bot.
 	AdoptOrders []string `protobuf:"bytes,14,rep,name=adopt_orders,json=adoptOrders,proto3" json:"adopt_orders,omitempty"`
 	// The orders of an earlier answer, so that their fills since then are not lost.
 	SeenOrders []*SeenOrder `protobuf:"bytes,15,rep,name=seen_orders,json=seenOrders,proto3" json:"seen_orders,omitempty"`
@@ -279,7 +499,7 @@ type PlanBotRequest struct {
 
 func (x *PlanBotRequest) Reset() {
 	*x = PlanBotRequest{}
-	mi := &file_warder_v1_bot_proto_msgTypes[3]
+	mi := &file_warder_v1_bot_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -291,7 +511,7 @@ func (x *PlanBotRequest) String() string {
 func (*PlanBotRequest) ProtoMessage() {}
 
 func (x *PlanBotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_bot_proto_msgTypes[3]
+	mi := &file_warder_v1_bot_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -304,7 +524,7 @@ func (x *PlanBotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanBotRequest.ProtoReflect.Descriptor instead.
 func (*PlanBotRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_bot_proto_rawDescGZIP(), []int{3}
+	return file_warder_v1_bot_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *PlanBotRequest) GetNamespace() string {
@@ -465,7 +685,7 @@ type AdoptedCoins struct {
 
 func (x *AdoptedCoins) Reset() {
 	*x = AdoptedCoins{}
-	mi := &file_warder_v1_bot_proto_msgTypes[4]
+	mi := &file_warder_v1_bot_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -477,7 +697,7 @@ func (x *AdoptedCoins) String() string {
 func (*AdoptedCoins) ProtoMessage() {}
 
 func (x *AdoptedCoins) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_bot_proto_msgTypes[4]
+	mi := &file_warder_v1_bot_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -490,7 +710,7 @@ func (x *AdoptedCoins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdoptedCoins.ProtoReflect.Descriptor instead.
 func (*AdoptedCoins) Descriptor() ([]byte, []int) {
-	return file_warder_v1_bot_proto_rawDescGZIP(), []int{4}
+	return file_warder_v1_bot_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *AdoptedCoins) GetSymbol() string {
@@ -541,7 +761,7 @@ type PlanBotResponse struct {
 
 func (x *PlanBotResponse) Reset() {
 	*x = PlanBotResponse{}
-	mi := &file_warder_v1_bot_proto_msgTypes[5]
+	mi := &file_warder_v1_bot_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -553,7 +773,7 @@ func (x *PlanBotResponse) String() string {
 func (*PlanBotResponse) ProtoMessage() {}
 
 func (x *PlanBotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_bot_proto_msgTypes[5]
+	mi := &file_warder_v1_bot_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -566,7 +786,7 @@ func (x *PlanBotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanBotResponse.ProtoReflect.Descriptor instead.
 func (*PlanBotResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_bot_proto_rawDescGZIP(), []int{5}
+	return file_warder_v1_bot_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *PlanBotResponse) GetLimit() *TradingLimit {
@@ -684,7 +904,7 @@ type AssetBalance struct {
 
 func (x *AssetBalance) Reset() {
 	*x = AssetBalance{}
-	mi := &file_warder_v1_bot_proto_msgTypes[6]
+	mi := &file_warder_v1_bot_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -696,7 +916,7 @@ func (x *AssetBalance) String() string {
 func (*AssetBalance) ProtoMessage() {}
 
 func (x *AssetBalance) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_bot_proto_msgTypes[6]
+	mi := &file_warder_v1_bot_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -709,7 +929,7 @@ func (x *AssetBalance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssetBalance.ProtoReflect.Descriptor instead.
 func (*AssetBalance) Descriptor() ([]byte, []int) {
-	return file_warder_v1_bot_proto_rawDescGZIP(), []int{6}
+	return file_warder_v1_bot_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *AssetBalance) GetAsset() string {
@@ -760,7 +980,7 @@ type InspectBotRequest struct {
 
 func (x *InspectBotRequest) Reset() {
 	*x = InspectBotRequest{}
-	mi := &file_warder_v1_bot_proto_msgTypes[7]
+	mi := &file_warder_v1_bot_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -772,7 +992,7 @@ func (x *InspectBotRequest) String() string {
 func (*InspectBotRequest) ProtoMessage() {}
 
 func (x *InspectBotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_bot_proto_msgTypes[7]
+	mi := &file_warder_v1_bot_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -785,7 +1005,7 @@ func (x *InspectBotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectBotRequest.ProtoReflect.Descriptor instead.
 func (*InspectBotRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_bot_proto_rawDescGZIP(), []int{7}
+	return file_warder_v1_bot_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *InspectBotRequest) GetNamespace() string {
@@ -841,7 +1061,7 @@ type InspectBotResponse struct {
 
 func (x *InspectBotResponse) Reset() {
 	*x = InspectBotResponse{}
-	mi := &file_warder_v1_bot_proto_msgTypes[8]
+	mi := &file_warder_v1_bot_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -853,7 +1073,7 @@ func (x *InspectBotResponse) String() string {
 func (*InspectBotResponse) ProtoMessage() {}
 
 func (x *InspectBotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_bot_proto_msgTypes[8]
+	mi := &file_warder_v1_bot_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -866,7 +1086,7 @@ func (x *InspectBotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectBotResponse.ProtoReflect.Descriptor instead.
 func (*InspectBotResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_bot_proto_rawDescGZIP(), []int{8}
+	return file_warder_v1_bot_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *InspectBotResponse) GetClasses() []EndpointClass {
@@ -983,7 +1203,7 @@ type BotBounds struct {
 
 func (x *BotBounds) Reset() {
 	*x = BotBounds{}
-	mi := &file_warder_v1_bot_proto_msgTypes[9]
+	mi := &file_warder_v1_bot_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -995,7 +1215,7 @@ func (x *BotBounds) String() string {
 func (*BotBounds) ProtoMessage() {}
 
 func (x *BotBounds) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_bot_proto_msgTypes[9]
+	mi := &file_warder_v1_bot_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1008,7 +1228,7 @@ func (x *BotBounds) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BotBounds.ProtoReflect.Descriptor instead.
 func (*BotBounds) Descriptor() ([]byte, []int) {
-	return file_warder_v1_bot_proto_rawDescGZIP(), []int{9}
+	return file_warder_v1_bot_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *BotBounds) GetCurrency() string {
@@ -1115,7 +1335,7 @@ type OwnersCoinsAtRisk struct {
 
 func (x *OwnersCoinsAtRisk) Reset() {
 	*x = OwnersCoinsAtRisk{}
-	mi := &file_warder_v1_bot_proto_msgTypes[10]
+	mi := &file_warder_v1_bot_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1127,7 +1347,7 @@ func (x *OwnersCoinsAtRisk) String() string {
 func (*OwnersCoinsAtRisk) ProtoMessage() {}
 
 func (x *OwnersCoinsAtRisk) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_bot_proto_msgTypes[10]
+	mi := &file_warder_v1_bot_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1140,7 +1360,7 @@ func (x *OwnersCoinsAtRisk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnersCoinsAtRisk.ProtoReflect.Descriptor instead.
 func (*OwnersCoinsAtRisk) Descriptor() ([]byte, []int) {
-	return file_warder_v1_bot_proto_rawDescGZIP(), []int{10}
+	return file_warder_v1_bot_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *OwnersCoinsAtRisk) GetUnbounded() bool {
@@ -1210,17 +1430,38 @@ var File_warder_v1_bot_proto protoreflect.FileDescriptor
 
 const file_warder_v1_bot_proto_rawDesc = "" +
 	"\n" +
-	"\x13warder/v1/bot.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x16warder/v1/common.proto\x1a\x1awarder/v1/credential.proto\x1a\x14warder/v1/risk.proto\"R\n" +
+	"\x13warder/v1/bot.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x16warder/v1/common.proto\x1a\x1awarder/v1/credential.proto\x1a\x18warder/v1/identity.proto\x1a\x14warder/v1/risk.proto\"R\n" +
 	"\x0fListBotsRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\"6\n" +
 	"\x10ListBotsResponse\x12\"\n" +
-	"\x04bots\x18\x01 \x03(\v2\x0e.warder.v1.BotR\x04bots\"Q\n" +
+	"\x04bots\x18\x01 \x03(\v2\x0e.warder.v1.BotR\x04bots\"~\n" +
 	"\x03Bot\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1e\n" +
 	"\n" +
 	"credential\x18\x02 \x01(\tR\n" +
 	"credential\x12\x16\n" +
-	"\x06policy\x18\x03 \x01(\tR\x06policy\"\x8e\b\n" +
+	"\x06policy\x18\x03 \x01(\tR\x06policy\x12+\n" +
+	"\x11shares_credential\x18\x04 \x01(\bR\x10sharesCredential\"\xff\x04\n" +
+	"\rAddBotRequest\x12?\n" +
+	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
+	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18;2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x124\n" +
+	"\x11shared_credential\x18\x03 \x01(\tB\a\xbaH\x04r\x02\x18?R\x10sharedCredential\x12!\n" +
+	"\aprofile\x18\x04 \x01(\tB\a\xbaH\x04r\x02\x18JR\aprofile\x12)\n" +
+	"\venvironment\x18\x05 \x01(\tB\a\xbaH\x04r\x02\x18?R\venvironment\x128\n" +
+	"\x06fields\x18\x06 \x03(\v2\x16.warder.v1.SecretFieldB\b\xbaH\x05\x92\x01\x02\x10\x10R\x06fields\x12-\n" +
+	"\x05limit\x18\a \x01(\v2\x17.warder.v1.TradingLimitR\x05limit\x128\n" +
+	"\x05adopt\x18\b \x03(\v2\x17.warder.v1.AdoptedCoinsB\t\xbaH\x06\x92\x01\x03\x10\xf4\x03R\x05adopt\x127\n" +
+	"\x06orders\x18\t \x03(\v2\x14.warder.v1.SeenOrderB\t\xbaH\x06\x92\x01\x03\x10\xa0\x1fR\x06orders\x12\x1d\n" +
+	"\n" +
+	"real_money\x18\n" +
+	" \x01(\bR\trealMoney\x12\x1b\n" +
+	"\tfor_model\x18\v \x01(\bR\bforModel\x12\x1a\n" +
+	"\x03csr\x18\f \x01(\fB\b\xbaH\x05z\x03\x18\x80@R\x03csr\x12>\n" +
+	"\x03ttl\x18\r \x01(\v2\x19.google.protobuf.DurationB\x11\xbaH\x0e\xaa\x01\v\"\x05\b\x80\x8a\x8a\x0f2\x02\b<R\x03ttl\"\x98\x01\n" +
+	"\x0eAddBotResponse\x128\n" +
+	"\vcertificate\x18\x01 \x01(\v2\x16.warder.v1.CertificateR\vcertificate\x120\n" +
+	"\x06orders\x18\x02 \x03(\v2\x18.warder.v1.OpenSpotOrderR\x06orders\x12\x1a\n" +
+	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"\x8e\b\n" +
 	"\x0ePlanBotRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12!\n" +
@@ -1326,9 +1567,10 @@ const file_warder_v1_bot_proto_rawDesc = "" +
 	"\x17KEY_CHECK_NOT_SUPPORTED\x10\x01\x12\x1c\n" +
 	"\x18KEY_CHECK_RIGHTS_UNKNOWN\x10\x02\x12\x1a\n" +
 	"\x16KEY_CHECK_MAY_WITHDRAW\x10\x03\x12\x1d\n" +
-	"\x19KEY_CHECK_CANNOT_WITHDRAW\x10\x042\xed\x01\n" +
+	"\x19KEY_CHECK_CANNOT_WITHDRAW\x10\x042\xac\x02\n" +
 	"\n" +
-	"BotService\x12E\n" +
+	"BotService\x12=\n" +
+	"\x06AddBot\x12\x18.warder.v1.AddBotRequest\x1a\x19.warder.v1.AddBotResponse\x12E\n" +
 	"\aPlanBot\x12\x19.warder.v1.PlanBotRequest\x1a\x1a.warder.v1.PlanBotResponse\"\x03\x90\x02\x02\x12N\n" +
 	"\n" +
 	"InspectBot\x12\x1c.warder.v1.InspectBotRequest\x1a\x1d.warder.v1.InspectBotResponse\"\x03\x90\x02\x02\x12H\n" +
@@ -1347,61 +1589,73 @@ func file_warder_v1_bot_proto_rawDescGZIP() []byte {
 }
 
 var file_warder_v1_bot_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_warder_v1_bot_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_warder_v1_bot_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_warder_v1_bot_proto_goTypes = []any{
 	(KeyCheck)(0),               // 0: warder.v1.KeyCheck
 	(*ListBotsRequest)(nil),     // 1: warder.v1.ListBotsRequest
 	(*ListBotsResponse)(nil),    // 2: warder.v1.ListBotsResponse
 	(*Bot)(nil),                 // 3: warder.v1.Bot
-	(*PlanBotRequest)(nil),      // 4: warder.v1.PlanBotRequest
-	(*AdoptedCoins)(nil),        // 5: warder.v1.AdoptedCoins
-	(*PlanBotResponse)(nil),     // 6: warder.v1.PlanBotResponse
-	(*AssetBalance)(nil),        // 7: warder.v1.AssetBalance
-	(*InspectBotRequest)(nil),   // 8: warder.v1.InspectBotRequest
-	(*InspectBotResponse)(nil),  // 9: warder.v1.InspectBotResponse
-	(*BotBounds)(nil),           // 10: warder.v1.BotBounds
-	(*OwnersCoinsAtRisk)(nil),   // 11: warder.v1.OwnersCoinsAtRisk
-	(*SecretField)(nil),         // 12: warder.v1.SecretField
-	(*Principal)(nil),           // 13: warder.v1.Principal
-	(*durationpb.Duration)(nil), // 14: google.protobuf.Duration
-	(*SeenOrder)(nil),           // 15: warder.v1.SeenOrder
-	(*SymbolLimit)(nil),         // 16: warder.v1.SymbolLimit
-	(*TradingLimit)(nil),        // 17: warder.v1.TradingLimit
-	(*OpenSpotOrder)(nil),       // 18: warder.v1.OpenSpotOrder
-	(*AccountEquity)(nil),       // 19: warder.v1.AccountEquity
-	(EndpointClass)(0),          // 20: warder.v1.EndpointClass
-	(*Halt)(nil),                // 21: warder.v1.Halt
+	(*AddBotRequest)(nil),       // 4: warder.v1.AddBotRequest
+	(*AddBotResponse)(nil),      // 5: warder.v1.AddBotResponse
+	(*PlanBotRequest)(nil),      // 6: warder.v1.PlanBotRequest
+	(*AdoptedCoins)(nil),        // 7: warder.v1.AdoptedCoins
+	(*PlanBotResponse)(nil),     // 8: warder.v1.PlanBotResponse
+	(*AssetBalance)(nil),        // 9: warder.v1.AssetBalance
+	(*InspectBotRequest)(nil),   // 10: warder.v1.InspectBotRequest
+	(*InspectBotResponse)(nil),  // 11: warder.v1.InspectBotResponse
+	(*BotBounds)(nil),           // 12: warder.v1.BotBounds
+	(*OwnersCoinsAtRisk)(nil),   // 13: warder.v1.OwnersCoinsAtRisk
+	(*SecretField)(nil),         // 14: warder.v1.SecretField
+	(*TradingLimit)(nil),        // 15: warder.v1.TradingLimit
+	(*SeenOrder)(nil),           // 16: warder.v1.SeenOrder
+	(*durationpb.Duration)(nil), // 17: google.protobuf.Duration
+	(*Certificate)(nil),         // 18: warder.v1.Certificate
+	(*OpenSpotOrder)(nil),       // 19: warder.v1.OpenSpotOrder
+	(*Principal)(nil),           // 20: warder.v1.Principal
+	(*SymbolLimit)(nil),         // 21: warder.v1.SymbolLimit
+	(*AccountEquity)(nil),       // 22: warder.v1.AccountEquity
+	(EndpointClass)(0),          // 23: warder.v1.EndpointClass
+	(*Halt)(nil),                // 24: warder.v1.Halt
 }
 var file_warder_v1_bot_proto_depIdxs = []int32{
 	3,  // 0: warder.v1.ListBotsResponse.bots:type_name -> warder.v1.Bot
-	12, // 1: warder.v1.PlanBotRequest.fields:type_name -> warder.v1.SecretField
-	13, // 2: warder.v1.PlanBotRequest.identity:type_name -> warder.v1.Principal
-	14, // 3: warder.v1.PlanBotRequest.without_quorum:type_name -> google.protobuf.Duration
-	5,  // 4: warder.v1.PlanBotRequest.adopt:type_name -> warder.v1.AdoptedCoins
-	15, // 5: warder.v1.PlanBotRequest.seen_orders:type_name -> warder.v1.SeenOrder
-	16, // 6: warder.v1.PlanBotRequest.symbol_limits:type_name -> warder.v1.SymbolLimit
-	17, // 7: warder.v1.PlanBotResponse.limit:type_name -> warder.v1.TradingLimit
-	0,  // 8: warder.v1.PlanBotResponse.key:type_name -> warder.v1.KeyCheck
-	7,  // 9: warder.v1.PlanBotResponse.balances:type_name -> warder.v1.AssetBalance
-	18, // 10: warder.v1.PlanBotResponse.open_orders:type_name -> warder.v1.OpenSpotOrder
-	19, // 11: warder.v1.PlanBotResponse.equity:type_name -> warder.v1.AccountEquity
-	13, // 12: warder.v1.InspectBotRequest.identity:type_name -> warder.v1.Principal
-	20, // 13: warder.v1.InspectBotResponse.classes:type_name -> warder.v1.EndpointClass
-	13, // 14: warder.v1.InspectBotResponse.other_users:type_name -> warder.v1.Principal
-	21, // 15: warder.v1.InspectBotResponse.halts:type_name -> warder.v1.Halt
-	11, // 16: warder.v1.InspectBotResponse.owners_coins:type_name -> warder.v1.OwnersCoinsAtRisk
-	10, // 17: warder.v1.InspectBotResponse.bounds:type_name -> warder.v1.BotBounds
-	4,  // 18: warder.v1.BotService.PlanBot:input_type -> warder.v1.PlanBotRequest
-	8,  // 19: warder.v1.BotService.InspectBot:input_type -> warder.v1.InspectBotRequest
-	1,  // 20: warder.v1.BotService.ListBots:input_type -> warder.v1.ListBotsRequest
-	6,  // 21: warder.v1.BotService.PlanBot:output_type -> warder.v1.PlanBotResponse
-	9,  // 22: warder.v1.BotService.InspectBot:output_type -> warder.v1.InspectBotResponse
-	2,  // 23: warder.v1.BotService.ListBots:output_type -> warder.v1.ListBotsResponse
-	21, // [21:24] is the sub-list for method output_type
-	18, // [18:21] is the sub-list for method input_type
-	18, // [18:18] is the sub-list for extension type_name
-	18, // [18:18] is the sub-list for extension extendee
-	0,  // [0:18] is the sub-list for field type_name
+	14, // 1: warder.v1.AddBotRequest.fields:type_name -> warder.v1.SecretField
+	15, // 2: warder.v1.AddBotRequest.limit:type_name -> warder.v1.TradingLimit
+	7,  // 3: warder.v1.AddBotRequest.adopt:type_name -> warder.v1.AdoptedCoins
+	16, // 4: warder.v1.AddBotRequest.orders:type_name -> warder.v1.SeenOrder
+	17, // 5: warder.v1.AddBotRequest.ttl:type_name -> google.protobuf.Duration
+	18, // 6: warder.v1.AddBotResponse.certificate:type_name -> warder.v1.Certificate
+	19, // 7: warder.v1.AddBotResponse.orders:type_name -> warder.v1.OpenSpotOrder
+	14, // 8: warder.v1.PlanBotRequest.fields:type_name -> warder.v1.SecretField
+	20, // 9: warder.v1.PlanBotRequest.identity:type_name -> warder.v1.Principal
+	17, // 10: warder.v1.PlanBotRequest.without_quorum:type_name -> google.protobuf.Duration
+	7,  // 11: warder.v1.PlanBotRequest.adopt:type_name -> warder.v1.AdoptedCoins
+	16, // 12: warder.v1.PlanBotRequest.seen_orders:type_name -> warder.v1.SeenOrder
+	21, // 13: warder.v1.PlanBotRequest.symbol_limits:type_name -> warder.v1.SymbolLimit
+	15, // 14: warder.v1.PlanBotResponse.limit:type_name -> warder.v1.TradingLimit
+	0,  // 15: warder.v1.PlanBotResponse.key:type_name -> warder.v1.KeyCheck
+	9,  // 16: warder.v1.PlanBotResponse.balances:type_name -> warder.v1.AssetBalance
+	19, // 17: warder.v1.PlanBotResponse.open_orders:type_name -> warder.v1.OpenSpotOrder
+	22, // 18: warder.v1.PlanBotResponse.equity:type_name -> warder.v1.AccountEquity
+	20, // 19: warder.v1.InspectBotRequest.identity:type_name -> warder.v1.Principal
+	23, // 20: warder.v1.InspectBotResponse.classes:type_name -> warder.v1.EndpointClass
+	20, // 21: warder.v1.InspectBotResponse.other_users:type_name -> warder.v1.Principal
+	24, // 22: warder.v1.InspectBotResponse.halts:type_name -> warder.v1.Halt
+	13, // 23: warder.v1.InspectBotResponse.owners_coins:type_name -> warder.v1.OwnersCoinsAtRisk
+	12, // 24: warder.v1.InspectBotResponse.bounds:type_name -> warder.v1.BotBounds
+	4,  // 25: warder.v1.BotService.AddBot:input_type -> warder.v1.AddBotRequest
+	6,  // 26: warder.v1.BotService.PlanBot:input_type -> warder.v1.PlanBotRequest
+	10, // 27: warder.v1.BotService.InspectBot:input_type -> warder.v1.InspectBotRequest
+	1,  // 28: warder.v1.BotService.ListBots:input_type -> warder.v1.ListBotsRequest
+	5,  // 29: warder.v1.BotService.AddBot:output_type -> warder.v1.AddBotResponse
+	8,  // 30: warder.v1.BotService.PlanBot:output_type -> warder.v1.PlanBotResponse
+	11, // 31: warder.v1.BotService.InspectBot:output_type -> warder.v1.InspectBotResponse
+	2,  // 32: warder.v1.BotService.ListBots:output_type -> warder.v1.ListBotsResponse
+	29, // [29:33] is the sub-list for method output_type
+	25, // [25:29] is the sub-list for method input_type
+	25, // [25:25] is the sub-list for extension type_name
+	25, // [25:25] is the sub-list for extension extendee
+	0,  // [0:25] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_bot_proto_init() }
@@ -1411,6 +1665,7 @@ func file_warder_v1_bot_proto_init() {
 	}
 	file_warder_v1_common_proto_init()
 	file_warder_v1_credential_proto_init()
+	file_warder_v1_identity_proto_init()
 	file_warder_v1_risk_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -1418,7 +1673,7 @@ func file_warder_v1_bot_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_bot_proto_rawDesc), len(file_warder_v1_bot_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   11,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	warderv1 "warder/api/warder/v1"
@@ -34,19 +35,21 @@ func WarnForLimit(ctx context.Context, c *session.Client, namespace, name string
 	stored, _ := c.Credentials.GetCredential(ctx, &warderv1.GetCredentialRequest{Namespace: namespace, Name: name})
 	for _, h := range reply.GetHalts() {
 		broker := cmp.Or(stored.GetCredential().GetProfile(), h.GetScope().GetBroker()) // an unknown broker can be the halted one
-		if coversCredential(h.GetScope(), namespace, name, broker) && !isOtherBot(ctx, c, h.GetScope().GetIdentity(), namespace, name) {
+		if coversCredential(h.GetScope(), namespace, name, broker) && !usesOtherCredential(ctx, c, h.GetScope().GetIdentity(), namespace, name) {
 			c.Logf("trading is halted: %s", output.Safe(Text(h)))
 		}
 	}
 }
 
-// isOtherBot reports whether an identity has another credential of its own. "warder bot add" names a bot's credential after the bot.
-func isOtherBot(ctx context.Context, c *session.Client, who *warderv1.Principal, namespace, name string) bool {
-	if who == nil || (who.GetNamespace() == namespace && who.GetName() == name) {
+// usesOtherCredential reports whether the node knows an identity as the bot of another credential.
+func usesOtherCredential(ctx context.Context, c *session.Client, who *warderv1.Principal, namespace, name string) bool {
+	if who.GetKind() != warderv1.PrincipalKind_PRINCIPAL_KIND_WORKLOAD {
 		return false
 	}
-	_, err := c.Credentials.GetCredential(ctx, &warderv1.GetCredentialRequest{Namespace: who.GetNamespace(), Name: who.GetName()})
-	return err == nil
+	reply, _ := c.Bots.ListBots(ctx, &warderv1.ListBotsRequest{Namespace: who.GetNamespace()}) // without a response, the halt is shown
+	return slices.ContainsFunc(reply.GetBots(), func(bot *warderv1.Bot) bool {
+		return bot.GetName() == who.GetName() && (who.GetNamespace() != namespace || bot.GetCredential() != name)
+	})
 }
 
 func coversCredential(scope *warderv1.HaltScope, namespace, name, broker string) bool {

@@ -92,24 +92,3 @@ func (sess *Session) beforeCall(ctx context.Context, c *client.Client, request p
 }
 
 var onlyReads = lazy.Regexp(`^(Get|List|Count|CheckChange|ExchangeProof|IssueToken|EndSession|RenewCertificate)`)
-
-// ConfirmTogether lets one second factor cover several requests, if a policy demands one for each. It shows their effects first. It does
-// nothing without a terminal. A request that it has not covered asks for itself.
-func (c *Client) ConfirmTogether(ctx context.Context, requests ...proto.Message) error {
-	var changes []string
-	var effects []*warderv1.Effect
-	for _, request := range requests {
-		if verdict := dryRun(ctx, c.Client, request); verdict.GetChange() != "" {
-			changes, effects = append(changes, verdict.GetChange()), append(effects, verdict.GetEffects()...)
-		}
-	}
-	if len(changes) == 0 || !c.CanAskForFactor() {
-		return nil
-	}
-	c.Logf("A policy demands a second factor for these changes:")
-	c.ShowEffects(effects)
-	return with(c.DialWithCertificate, func(own *Client) error { return own.ProveSecondFactor(ctx, false, changes...) })
-}
-
-// CanAskForFactor reports whether an operator is at a terminal.
-func (c *Client) CanAskForFactor() bool { return c.Config.ProveSecondFactor != nil }

@@ -38,7 +38,7 @@ func newBotCmd(sess *session.Session) *cobra.Command {
 // tradingBot names the objects of a bot. All are in one namespace.
 type tradingBot struct {
 	namespace, name, credential string
-	isDemoOnly                  bool // only for the text of a new policy
+	sharesCredential            bool // of a stored bot: it was added with a credential that is not its own
 }
 
 // parseBotName parses NAME or NAMESPACE/NAME. The bot's credential has the same name, until the caller changes that.
@@ -59,21 +59,6 @@ func (b tradingBot) fullCredential() string { return output.FullName(b.namespace
 
 func (b tradingBot) principal() *warderv1.Principal {
 	return &warderv1.Principal{Kind: warderv1.PrincipalKind_PRINCIPAL_KIND_WORKLOAD, Namespace: b.namespace, Name: b.name}
-}
-
-func (b tradingBot) policyText() string {
-	exception := ""
-	if b.isDemoOnly {
-		exception = demoOnlyClause
-	}
-	return fmt.Sprintf(`// The bot may read, trade and cancel. Its amounts are in a limit: see "warder bot show %[1]s".
-@id("trade")
-permit (
-    principal == Workload::"%[1]s",
-    action == Action::"credential.use",
-    resource == Credential::"%[2]s"
-) when { ["read", "trade", "cancel"].contains(context.class) }%[3]s;
-`, b, b.fullCredential(), exception)
 }
 
 // botObjects are the stored objects of a bot. Those that do not exist are nil.
@@ -144,7 +129,7 @@ func (b tradingBot) lookUp(ctx context.Context, c *session.Client) (*warderv1.Bo
 
 // readBot returns a bot that the node has listed, and its objects.
 func readBot(ctx context.Context, c *session.Client, namespace string, listed *warderv1.Bot) (tradingBot, botObjects, error) {
-	b := tradingBot{namespace: namespace, name: listed.GetName(), credential: listed.GetCredential()}
+	b := tradingBot{namespace: namespace, name: listed.GetName(), credential: listed.GetCredential(), sharesCredential: listed.GetSharesCredential()}
 	o, err := b.readObjects(ctx, c)
 	if listed.GetPolicy() == "" { // a policy with its name is for something else
 		o.policy = nil
@@ -156,8 +141,4 @@ func readBot(ctx context.Context, c *session.Client, namespace string, listed *w
 func botNames(ctx context.Context, c *session.Client, namespace string) ([]string, error) {
 	reply, err := c.Bots.ListBots(ctx, &warderv1.ListBotsRequest{Namespace: namespace})
 	return slicesx.Map(reply.GetBots(), (*warderv1.Bot).GetName), err
-}
-
-func isBotIdentity(identity *warderv1.Identity) bool {
-	return slices.Contains(identity.GetGroups(), remedy.BotGroup)
 }

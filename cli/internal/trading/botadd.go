@@ -81,7 +81,7 @@ With --mcp, the bot is an MCP server for a language model, and the command print
 entry within a minute, or set a mode for all symbols. Add --approve-above to approve its large entries yourself. docs/guides/models.md
 has the steps.
 
-The command overwrites nothing. If it stops half way, for example because others must approve a step, repeat it: it continues.
+The node stores the whole bot or nothing, with at most one approval, and overwrites nothing. If the command is cut off, repeat it.
 
 If the bot runs on another machine, begin with "warder bot key" there. Its private key then never leaves that machine.`,
 		Example: `  warder bot add trading/grid --exchange EXCHANGE --symbols BTC/USDT,ETH/USDT --budget 1000
@@ -187,8 +187,7 @@ type botAdder struct {
 	plan    *warderv1.PlanBotResponse
 	dir     botDirectory
 
-	hasChosenOrders bool                           // at a terminal
-	assigned        *warderv1.AssignOrdersResponse // nil if the bot gets no orders
+	hasChosenOrders bool // at a terminal
 }
 
 func (r *botAdder) run(ctx context.Context) error {
@@ -197,30 +196,22 @@ func (r *botAdder) run(ctx context.Context) error {
 	}
 	warnings := r.warnings()
 	r.LogWarnings(warnings)
-	// The bot can trade only with a policy and a certificate, so these come after the limit.
-	for _, step := range []struct {
-		what string
-		run  func(context.Context) error
-	}{
-		{"confirm the changes", r.confirmSteps}, {"store the key", r.storeKey}, {"create the identity", r.createIdentity}, {"set the limit", r.setLimit},
-		{"enable the identity", r.enableIdentity}, {"adopt the coins", r.adoptCoins}, {"adopt the orders", r.adoptOrders},
-		{"store the policy", r.storePolicy}, {"issue the certificate", r.issueCertificate},
-	} {
-		if err := step.run(ctx); err != nil {
-			return r.stoppedAt(step.what, err)
-		}
+	added, err := r.store(ctx)
+	if err != nil {
+		return err
 	}
+	r.LogWarnings(added.GetWarnings())
 	result := botSetup{Bot: r.bot.String(), Credential: r.bot.fullCredential(), Warnings: warnings, limit: r.plan.GetLimit()}
 	result.Key, result.Limit = output.Enum(r.plan.GetKey()), output.MessageJSON(result.limit)
 	result.Account, result.Problems, result.Adopted = r.plan.GetAccount(), r.plan.GetProblems(), adoptedTexts(r.request.GetAdopt())
-	result.AdoptedOrders, result.OtherOrders = orderTexts(r.assigned.GetOrders()), orderTexts(r.otherOrders())
-	result.Warnings = append(result.Warnings, r.assigned.GetWarnings()...)
+	result.AdoptedOrders, result.OtherOrders = orderTexts(added.GetOrders()), orderTexts(r.otherOrders())
+	result.Warnings = append(result.Warnings, added.GetWarnings()...)
 	if result.worstCase = r.readWorstCase(ctx); result.worstCase != nil {
 		result.WorstCase = output.MessageJSON(result.worstCase)
 	}
 	inspection, err := r.bot.inspect(ctx, r.Client)
 	if err != nil {
-		return r.stoppedAt("look for halts", err)
+		return stoppedAfterStoring("look for halts", err)
 	}
 	if r.broker.GetTakesStakes() {
 		result.Accounts = accountsText(r.options.realMoney || inspection.GetMayUseRealMoney())
@@ -233,7 +224,7 @@ func (r *botAdder) run(ctx context.Context) error {
 		return showRemoteSetup(r.Session, result, r.dir.path, r.botFile())
 	}
 	if err := connectBot(ctx, r.Session, r.dir.path, r.options.keyType, &result); err != nil {
-		return r.stoppedAt("create the lease", err)
+		return stoppedAfterStoring("create the lease", err)
 	}
 	if r.isTrial && result.isOrdinary() {
 		return showTrialSetup(r.Session, result)
@@ -253,12 +244,8 @@ func (r *botAdder) readWorstCase(ctx context.Context) *warderv1.WorstCase {
 	return account.GetWorstCase()
 }
 
-func (r *botAdder) stoppedAt(step string, err error) error {
-	next := "repeat the command to continue"
-	if client.Reason(err) == warderv1.Reason_REASON_APPROVAL_REQUIRED {
-		next = "repeat the command after the approval, or add --wait-for-approval; later steps can need approvals too"
-	}
-	return fmt.Errorf("%s: %w (the bot is not ready: %s)", step, err, next)
+func stoppedAfterStoring(step string, err error) error {
+	return fmt.Errorf("%s: %w (the bot is stored: repeat the command for its files and its lease)", step, err)
 }
 
 // check does everything that can fail before anything is stored.
@@ -272,7 +259,7 @@ func (r *botAdder) check(ctx context.Context) (err error) {
 	if r.stored, err = r.bot.readObjects(ctx, r.Client); err != nil {
 		return err
 	}
-	if err := r.checkName(); err != nil {
+	if err := r.checkName(ctx); err != nil {
 		return err
 	}
 	r.options.files.Dir = cmp.Or(r.options.files.Dir, r.bot.name)
@@ -324,22 +311,26 @@ func (r *botAdder) conflict(hint, format string, args ...any) error {
 	return failure.Refusal("nothing was changed; choose another name"+hint, format, args...)
 }
 
-// checkName refuses a name whose identity or policy belongs to something else.
-func (r *botAdder) checkName() error {
+// checkName refuses a name that is taken, before anybody types a key. The node checks it again.
+func (r *botAdder) checkName(ctx context.Context) error {
+	listed, err := r.bot.lookUp(ctx, r.Client)
+	who := output.Principal(r.bot.principal())
 	switch stored := &r.stored; {
-	case stored.identity != nil && !isBotIdentity(stored.identity):
-		return r.conflict("", `the identity %s exists, and does not come from "warder bot add"`, output.Principal(r.bot.principal()))
-	case stored.policy != nil && !r.bot.hasPolicyText(stored.policy.GetText()):
-		return r.conflict("", "the policy %s exists with another text", output.FullName(r.bot.namespace, r.bot.policy()))
-	case stored.policy != nil && stored.isDisabled():
-		return r.conflict(fmt.Sprintf(`, or run "warder identity enable %s" or "warder bot remove %s"`, output.Principal(r.bot.principal()), r.bot), "the bot %s exists, and is disabled", r.bot)
+	case err != nil:
+		return err
+	case listed == nil && stored.identity != nil && !stored.isDisabled():
+		return r.conflict("", `the identity %s exists, and does not come from "warder bot add"`, who)
+	case listed != nil && stored.isDisabled():
+		return r.conflict(fmt.Sprintf(`, or run "warder identity enable %s" or "warder bot remove %s"`, who, r.bot),
+			"the bot %s exists, and is disabled", r.bot)
 	case stored.credential == nil && r.sharesCredential():
-		return failure.Refusal("see the credentials with: warder credential list --namespace "+r.bot.namespace, "there is no credential %s", r.bot.fullCredential())
+		return failure.Refusal("see the credentials with: warder credential list --namespace "+r.bot.namespace,
+			"there is no credential %s", r.bot.fullCredential())
 	}
 	return nil
 }
 
-// checkStoredObjects refuses a credential or a limit that an earlier run of the same command cannot have stored.
+// checkStoredObjects refuses a stored credential or limit that differs from the planned one. The bot can use an equal one.
 func (r *botAdder) checkStoredObjects() error {
 	credential, limit := r.stored.credential, r.storedLimit()
 	switch {
@@ -373,6 +364,9 @@ func isSameLimit(stored, planned *warderv1.TradingLimit) bool {
 
 func (r *botAdder) warnings() []string {
 	warnings := []string{}
+	if r.couldTradeBefore() {
+		warnings = append(warnings, "the bot "+r.bot.String()+" is stored already; this command completes its files, and gives it a new lease")
+	}
 	switch title := r.broker.GetTitle(); r.plan.GetKey() {
 	case warderv1.KeyCheck_KEY_CHECK_MAY_WITHDRAW:
 		warnings = append(warnings, "this key may withdraw. The bot may not, but the key does not need that right: remove it at "+title)
@@ -393,67 +387,6 @@ func (r *botAdder) warnings() []string {
 		warnings = append(warnings, "the credential "+r.bot.fullCredential()+" has this key already; the bot's limit applies to all who use it")
 	}
 	return append(warnings, slices.Concat(r.accountWarnings(), r.orderWarnings(), r.plan.GetWarnings())...)
-}
-
-func (r *botAdder) storeKey(ctx context.Context) error {
-	if r.stored.credential != nil {
-		return nil
-	}
-	_, err := r.Credentials.PutCredential(ctx, r.keyRequest())
-	return err
-}
-
-func (r *botAdder) createIdentity(ctx context.Context) (err error) {
-	switch request := r.identityRequest().(type) {
-	case *warderv1.CreateIdentityRequest:
-		_, err = r.Identities.CreateIdentity(ctx, request)
-	case *warderv1.SetIdentityGroupsRequest:
-		_, err = r.Identities.SetIdentityGroups(ctx, request)
-	}
-	return err
-}
-
-func (r *botAdder) setLimit(ctx context.Context) error {
-	if r.storedLimit() != nil {
-		return nil
-	}
-	_, err := r.Risk.SetLimit(ctx, r.limitRequest())
-	return err
-}
-
-// enableIdentity reuses the identity of a removed bot, because identities cannot be deleted.
-func (r *botAdder) enableIdentity(ctx context.Context) error {
-	if !r.stored.isDisabled() {
-		return nil
-	}
-	if _, err := r.Identities.RevokeIdentity(ctx, &warderv1.RevokeIdentityRequest{Principal: r.bot.principal()}); err != nil { // an operator may have removed the bot by hand, without this step
-		return err
-	}
-	_, err := r.Identities.EnableIdentity(ctx, &warderv1.EnableIdentityRequest{Principal: r.bot.principal()})
-	return err
-}
-
-func (r *botAdder) storePolicy(ctx context.Context) error {
-	if r.stored.policy != nil {
-		return nil
-	}
-	_, err := r.Policies.PutPolicy(ctx, r.policyRequest())
-	return err
-}
-
-func (r *botAdder) issueCertificate(ctx context.Context) error {
-	if r.dir.isComplete {
-		return nil
-	}
-	request, err := r.certificateRequest()
-	if err != nil {
-		return err
-	}
-	reply, err := r.Identities.IssueCertificate(ctx, request)
-	if err != nil {
-		return err
-	}
-	return r.dir.write(reply.GetCertificate(), r.Settings.ForOther(r.bot.namespace), r.botFile())
 }
 
 func (r *botAdder) botFile() settings.BotFile {

@@ -79,15 +79,6 @@ func (r *botAdder) askForOpenTrade(ctx context.Context, b *warderv1.AssetBalance
 	}
 }
 
-func (r *botAdder) adoptCoins(ctx context.Context) error {
-	for _, coins := range r.request.GetAdopt() {
-		if _, err := r.Risk.AssignCoins(ctx, r.coinsRequest(coins)); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 func adoptedTexts(adopted []*warderv1.AdoptedCoins) (texts []string) {
 	for _, coins := range adopted {
 		texts = append(texts, coins.GetSymbol()+"="+coins.GetQuantity())

@@ -37,7 +37,7 @@ func (r *botAdder) completeRequest(ctx context.Context) (request *warderv1.PlanB
 	if err := checkKeyType(r.broker, o.keyType); err != nil {
 		return nil, err
 	}
-	if err := r.chooseAccounts(); err != nil {
+	if err := r.checkRealMoney(); err != nil {
 		return nil, err
 	}
 	symbols := strings.Join(o.symbols, ",")

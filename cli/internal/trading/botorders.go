@@ -117,16 +117,6 @@ func (r *botAdder) orderWarnings() (warnings []string) {
 	return warnings
 }
 
-func (r *botAdder) adoptOrders(ctx context.Context) error {
-	request := r.ordersRequest()
-	if len(request.GetOrders()) == 0 {
-		return nil
-	}
-	var err error
-	r.assigned, err = assignOrders(ctx, r.Client, request)
-	return err
-}
-
 // assignOrders also logs the answer's warnings.
 func assignOrders(ctx context.Context, c *session.Client, request *warderv1.AssignOrdersRequest) (*warderv1.AssignOrdersResponse, error) {
 	reply, err := c.Risk.AssignOrders(ctx, request)

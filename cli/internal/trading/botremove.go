@@ -115,7 +115,7 @@ func (b tradingBot) reasonToKeepCredential(ctx context.Context, c *session.Clien
 		return "", err
 	case len(users) > 0:
 		return "others may use it: " + strings.Join(session.NamesOf(users, output.Principal), ", "), nil
-	case b.credential != b.name || o.ownLimit != nil && o.sharedLimit == nil:
+	case b.sharesCredential || (o.ownLimit != nil && o.sharedLimit == nil):
 		return "it was stored before this bot; delete it with: warder credential delete " + b.fullCredential(), nil
 	case isWanted:
 		return "of --keep-credential", nil

@@ -15,6 +15,7 @@ import (
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/trading/account"
+	"warder/daemon/trading/reader"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/book"
 	"warder/daemon/trading/risk/timing"
@@ -33,6 +34,13 @@ func SelectOrders(ctx context.Context, controls *risk.Controls, of credential.Ha
 	if err != nil {
 		return nil, err
 	}
+	return SelectOrdersAt(ctx, controls, opened, opened.Profile, of, owner, limits, seen, words)
+}
+
+// SelectOrdersAt is [SelectOrders] for an account whose key need not be stored.
+func SelectOrdersAt(ctx context.Context, controls *risk.Controls, opened reader.Source, p *broker.Profile, of credential.Handle,
+	owner identity.Principal, limits []risk.Limit, seen []SeenOrder, words []string,
+) ([]*OpenOrder, error) {
 	filter := account.Filter{Kinds: []trade.MarketKind{trade.Spot}}
 	for _, l := range limits {
 		filter.Symbols = append(filter.Symbols, l.Symbols...)
@@ -44,7 +52,7 @@ func SelectOrders(ctx context.Context, controls *risk.Controls, of credential.Ha
 	if err := awaitOtherNodes(ctx, controls, of, open); err != nil {
 		return nil, err
 	}
-	finder := OrderFinder{Spec: &opened.Profile.Account, LookUp: opened.LookUp,
+	finder := OrderFinder{Spec: &p.Account, LookUp: opened.LookUp,
 		MayBeBots: MayBeBots(limits, controls.Accounts.Ledger().Book(of), owner)}
 	orders, err := finder.Find(ctx, open, seen)
 	if err != nil {
@@ -81,27 +89,38 @@ func awaitOtherNodes(ctx context.Context, controls *risk.Controls, of credential
 	return err
 }
 
-// AdoptOrders adds orders to the book, if it has room for them and the bot has the coins that they sell.
+// AdoptOrders adds orders to the book, if [CheckAdoption] admits them.
 func AdoptOrders(ctx context.Context, controls *risk.Controls, of credential.Handle, owner identity.Principal, orders []*OpenOrder) error {
 	known := controls.Accounts.Ledger().Book(of)
-	orders = slices.DeleteFunc(slices.Clone(orders), func(o *OpenOrder) bool { return known.Knows(o.Symbol, o.ID) })
+	if err := CheckAdoption(known, of, owner, orders, IsDedicated(controls.Rules.LimitsOf(of))); err != nil {
+		return err
+	}
+	err := controls.Accounts.Ledger().AdoptOrders(ctx, of, owner, slicesx.Map(unknownTo(known, orders), (*OpenOrder).ForBook))
+	controls.Accounts.Ledger().NoteChange(of)
+	return err
+}
+
+func unknownTo(known *book.Book, orders []*OpenOrder) []*OpenOrder {
+	return slices.DeleteFunc(slices.Clone(orders), func(o *OpenOrder) bool { return known.Knows(o.Symbol, o.ID) })
+}
+
+// CheckAdoption refuses orders if the book has no room for them, or if the bot lacks the coins that they sell.
+func CheckAdoption(known *book.Book, of credential.Handle, owner identity.Principal, orders []*OpenOrder, isDedicated bool) error {
+	orders = unknownTo(known, orders)
 	if len(known.Orders)+len(orders) > book.MaxOrders {
 		return fmt.Errorf("%w: Warder follows at most %d orders in an account; cancel some", ErrAdoption, book.MaxOrders)
+	}
+	if isDedicated {
+		return nil
 	}
 	free := func(name string) money.Amount {
 		coins, _ := known.CoinsOf(owner, name)
 		return coins.Qty.Sub(coins.InOpenSales)
 	}
-	err := CheckSales(orders, free, func(name string, lacking money.Amount) string {
+	return CheckSales(orders, free, func(name string, lacking money.Amount) string {
 		coins, _ := known.CoinsOf(owner, name)
 		return fmt.Sprintf("first run: warder limit assign %s --identity %s %s=%s", of, owner, name, coins.Qty.Add(lacking))
 	})
-	if err != nil && !IsDedicated(controls.Rules.LimitsOf(of)) {
-		return err
-	}
-	err = controls.Accounts.Ledger().AdoptOrders(ctx, of, owner, slicesx.Map(orders, (*OpenOrder).ForBook))
-	controls.Accounts.Ledger().NoteChange(of)
-	return err
 }
 
 // ConfirmAdoption unmarks the orders that [AdoptOrders] has not given to the bot. It warns of these, and of those that have changed.

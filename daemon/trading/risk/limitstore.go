@@ -33,27 +33,37 @@ func (s *LimitStore) Set(ctx context.Context, l Limit, expected *uint64) (Limit,
 	if err := l.validate(); err != nil {
 		return Limit{}, err
 	}
-	l.KnowsEffects = true
-	err := kvwrite.Update(ctx, s.db, func(tx *kv.Tx) error {
-		key := l.limitScope().key(limitPrefix)
-		if expected != nil {
-			tx.ExpectRevision(key, *expected)
-		}
-		if _, _, err := tx.Get(key); errors.Is(err, kv.ErrNotFound) {
-			if err := checkLimitCount(tx, l.Credential.Namespace); err != nil {
-				return err
-			}
-		} else if err != nil {
-			return err
-		}
-		return putLimit(tx, l)
-	})
+	err := kvwrite.Update(ctx, s.db, func(tx *kv.Tx) error { return setLimit(tx, l, expected) })
 	s.rules.reloadAndLog(ctx)
 	if err != nil {
 		return Limit{}, fmt.Errorf("limit of %s: %w", l.limitScope(), err)
 	}
 	stored, err := s.Get(ctx, l.Credential, l.Identity)
 	return stored, kv.WrapPostCommitReadError(err)
+}
+
+// CreateLimitTx is [LimitStore.Set] for a new limit, as part of a transaction. Call [Rulebook.Reload] after the transaction.
+func CreateLimitTx(tx *kv.Tx, l Limit) error {
+	if err := l.validate(); err != nil {
+		return err
+	}
+	return setLimit(tx, l, new(uint64))
+}
+
+func setLimit(tx *kv.Tx, l Limit, expected *uint64) error {
+	l.KnowsEffects = true
+	key := l.limitScope().key(limitPrefix)
+	if expected != nil {
+		tx.ExpectRevision(key, *expected)
+	}
+	_, _, err := tx.Get(key)
+	if errors.Is(err, kv.ErrNotFound) {
+		err = checkLimitCount(tx, l.Credential.Namespace)
+	}
+	if err != nil {
+		return err
+	}
+	return putLimit(tx, l)
 }
 
 // checkLimitCount returns ErrTooMany if a namespace can have no more limits.

@@ -392,26 +392,21 @@ func TestBotCommands(t *testing.T) {
 			u.run(add)
 		})
 
-		step(t, "the command continues after an approval", func() {
+		step(t, "one approval covers the whole bot", func() {
 			u := f.newUserAt(t, "binance")
 			u.run("identity create operator:system/approver --group admins --out DIR/approver")
 			u.write("p.cedar", `@approvals("1") forbid (principal, action in [Action::"credential.write", Action::"limit.write"], resource);
 			permit (principal == Operator::"system/approver", action == Action::"approval.approve", resource);`)
 			u.run("policy put system/review DIR/p.cedar")
 			const add = "bot add slow --out DIR/a" + atBinance
-			for _, step := range []string{"store the key", "set the limit"} {
-				_, stderr, _ := u.try(add + " --format json")
-				var report struct {
-					Error struct{ Message, Approval string }
-				}
-				must(t, json.Unmarshal([]byte(stderr[strings.Index(stderr, "{"):]), &report))
-				if !strings.HasPrefix(report.Error.Message, step) {
-					t.Fatalf("the command has not stopped to %s: %s", step, stderr)
-				}
-				u.refuse("policy show bot-slow", "NOT_FOUND")
-				u.run("approval approve --yes --context DIR/approver/context.yaml " + report.Error.Approval)
+			_, stderr, _ := u.try(add + " --format json")
+			var report struct{ Error struct{ Approval string } }
+			must(t, json.Unmarshal([]byte(stderr[strings.Index(stderr, "{"):]), &report))
+			if parts := u.storedParts("slow"); parts != 0 {
+				t.Errorf("%d parts are stored before the approval", parts)
 			}
-			u.run("bot list", "incomplete")
+			u.run("approval show "+report.Error.Approval, "AddBot", "csr.key", "max_position")
+			u.run("approval approve --yes --context DIR/approver/context.yaml " + report.Error.Approval)
 			u.run(add, "WARDERLEASE")
 		})
 	})

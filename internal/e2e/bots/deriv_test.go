@@ -233,7 +233,8 @@ func TestDeriv(t *testing.T) {
 			s.call(`"ping":1,"passthrough":{"msg_type":"authorize","authorize":{"loginid":"DOT1","is_virtual":1}}`, "pong")
 			s.call(legacy, "PermissionDenied")
 			s.call(`"sell":1,"price":0`, "PermissionDenied")
-			u.refuse("bot add careful --out DIR/careful --exchange deriv --real-money", "permits other accounts")
+			u.refuse("bot add careful --out DIR/careful --exchange deriv --real-money --symbols R_100,frxEURUSD --budget 100"+
+				" --field api_key=env:passphrase --field app_id=env:app_id", "other accounts (demo or real)")
 
 			b = u.addDerivBot("both", "api_key", "")
 			b.dial(b.socketURL(stubexchange.DerivRealAccount)).call(current, "PermissionDenied")

@@ -13,18 +13,10 @@ import (
 func TestMoveInCommands(t *testing.T) {
 	withNode(t, func(t *testing.T, f *fixture) {
 		stub := f.stubs["binance"]
-		// newUser has an account in which the order 1 sells 0.006 BTC, and the order 2 buys.
-		newUser := func(t *testing.T) *user {
-			u := f.newUserAt(t, "binance")
-			stub.Account("binance").SetBalance("spot", "BTC", 10)
-			placeByHand(t, stub, "spot", engine.Order{Side: engine.Sell, Qty: 0.006, Price: 1e6})
-			placeByHand(t, stub, "spot", engine.Order{Side: engine.Buy, Qty: 0.002, Price: 10000})
-			return u
-		}
 		const adopt = atBinance + " --adopt BTC/USDT=0.006"
 
 		step(t, "without a flag, only a fitting sale moves in", func() {
-			u := newUser(t)
+			u := f.newUserWithOrders(t)
 			const later = "limit assign trading/quiet --identity workload:trading/quiet --orders all"
 			u.run("bot add quiet --out DIR/a"+adopt, "sell 0.006 BTCUSDT at 1000000", "count as the bot's", "without --adopt-orders", later)
 			u.run("limit show quiet", "of which open orders sell 0.006")
@@ -49,17 +41,17 @@ func TestMoveInCommands(t *testing.T) {
 		})
 
 		step(t, "a flag says whose they are", func() {
-			u := newUser(t)
+			u := f.newUserWithOrders(t)
 			u.refuse("bot add mine --out DIR/a --adopt-orders all"+atBinance, "--adopt BTCUSDT=0.006", "nothing was stored")
 			u.refuse("bot add mine --out DIR/a --adopt-orders none --dedicated-account"+atBinance, "all orders are the bot's")
 			u.run("bot add mine --out DIR/a --adopt-orders none"+adopt, "other orders", "!the bot's orders", "!--orders all")
 			u.run("limit show mine", "!open orders sell")
-			newUser(t).run("bot add its --out DIR/a --adopt-orders all"+adopt, "the bot's orders", "!other orders", "!--orders all")
-			newUser(t).run("bot add alone --out DIR/a --dedicated-account"+atBinance, "the bot's orders", "!other orders", "!--orders all")
+			f.newUserWithOrders(t).run("bot add its --out DIR/a --adopt-orders all"+adopt, "the bot's orders", "!other orders", "!--orders all")
+			f.newUserWithOrders(t).run("bot add alone --out DIR/a --dedicated-account"+atBinance, "the bot's orders", "!other orders", "!--orders all")
 		})
 
 		step(t, "a terminal asks", func() {
-			u := newUser(t)
+			u := f.newUserWithOrders(t)
 			output, code := u.atTerminal("bot add asked --out DIR/a"+atBinance, "May the bot sell", "n", "has the bot bought", "0.006", "has the bot bought", "0",
 				"Which are the bot's", "12345678", "Which are the bot's", "all", "500 USDT below", "no")
 			if code != 0 || !strings.Contains(output, "neither the ID") || strings.Contains(output, "other orders  ") {
@@ -95,4 +87,13 @@ func TestMoveInCommands(t *testing.T) {
 			}
 		})
 	})
+}
+
+// newUserWithOrders has an account at Binance in which the order 1 sells 0.006 BTC, and the order 2 buys.
+func (f *fixture) newUserWithOrders(t *testing.T) *user {
+	u, stub := f.newUserAt(t, "binance"), f.stubs["binance"]
+	stub.Account("binance").SetBalance("spot", "BTC", 10)
+	placeByHand(t, stub, "spot", engine.Order{Side: engine.Sell, Qty: 0.006, Price: 1e6})
+	placeByHand(t, stub, "spot", engine.Order{Side: engine.Buy, Qty: 0.002, Price: 10000})
+	return u
 }

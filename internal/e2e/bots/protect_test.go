@@ -113,7 +113,7 @@ func TestProtectingChangesAtATerminal(t *testing.T) {
 			}
 			codes++
 			return factortest.Code(secret, now.Add(30*time.Second)) // the current code is used up
-		}, "for these changes:.*widens access: .*Password: ")
+		}, "bot add on identity trading/second.*widens access: .*Password: ")
 		if codes != 1 {
 			t.Errorf("adding a bot took %d codes", codes)
 		}

@@ -26,6 +26,8 @@ const (
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
+	// BotServiceAddBotProcedure is the procedure name of the BotService's AddBot RPC.
+	BotServiceAddBotProcedure = "/warder.v1.BotService/AddBot"
 	// BotServicePlanBotProcedure is the procedure name of the BotService's PlanBot RPC.
 	BotServicePlanBotProcedure = "/warder.v1.BotService/PlanBot"
 	// BotServiceInspectBotProcedure is the procedure name of the BotService's InspectBot RPC.
@@ -35,6 +37,13 @@ const (
 )
 
 var (
+	botServiceAddBotSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_warder_v1_bot_proto.Services().ByName("BotService").Methods().ByName("AddBot"),
+			Procedure:  BotServiceAddBotProcedure,
+		}
+	})
 	botServicePlanBotSpec = sync.OnceValue(func() connect.Spec {
 		return connect.Spec{
 			StreamType:       connect.StreamTypeUnary,
@@ -63,6 +72,12 @@ var (
 
 // BotServiceClient is a client for the warder.v1.BotService service.
 type BotServiceClient interface {
+	// AddBot stores a bot in one transaction, with one approval. The node writes its policy. It overwrites nothing.
+	// It needs policy.read on the namespace, and what the single requests for the missing parts need: PutCredential, CreateIdentity, SetLimit,
+	// AssignCoins, AssignOrders, PutPolicy and IssueCertificate. The audit log has a record for each of them.
+	// For the name of a removed bot, it needs the rights of RevokeIdentity and EnableIdentity instead of CreateIdentity.
+	// After a lost response, send only the names and the certificate request again.
+	AddBot(context.Context, *v1.AddBotRequest) (*v1.AddBotResponse, error)
 	// PlanBot checks an API key and symbols at the broker, and returns a limit with safe defaults for a budget.
 	// It fails if the broker says that the key or the account's mode rules out trading.
 	// It needs the action credential.read. With fields or without_key, a policy must also permit credential.write.
@@ -70,7 +85,7 @@ type BotServiceClient interface {
 	// InspectBot returns what the policies could permit an identity to do with a credential, and who else could trade on the account.
 	// It needs the action policy.read on the namespace.
 	InspectBot(context.Context, *v1.InspectBotRequest) (*v1.InspectBotResponse, error)
-	// ListBots returns the bots that "warder bot add" has created or has begun to create, without the removed ones.
+	// ListBots returns the bots that "warder bot add" has created, without the removed ones.
 	// It needs the action policy.read on the namespace.
 	ListBots(context.Context, *v1.ListBotsRequest) (*v1.ListBotsResponse, error)
 }
@@ -83,6 +98,12 @@ func NewBotServiceClient(client *connect.Client) BotServiceClient {
 
 // BotServiceHandler is an implementation of the warder.v1.BotService service.
 type BotServiceHandler interface {
+	// AddBot stores a bot in one transaction, with one approval. The node writes its policy. It overwrites nothing.
+	// It needs policy.read on the namespace, and what the single requests for the missing parts need: PutCredential, CreateIdentity, SetLimit,
+	// AssignCoins, AssignOrders, PutPolicy and IssueCertificate. The audit log has a record for each of them.
+	// For the name of a removed bot, it needs the rights of RevokeIdentity and EnableIdentity instead of CreateIdentity.
+	// After a lost response, send only the names and the certificate request again.
+	AddBot(context.Context, *v1.AddBotRequest) (*v1.AddBotResponse, error)
 	// PlanBot checks an API key and symbols at the broker, and returns a limit with safe defaults for a budget.
 	// It fails if the broker says that the key or the account's mode rules out trading.
 	// It needs the action credential.read. With fields or without_key, a policy must also permit credential.write.
@@ -90,7 +111,7 @@ type BotServiceHandler interface {
 	// InspectBot returns what the policies could permit an identity to do with a credential, and who else could trade on the account.
 	// It needs the action policy.read on the namespace.
 	InspectBot(context.Context, *v1.InspectBotRequest) (*v1.InspectBotResponse, error)
-	// ListBots returns the bots that "warder bot add" has created or has begun to create, without the removed ones.
+	// ListBots returns the bots that "warder bot add" has created, without the removed ones.
 	// It needs the action policy.read on the namespace.
 	ListBots(context.Context, *v1.ListBotsRequest) (*v1.ListBotsResponse, error)
 }
@@ -99,6 +120,7 @@ type BotServiceHandler interface {
 func RegisterBotServiceHandler(server *connect.Server, svc BotServiceHandler) {
 	adapter := botServiceHandler{svc: svc}
 	server.Register(
+		connect.Method{Spec: botServiceAddBotSpec(), Handler: adapter.addBot},
 		connect.Method{Spec: botServicePlanBotSpec(), Handler: adapter.planBot},
 		connect.Method{Spec: botServiceInspectBotSpec(), Handler: adapter.inspectBot},
 		connect.Method{Spec: botServiceListBotsSpec(), Handler: adapter.listBots},
@@ -107,6 +129,10 @@ func RegisterBotServiceHandler(server *connect.Server, svc BotServiceHandler) {
 
 // UnimplementedBotServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedBotServiceHandler struct{}
+
+func (UnimplementedBotServiceHandler) AddBot(context.Context, *v1.AddBotRequest) (*v1.AddBotResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.BotService.AddBot is not implemented")
+}
 
 func (UnimplementedBotServiceHandler) PlanBot(context.Context, *v1.PlanBotRequest) (*v1.PlanBotResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.BotService.PlanBot is not implemented")
@@ -122,6 +148,14 @@ func (UnimplementedBotServiceHandler) ListBots(context.Context, *v1.ListBotsRequ
 
 type botServiceClient struct {
 	client *connect.Client
+}
+
+func (c *botServiceClient) AddBot(ctx context.Context, req *v1.AddBotRequest) (*v1.AddBotResponse, error) {
+	var res v1.AddBotResponse
+	if err := c.client.CallUnary(ctx, botServiceAddBotSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
 }
 
 func (c *botServiceClient) PlanBot(ctx context.Context, req *v1.PlanBotRequest) (*v1.PlanBotResponse, error) {
@@ -149,6 +183,18 @@ func (c *botServiceClient) ListBots(ctx context.Context, req *v1.ListBotsRequest
 }
 
 type botServiceHandler struct{ svc BotServiceHandler }
+
+func (h botServiceHandler) addBot(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.AddBotRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.AddBot(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
 
 func (h botServiceHandler) planBot(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
 	var req v1.PlanBotRequest

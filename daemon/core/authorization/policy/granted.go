@@ -21,3 +21,8 @@ func (s *Set) CredentialGrantedBy(name identity.Name, who identity.Principal) (R
 	}
 	return Resource{}, false
 }
+
+// Has reports whether a namespace has a policy with a name.
+func (s *Set) Has(namespace, name identity.Name) bool {
+	return s.documents[documentKey{namespace, name}] != nil
+}

@@ -32,6 +32,8 @@ type Operation struct {
 	StaysOn bool // although its service belongs to a product that is off
 	// Action is the action that policies permit or forbid. It is empty if no policy decides about the operation.
 	Action policy.Action
+	// ShownAs is what people see instead of the action of a plan, which has none.
+	ShownAs policy.Action
 	// Open operations are available to every registered identity, without a policy. They refuse tokens, because no grant can cover them.
 	Open bool
 	// NeedsToken means that workloads and devices must also present a token that covers the action.

@@ -39,7 +39,7 @@ func (p *Pipeline) Rehearse(ctx context.Context, in *Rehearsal, operation *Opera
 }
 
 // ShownAction returns the action that people see in a request for approval or for a factor. Only a plan needs these without having one.
-func (o *Operation) ShownAction() policy.Action { return cmp.Or(o.Action, "apply") }
+func (o *Operation) ShownAction() policy.Action { return cmp.Or(o.Action, o.ShownAs, "apply") }
 
 // Change returns what the request's [Judge] has found. It is nil for a request that only reads.
 func (g *Grant) Change() *Change { return g.change }

@@ -79,7 +79,7 @@ func (s *Server) register(service *Service) (string, error) {
 		}
 		s.addRow(path+method, row)
 	}
-	s.registerSteps(path, service.steps)
+	s.registerSteps(service.steps)
 	handlers := HandlersOf(rpcs, MaxMessage)
 	for method, size := range service.sizeLimits {
 		handlers[path+method] = HandlersOf(rpcs, size)[path+method]

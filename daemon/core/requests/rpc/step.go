@@ -3,7 +3,7 @@ package rpc
 import (
 	"context"
 	"errors"
-	"strings"
+	"sync"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -15,9 +15,8 @@ import (
 // Step lets a plan call a method. The handler's first write must use [kvwrite.Update], and it must change nothing before that: a rehearsal
 // runs the same handler, and ends it there.
 type Step struct {
-	request   protoreflect.FullName
-	run       func(context.Context, proto.Message) (proto.Message, error)
-	procedure string // the server sets it
+	request protoreflect.FullName
+	run     func(context.Context, proto.Message) (proto.Message, error)
 }
 
 // NewStep returns the step for a method's handler, for [Service.WithSteps].
@@ -34,18 +33,27 @@ func (s *Service) WithSteps(steps ...Step) *Service {
 	return s
 }
 
-// registerSteps adds the steps of the service with the given path.
-func (s *Server) registerSteps(path string, steps []Step) {
+func (s *Server) registerSteps(steps []Step) {
 	for _, step := range steps {
-		step.procedure = path + strings.TrimSuffix(string(step.request.Name()), "Request")
 		s.steps[step.request] = step
 	}
 }
 
+// proceduresByRequest has the path of each RPC, by the name of its request. Any RPC can be authorized as a step, but [RunStep] needs a [Step].
+var proceduresByRequest = sync.OnceValue(func() map[protoreflect.FullName]string {
+	procedures := map[protoreflect.FullName]string{}
+	for procedure, method := range methodsInSchema() {
+		if request := method.Input().FullName(); request == method.ParentFile().Package().Append(method.Name()+"Request") {
+			procedures[request] = procedure
+		}
+	}
+	return procedures
+})
+
 // beginStep returns the context for a step's handler, and the step's row. The step has the ID of its plan's request.
 func beginStep(ctx context.Context, message proto.Message) (context.Context, *callState, *access.Operation) {
 	plan := callFromContext(ctx)
-	procedure := plan.server.steps[message.ProtoReflect().Descriptor().FullName()].procedure
+	procedure := proceduresByRequest()[message.ProtoReflect().Descriptor().FullName()]
 	call := &callState{server: plan.server, method: procedure, isStep: true, request: access.Request{
 		ID: plan.request.ID, Remote: plan.request.Remote, Evidence: plan.request.Evidence, Describe: plan.request.Describe,
 		Message: message, Within: plan.grant,

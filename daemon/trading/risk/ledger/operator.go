@@ -101,17 +101,14 @@ func checkQuantity(b *book.Book, at book.Slot, qty money.Amount, isCredit bool) 
 }
 
 // AdoptOrders makes open spot orders a bot's. What they fill from now on changes its coins. Orders that the book knows stay as they are.
-func (l *Ledger) AdoptOrders(ctx context.Context, of credential.Handle, owner identity.Principal, orders []trade.ListedOrder) (err error) {
-	r, values := l.replica(of), make([]money.Amount, len(orders))
+func (l *Ledger) AdoptOrders(ctx context.Context, of credential.Handle, owner identity.Principal, orders []trade.ListedOrder) error {
+	r := l.replica(of)
 	if err := r.followKey(ctx); err != nil {
 		return err
 	}
-	for i := range orders {
-		if o := &orders[i]; o.Side == book.Buy {
-			if values[i], err = snapshot.UnfilledValue(l.cfg.WithKey(ctx, of), l.cfg.Prices, o, r.needs().Margin); err != nil {
-				return err
-			}
-		}
+	values, err := l.unfilledValues(l.cfg.WithKey(ctx, of), orders, r.needs().Margin)
+	if err != nil {
+		return err
 	}
 	return r.update(ctx, func(b *book.Book) error {
 		for i := range orders {
@@ -119,6 +116,19 @@ func (l *Ledger) AdoptOrders(ctx context.Context, of credential.Handle, owner id
 		}
 		return nil
 	})
+}
+
+// unfilledValues returns what each order can still cost. That is nothing for a sale.
+func (l *Ledger) unfilledValues(ctx context.Context, orders []trade.ListedOrder, margin money.Amount) (values []money.Amount, err error) {
+	values = make([]money.Amount, len(orders))
+	for i := range orders {
+		if o := &orders[i]; o.Side == book.Buy {
+			if values[i], err = snapshot.UnfilledValue(ctx, l.cfg.Prices, o, margin); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return values, nil
 }
 
 // ResetPeak makes an account's present result the peak from which its drawdown counts.

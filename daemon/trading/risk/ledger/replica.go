@@ -185,12 +185,20 @@ func (r *replica) inTurn(ctx context.Context, write func() error) error {
 	return write()
 }
 
-func (r *replica) updateInTurn(ctx context.Context, change func(*book.Book) error) error {
+// updateInTurn stores the book even if change refuses, because the book also gets this node's facts.
+func (r *replica) updateInTurn(ctx context.Context, change func(*book.Book) error) (refusal error) {
+	if err := r.writeInTurn(ctx, func(_ *kv.Tx, b *book.Book) error { refusal = change(b); return nil }); err != nil {
+		return err
+	}
+	return refusal
+}
+
+// writeInTurn changes the book and other records in one transaction. If change fails, it stores nothing.
+func (r *replica) writeInTurn(ctx context.Context, change func(*kv.Tx, *book.Book) error) error {
 	var (
 		b         *book.Book
 		merged    []book.LocalSale
 		halts     []error
-		refusal   error
 		committed uint64
 	)
 	err := r.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
@@ -205,7 +213,9 @@ func (r *replica) updateInTurn(ctx context.Context, change func(*book.Book) erro
 		r.addOwnState(b)
 		merged = r.localSales() // after the facts, because a local sale has its answer before they do
 		b.Merge(merged, r.now())
-		refusal = change(b)
+		if err := change(tx, b); err != nil {
+			return err
+		}
 		b.Conclude(r.now())
 		halts = b.Halts(&r.needs().Rules, r.now())
 		for _, cause := range halts {
@@ -241,7 +251,7 @@ func (r *replica) updateInTurn(ctx context.Context, change func(*book.Book) erro
 	for _, text := range b.News.Notices {
 		r.cfg.Logger.WarnContext(ctx, "an account needs its owner's attention", "credential", r.of, "notice", text)
 	}
-	return refusal
+	return nil
 }
 
 // addOwnState writes this node's facts and allowances into a book. Orders that start or end afterwards stay within these allowances.

@@ -65,7 +65,7 @@ func services(p *accesstest.Pipeline, credentials *exchangekey.Store) []*rpc.Ser
 		secrets.NewKeyService(nil, nil),
 		trading.NewLeaseService(nil, nil, nil, nil, nil, nil, nil),
 		trading.NewRiskService(nil, nil, nil, nil, nil, trading.Leadership{}, nil, nil),
-		trading.NewBotService(nil, nil, nil, nil, nil, trading.Leadership{}, nil, nil),
+		trading.NewBotService(&feature.Node{}, nil, nil, nil, trading.Leadership{}, nil, nil),
 		devices.NewDeviceService(nil, nil),
 	}
 }
