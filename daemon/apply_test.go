@@ -264,7 +264,7 @@ func TestApplyNamesEachBotThatItCouldStop(t *testing.T) {
 				want = "!RISK"
 			}
 			editConfig(f, row[1:]...)
-			f.Warder("apply $DIR/config --prune --dry-run", want, "dry run")
+			f.Warder("apply $DIR/config --prune --dry-run --accept-risks", want, "dry run")
 			for i := 1; i < len(row); i += 2 {
 				editConfig(f, row[i], files[row[i]])
 			}
@@ -287,10 +287,10 @@ func TestApplyProtectsTheIssuerOfABot(t *testing.T) {
 		f.Warder("identity create workload:shop/grid")
 		f.Warder("issuer add grid --preset jwt --identity workload:shop/grid --require sub=a" + flags)
 		editConfig(f, "shop/workloads/grid.yaml", "{}")
-		f.Warder("apply $DIR/config --prune --dry-run", "delete issuer shop/grid", "!stop the exits")
+		f.Warder("apply $DIR/config --prune --dry-run --accept-risks", "delete issuer shop/grid", "!stop the exits")
 		editConfig(f, "shop/policies/all.cedar", `permit (principal, action == Action::"credential.use", resource);`)
 		f.Warder(applyConfig)
-		f.Warder("apply $DIR/config --prune --dry-run", "stop the exits.* of shop/grid")
+		f.WantExit(1, "apply $DIR/config --prune --dry-run", "stop the exits.* of shop/grid", "--accept-risks")
 	})
 }
 

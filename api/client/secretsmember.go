@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 
 	warderv1 "warder/api/warder/v1"
 	"warder/internal/wait"
@@ -28,6 +30,22 @@ func (s *SecretStore) DeclareUse(held *warderv1.HeldSecret) {
 		s.usage.secrets[held.GetName()] = used
 	}
 	wait.Wake(s.usage.changed)
+}
+
+// DeclareFields says which fields of each secret the program uses, so that operators can remove the others without a refusal.
+// It counts as using all fields of a secret for which it names none. The caller must not change the lists afterwards.
+func (s *SecretStore) DeclareFields(bySecret map[string][]string) {
+	const maxFields, maxName = 500, 63 // of a report
+	valid := maps.Clone(bySecret)
+	maps.DeleteFunc(valid, func(_ string, fields []string) bool {
+		return len(fields) > maxFields || slices.ContainsFunc(fields, func(name string) bool { return len(name) > maxName })
+	})
+	s.usage.mu.Lock()
+	defer s.usage.mu.Unlock()
+	if !maps.EqualFunc(s.usage.fields, valid, slices.Equal) {
+		s.usage.fields = valid
+		wait.Wake(s.usage.changed)
+	}
 }
 
 // ReadEarlier returns an earlier version of one of the store's secrets, for a program with [ConsumerConfig].Confirms.

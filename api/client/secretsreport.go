@@ -149,6 +149,7 @@ type usage struct {
 	sequence  uint64     // numbers reads and reports
 	acquiring int        // running reads of secrets that the store does not hold
 	secrets   map[string]usedSecret
+	fields    map[string][]string // see [SecretStore.DeclareFields]
 	hasEnded  bool
 }
 
@@ -227,6 +228,7 @@ func (u *usage) newReport() *warderv1.ReportUseRequest {
 			report.Secrets = append(report.Secrets, &warderv1.HeldSecret{
 				Name: name, Tag: used.inUse, Pending: u.Confirms && !used.isConfirmed,
 				Copies: used.copied.GetCopies(), Dependents: used.copied.GetDependents(), Detail: used.copied.GetDetail(),
+				Fields: u.fields[name],
 			})
 		}
 	}

@@ -6821,6 +6821,14 @@ components:
             In a report: why the consumer cannot verify that its program has this version. It must contain no secret. Without
              pending, it says why the program cannot take the active version.
             string.max_bytes = 255
+        fields:
+          type: array
+          items:
+            type: string
+            maxLength: 63
+          title: fields
+          maxItems: 500
+          description: 'In a report: the fields that the program uses. None means all. Commands refuse to remove one of them.'
       title: HeldSecret
       additionalProperties: false
       description: HeldSecret is a version that a read has returned to the caller.

@@ -59,7 +59,6 @@ func rpcs(c *client.Client) map[string]call {
 		"ListSigners":       forward(c.Signers.ListSigners),
 		"ProveFactor":       forward(c.Factors.ProveFactor),
 		"Reject":            forward(c.Approvals.Reject),
-		"RestoreSecret":     forward(secrets.RestoreSecret),
 		"ResumeTrading":     forward(c.Risk.ResumeTrading),
 		"RevokeLease":       forward(c.Leases.RevokeLease),
 		"RotateKey":         forward(c.Keys.RotateKey),
@@ -75,17 +74,18 @@ func calls(nodes *cluster) map[string]call {
 		"factors": handle(func(ctx context.Context, r factorsRequest) (any, error) {
 			return offerFactors(ctx, nodes.client(), r.Changes)
 		}),
-		"secrets":      handle(nodes.listSecrets),
-		"revealField":  handle(nodes.revealField),
-		"createSecret": handle(nodes.createSecret),
-		"updateSecret": handle(nodes.updateSecret),
-		"parseEnv":     handle(parseEnv),
-		"trading":      handle(nodes.tradingUse),
-		"nodes":        handle(nodes.statuses),
-		"orders":       handle(newOrderFeed(nodes).read),
-		"searchAudit":  handle(nodes.searchAudit),
-		"exportAudit":  handle(nodes.exportAudit),
-		"chart":        handle(drawChart),
+		"secrets":       handle(nodes.listSecrets),
+		"revealField":   handle(nodes.revealField),
+		"createSecret":  handle(nodes.createSecret),
+		"updateSecret":  handle(nodes.updateSecret),
+		"RestoreSecret": forward(nodes.restoreSecret),
+		"parseEnv":      handle(parseEnv),
+		"trading":       handle(nodes.tradingUse),
+		"nodes":         handle(nodes.statuses),
+		"orders":        handle(newOrderFeed(nodes).read),
+		"searchAudit":   handle(nodes.searchAudit),
+		"exportAudit":   handle(nodes.exportAudit),
+		"chart":         handle(drawChart),
 		"review": handle(func(ctx context.Context, q review.Query) (_ any, err error) {
 			if q.Resource, err = resourceForSearch(q.Resource); err != nil {
 				return nil, err

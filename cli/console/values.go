@@ -3,9 +3,11 @@ package console
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/output"
 	"warder/cli/internal/secretfile"
@@ -82,11 +84,26 @@ func (c *cluster) updateSecret(ctx context.Context, r updateRequest) (any, error
 	if err := c.checkIsSecret(client.Linearizable(ctx), r.namedSecret); err != nil {
 		return nil, err
 	}
-	reply, err := c.client().Credentials.RotateCredential(ctx, &warderv1.RotateCredentialRequest{
+	request := &warderv1.RotateCredentialRequest{
 		Namespace: r.Namespace, Name: r.Name, Fields: r.Fields, KeepOtherFields: true, RemoveFields: r.Remove, IfRevision: r.Revision,
 		CheckKey: true, // in case checkIsSecret has passed an exchange's key
-	})
+	}
+	if err := c.client().CheckUsersGoOnWith(ctx, request, fmt.Sprintf(stopsHint, "update")); err != nil {
+		return nil, err
+	}
+	reply, err := c.client().Credentials.RotateCredential(ctx, request)
 	return output.MessageJSON(reply), err
+}
+
+const stopsHint = "move or stop its users first; if you mean to stop them, run warder secret %s with --stop-programs"
+
+// restoreSecret refuses an earlier value that would stop running programs.
+func (c *cluster) restoreSecret(ctx context.Context, request *warderv1.RestoreSecretRequest) (*warderv1.RestoreSecretResponse, error) {
+	current := c.client()
+	if err := current.CheckUsersGoOnWith(ctx, request, fmt.Sprintf(stopsHint, "restore")); err != nil {
+		return nil, err
+	}
+	return client.Service(current.Client, warderv1connect.NewSecretServiceClient).RestoreSecret(ctx, request)
 }
 
 // parseEnv returns the fields of a pasted .env text, and stores nothing.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
@@ -15,6 +16,7 @@ import (
 	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/rpc"
+	"warder/daemon/secrets"
 	"warder/daemon/secrets/credential"
 	"warder/keystore/kv"
 )
@@ -122,8 +124,8 @@ func silence(change *access.Change, receiver identity.Name, e effect.Effect) {
 }
 
 // credentialJudges says what the changes of a credential mean for the receivers that use it.
-func credentialJudges() map[string]access.Judge {
-	return map[string]access.Judge{
+func credentialJudges(clock func() time.Time) map[string]access.Judge {
+	judges := map[string]access.Judge{
 		warderv1connect.CredentialServicePutCredentialProcedure:            judgeReceiverCredential, // a receiver outlives its credential
 		warderv1connect.CredentialServiceRotateCredentialProcedure:         judgeReceiverCredential,
 		warderv1connect.CredentialServiceDestroyCredentialVersionProcedure: judgeReceiverCredential,
@@ -131,6 +133,25 @@ func credentialJudges() map[string]access.Judge {
 		warderv1connect.SecretServiceRestoreSecretProcedure:                judgeReceiverCredential,
 		warderv1connect.ExchangeServiceSetCredentialProfileProcedure:       judgeReceiverCredential,
 	}
+	for procedure, judge := range secrets.ReplacementJudges(clock, judgeStoppedReceivers) {
+		judges[procedure] = access.Both(judges[procedure], judge)
+	}
+	return judges
+}
+
+// judgeStoppedReceivers names the receivers that work with a secret's present value, and not with the next one.
+func judgeStoppedReceivers(_ context.Context, tx *kv.Tx, change *access.Change, values secrets.Replacement) error {
+	at := change.Target.Resource
+	all, err := notify.ListIn(tx, at.Namespace)
+	for _, r := range all {
+		if r.Credential != at.Name || !r.WorksWith(toFields(values.Before)) || r.WorksWith(toFields(values.After)) {
+			continue
+		}
+		const text = "stops all messages to the receiver %[1]s/%[2]s; to move it, store the new address as another secret, and run " +
+			"warder notify add %[1]s/%[2]s --type %[3]s --credential NAME; to end it, run warder notify remove %[1]s/%[2]s"
+		change.AddQuoting(notifyWrite.Reader(), effect.Interrupts(text, r.Namespace, r.Name, r.Type).StopPrograms())
+	}
+	return err
 }
 
 func judgeReceiverCredential(_ context.Context, tx *kv.Tx, change *access.Change) error {

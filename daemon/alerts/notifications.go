@@ -50,7 +50,7 @@ func notifyParts(n *feature.Node, observer *Observer, credentials *exchangekey.S
 			changes.run, newChatListener(n, member, notifier, sender).Run,
 		},
 		LocalLoops:     []func(context.Context) error{troubles.trackUptime},
-		Judges:         credentialJudges(),
+		Judges:         credentialJudges(n.Clock),
 		Review:         reviewSource(n.DB, notifier),
 		Announce:       changes.prepare,
 		Authenticators: []access.Authenticator{newChatAuthenticator(n.Identities)},
@@ -82,11 +82,15 @@ func reveal(ctx context.Context, credentials *exchangekey.Store, of credential.H
 	}
 	values, _, err := credentials.Reveal(ctx, of, 0, now)
 	defer values.Wipe()
+	return toFields(values), err
+}
+
+func toFields(values credential.Values) channel.Fields {
 	fields := channel.Fields{}
 	for name, value := range values {
 		fields[name] = string(value.Reveal())
 	}
-	return fields, err
+	return fields
 }
 
 func sendNotifications(ctx context.Context, n *feature.Node, notifier *notify.Notifier) error {

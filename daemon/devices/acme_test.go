@@ -201,7 +201,8 @@ func TestACMEIsOffUntilAProfileAllowsIt(t *testing.T) {
 		f.WantExit(0, "device profile put plant/beside --issuer devices --server --ip "+node, "warning: a certificate for .* could pose as a node")
 		c := f.register("broker")
 		const withoutACME = "device profile put plant/servers --issuer devices --server --acme=false --subject CN={name} --lifetime 90d --yes"
-		if _, stderr, _ := f.Try(withoutACME, ""); !strings.Contains(stderr, "switch ACME off") {
+		f.WantExit(2, withoutACME, "stops the renewals of workload:plant/broker", "--stop-programs")
+		if _, stderr, _ := f.Try(withoutACME+" --stop-programs", ""); !strings.Contains(stderr, "switch ACME off") {
 			t.Errorf("the command does not say that it switches ACME off:\n%s", stderr)
 		}
 		f.refusesOrder(c, "404", "a.plant.example")

@@ -53,8 +53,9 @@ func newCAService(db *kv.DB, cas *ca.Store, devices *fleet.Store, tokens *delega
 		"ListDeviceCAs":   {Action: deviceRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
 		"PutDeviceProfile": {
 			Action: deviceConfigure, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: profileTarget,
-			Judge: access.Replacing(profileSettings, judgePutProfile), JudgedFields: 18, ControlsIdentity: true,
-			Asks: access.Asks{access.MayNeedElsewhere: {policy.IdentitySetGroups}, access.Shows: {deviceRead}},
+			Judge: access.Replacing(profileSettings, access.Both(judgePutProfile, s.judgeLockouts)), JudgedFields: 18,
+			ControlsIdentity: true,
+			Asks:             access.Asks{access.MayNeedElsewhere: {policy.IdentitySetGroups}, access.Shows: {deviceRead}},
 		},
 		"DeleteDeviceProfile":   configure(rpc.TargetByName(policy.DeviceProfile), deletesProfile, 2),
 		"CountDependentDevices": {Action: deviceRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: countTarget},

@@ -9,8 +9,10 @@ import (
 	"warder/daemon/core/base/effect"
 	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access"
+	"warder/daemon/devices/acme"
 	"warder/daemon/devices/ca"
 	"warder/daemon/devices/fleet"
+	"warder/internal/slicesx"
 	"warder/keystore/kv"
 )
 
@@ -22,6 +24,33 @@ func profileSettings(tx *kv.Tx, namespace, name identity.Name) (ca.Profile, erro
 	stored, err := ca.GetProfile(tx, namespace, name)
 	stored.ChallengeKey, stored.Order = "", 0
 	return stored, err
+}
+
+// judgeLockouts names the servers and devices that could renew with a profile, and cannot with its next settings.
+func (s caService) judgeLockouts(_ context.Context, tx *kv.Tx, change *access.Change) error {
+	at, is := change.Target.Resource, change.Message.(*warderv1.PutDeviceProfileRequest).GetProfile()
+	was, err := ca.GetProfile(tx, at.Namespace, at.Name)
+	if err != nil {
+		return nil //nolint:nilerr // nobody renews with a missing or damaged profile
+	}
+	var stopped []identity.Principal
+	if was.ACME && !is.GetAcme() {
+		if stopped, err = acme.UsersOfProfile(tx, at.Namespace, at.Name); err != nil {
+			return err
+		}
+	}
+	if grace := is.GetRenewAfterExpiry().AsDuration(); grace < was.RenewAfterExpiry {
+		late, err := s.devices.LockedOutBy(tx, was, grace)
+		if err != nil {
+			return err
+		}
+		stopped = append(stopped, late...)
+	}
+	if len(stopped) > 0 {
+		names := effect.NameSome(slicesx.Map(stopped, identity.Principal.String))
+		change.Add(effect.Interrupts("stops the renewals of %s", names).StopPrograms())
+	}
+	return nil
 }
 
 func judgePutProfile(_ context.Context, tx *kv.Tx, change *access.Change) error {

@@ -251,6 +251,9 @@ func TestCommandsOfAnExpiredDevice(t *testing.T) {
 		}
 		f.ClockOffset.Store(0)
 		f.Fails("feed token --out $DIR/feed"+asDevice, "CERTIFICATE_EXPIRED")
+		const shorten = "device profile put plant/meters --issuer devices --group meters --lifetime 1d --yes --renew-after-expiry "
+		f.WantExit(2, shorten+"9d", "stops the renewals of device:plant/a", "--stop-programs")
+		f.Warder(shorten + "11d")
 		f.Warder("identity renew" + asDevice)
 		f.Warder("feed token --out $DIR/feed" + asDevice)
 	})

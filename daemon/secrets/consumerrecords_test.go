@@ -65,7 +65,7 @@ func TestARepeatedVersionNumberGivesNoAllClear(t *testing.T) {
 		f := newProgramFixture(t)
 		f.startGo("web", client.SecretStoreConfig{Names: []string{"shop/app"}, Consumer: &client.ConsumerConfig{KeepsFirstValues: true}})
 		f.Warder(waitForApp, "consumers: 1")
-		f.Warder("secret delete shop/app --yes")
+		f.Warder("secret delete shop/app --yes --stop-programs")
 		f.Warder("secret put shop/app --generate DB_USER")
 		f.Fails(waitForApp, `old +1 `)
 	})

@@ -56,6 +56,8 @@ func consumerParts(n *feature.Node, credentials *credential.Store, consumers *co
 				return nil
 			}},
 			{Every: 5 * time.Second, When: n.Current, Slow: true, Run: consumers.StoreReads},
+			{Every: 5 * time.Second, When: n.Current, Slow: true, Run: consumers.Unreported.Store},
+			n.CleanUp(time.Hour, consumers.Unreported.Sweep),
 			{Every: 5 * time.Second, When: n.Leads, Slow: true, Run: consumers.MarkSilent},
 			n.CleanUp(time.Minute, consumers.SweepConsumers).Slowly(),
 			n.CleanUp(24*time.Hour, consumers.SweepReaders),
@@ -92,6 +94,7 @@ func (s consumerService) ReportUse(ctx context.Context, request *warderv1.Report
 		}
 		report.Uses = append(report.Uses, consumer.Use{
 			Secret: secret, Version: version, IsPending: held.GetPending(), Doubt: effect.OneLine(held.GetDetail()), Handover: handover,
+			Fields: held.GetFields(),
 		})
 	}
 	rpc.Release(ctx) // reports have a queue of their own

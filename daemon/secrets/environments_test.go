@@ -50,7 +50,7 @@ func TestAServiceOverridesSharedDefaults(t *testing.T) {
 		p.await(&p.stdout, "^ann info own\n")
 		f.set("update shop/shared", "db_password", "new", "LEVEL", "debug") // it is no collision with db.password
 		p.await(&p.stdout, "ann debug own\n")
-		f.Warder("secret update shop/app --remove DB_USER")
+		f.Warder("secret update shop/app --remove DB_USER --stop-programs")
 		p.await(&p.stdout, "shared debug own\n")
 		f.Warder("policy delete shop/web --yes")
 		p.expectEnd(2, "PERMISSION_DENIED")

@@ -113,8 +113,9 @@ func checkFederatedTokensMeetEachVerifiersDemands(t *testing.T, f programFixture
 	f.Warder("audit search --action token.federate --format json", google[:128], google[128:])
 	f.Fails(federate+google+"other", "PERMISSION_DENIED") // policies read all of a long audience
 	const moved = " --issuer-url https://id.example.com:8443"
-	f.Fails("signer put shop/cloud"+moved, "verifiers that trust "+issuerURL)
-	f.Warder("signer put shop/cloud --yes"+moved, "id.example.com:8443")
+	f.WantExit(2, "signer put shop/cloud --yes"+moved, "stops workload:shop/web, whose tokens", "--stop-programs")
+	f.Fails("signer put shop/cloud --stop-programs"+moved, "verifiers that trust "+issuerURL)
+	f.Warder("signer put shop/cloud --yes --stop-programs"+moved, "id.example.com:8443")
 	f.Warder("signer put shop/cloud"+moved, "id.example.com:8443")
 	f.Fails("signer put system/cloud"+moved, "another signer in shop")
 	f.Warder("signer list -n system", "!cloud")

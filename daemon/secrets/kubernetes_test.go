@@ -405,7 +405,7 @@ func TestStatusSaysThatTheRoleLacksASecret(t *testing.T) {
 		f.stopAgent()
 		f.startAgent(restartsDB + " --key shop/new:host=app:host")
 		time.Sleep(time.Second)
-		f.Warder("secret update shop/app --remove host")
+		f.Warder("secret update shop/app --remove host --stop-programs")
 		f.Fails("rotation wait shop/app --timeout 5s", `unknown +\d +Secret shop/new .*has no field host`)
 	})
 }

@@ -176,7 +176,7 @@ func TestRotationWaitsForACopy(t *testing.T) {
 func TestRefusalDeletesTheCopy(t *testing.T) {
 	for name, refuse := range map[string]string{
 		"policy": "policy delete shop/web --yes", "identity": "identity revoke workload:shop/web --yes",
-		"secret": "credential delete shop/app --yes",
+		"secret": "credential delete shop/app --yes --stop-programs",
 	} {
 		testnode.Subtest(t, name, func(t *testing.T) {
 			f := newCopyFixture(t)

@@ -279,7 +279,7 @@ func checkEachWayOutUnlocks(f lockFixture, web *probedProgram) {
 
 	duringLock("the source's removal", func() { f.Warder("rotation source shop/app --off") })
 	f.Warder("rotation source shop/app --database app --overlap 1s --ignore-silent-after 1s")
-	duringLock("the secret's deletion", func() { f.Warder("secret delete shop/app --yes") })
+	duringLock("the secret's deletion", func() { f.Warder("secret delete shop/app --yes --stop-programs") })
 }
 
 func TestExecAndAgentRunTheirProbesInALockTest(t *testing.T) {

@@ -134,7 +134,7 @@ func TestAPlannerPrunesAsTheDeployer(t *testing.T) {
 			f.Fails(dryRun+job, "run warder export and commit shop/operators/zoe.yaml", "warder identity disable operator:shop/zoe")
 		}
 		r.write("operators/zoe.yaml", "{}")
-		f.Warder(dryRun+r.asJob, "!zoe")
+		f.Warder(dryRun+" --accept-risks"+r.asJob, "!zoe")
 	})
 }
 

@@ -180,7 +180,7 @@ func TestExecRestartsAfterARotationAndStopsAfterARevocation(t *testing.T) {
 			`(trap '' TERM; echo "$USER"; sleep 120; echo "$USER was left running"); :`)
 		p.await(&p.stdout, "ann\n")
 		f.set("update shop/app", "unused", "1")
-		f.Warder("credential update shop/app --remove DB_USER")
+		f.Warder("credential update shop/app --remove DB_USER --stop-programs")
 		p.await(&p.stderr, "keeps its old values: the new version has no fields for USER")
 		f.set("update shop/app", "DB_USER", "bob")
 		p.await(&p.stdout, "bob\n")
@@ -331,7 +331,7 @@ func TestAgentGuardsVaultsAPI(t *testing.T) {
 		} {
 			f.Match(header[0], ask(read, header...), []string{"^403", "!ann"})
 		}
-		f.Warder("credential delete shop/app --yes")
+		f.Warder("credential delete shop/app --yes --stop-programs")
 		p.await(&p.stderr, "NOT_FOUND")
 		f.Match("after the deletion", ask(read), []string{"^403", "!ann"})
 

@@ -16,6 +16,7 @@ import (
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/secrets/recentuse"
 	"warder/keystore/kv"
 )
 
@@ -33,8 +34,9 @@ type secretRead struct {
 	request       *warderv1.RevealCredentialRequest
 	versions      *consumer.Versions
 	getsTag       bool
-	needsPath     bool   // a policy reads the path in Vault
-	end           func() // see [consumer.Tracker.BeginRead]
+	needsPath     bool           // a policy reads the path in Vault
+	atEndpoint    *recentuse.Use // nil unless the caller is a client of an endpoint
+	end           func()         // see [consumer.Tracker.BeginRead]
 
 	found    credential.Found
 	response *warderv1.RevealCredentialResponse
@@ -56,6 +58,10 @@ func (s credentialService) revealTarget(ctx context.Context, caller access.Calle
 	}
 	if rpc.HeaderOf(ctx, servedHeader) != "" && caller.Principal.Kind != identity.Operator { // a person's read would block no rotation
 		read.IsByProgram = false
+	}
+	if caller.SignIn.IsThroughEndpoint() {
+		read.atEndpoint = new(recentUse(caller, resource))
+		read.atEndpoint.VaultPath = read.request.GetVaultPath()
 	}
 	read.getsTag, read.needsPath = header != "" || read.request.GetForCopy(), s.policies.Latest(ctx).ReadsVaultPath()
 	read.end = s.consumers.BeginRead(ctx) // before the snapshot, so that no all-clear overlooks a read of the version that it has
@@ -120,6 +126,9 @@ func (s credentialService) RevealCredential(
 		return nil, read.err
 	}
 	s.consumers.Note(read.Read)
+	if read.atEndpoint != nil {
+		s.consumers.Unreported.Note(*read.atEndpoint)
+	}
 	return read.response, ctx.Err() // once the request has ended, an all-clear no longer waits for it
 }
 

@@ -136,7 +136,7 @@ func (w *rolloutWorld) step(event string) {
 		time.AfterFunc(20*time.Second, link.Repair)
 	case "delete":
 		w.change(func() { w.isForced = true })
-		w.Warder("secret delete shop/app --yes")
+		w.Warder("secret delete shop/app --yes --stop-programs")
 		time.Sleep(2 * time.Second)
 		w.Warder("secret restore shop/app")
 		w.replaced = ""

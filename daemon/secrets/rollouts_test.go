@@ -368,7 +368,7 @@ func TestRemovedFieldDoesNotKeepADestroyedPassword(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newRolloutFixture(testnode.NewOperatorFixture(t))
 		servers := append(f.startServers(1, underExec), f.startServers(1, "exec --restart --env host=app:host --env password=app:password")...)
-		f.Warder("credential update shop/app --remove host --grace 5s")
+		f.Warder("credential update shop/app --remove host --grace 5s --stop-programs")
 		f.WantExit(2, "secret update shop/app --generate note --grace 0s --keep-copies", "ended +no value") // nor one of version 1
 		time.Sleep(40 * time.Second)
 		expectHosts(t, servers, "one", "one")

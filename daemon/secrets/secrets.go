@@ -55,6 +55,7 @@ func New(n *feature.Node, stores Stores, exchanges Exchanges) ([]feature.Parts, 
 	databases := newDatabases(n)
 	sources := sourceService{newSources(n, databases, consumers), credentials, n.Policies}
 	kinds := inventoryOf(exposedSecrets{n, credentials, consumers, exchanges}, keys, databaseService{databases})
+	programs := runningPrograms{n, consumers}
 	return []feature.Parts{{
 		Name: "secrets",
 		Services: []*rpc.Service{
@@ -70,8 +71,10 @@ func New(n *feature.Node, stores Stores, exchanges Exchanges) ([]feature.Parts, 
 		Resources:   feature.Resources{policy.Key: keys.IDs},
 		Review:      stores.reviewSource(n, consumers, exchanges),
 		Seal:        keys.ClearCache,
-		HeldSecrets: heldSecrets(consumers),
+		HeldSecrets: programs.heldSecrets,
+		Judges:      ReplacementJudges(n.Clock, programs.judgeReplacement),
 	}, rotationParts(n, keys, checks, sources), encryptionParts(n, keys, encrypting),
-		databaseParts(n, databaseService{databases}), turnParts(n), signerParts(n), consumerParts(n, credentials, consumers, sources),
-		sourceParts(n, sources), probeParts(n), secretParts(n, credentials, consumers, sources.store, exchanges)}, kinds
+		databaseParts(n, databaseService{databases}), turnParts(n), signerParts(n, consumers.Unreported),
+		consumerParts(n, credentials, consumers, sources), sourceParts(n, sources), probeParts(n),
+		secretParts(n, credentials, consumers, sources.store, exchanges)}, kinds
 }

@@ -67,6 +67,9 @@ func (s signerService) FederateToken(ctx context.Context, request *warderv1.Fede
 	i, caller, now := rpc.AuthorizedObject[*issuance](ctx), rpc.CallerOf(ctx), s.store.Clock()
 	subject := caller.Principal.SPIFFE(s.trustDomain).String()
 	token, expires, err := i.signer.SignToken(subject, request.GetAudience(), i.lifetime(caller, now))
+	if err == nil {
+		s.uses.Note(recentUse(caller, rpc.AuthorizedResource(ctx)))
+	}
 	return &warderv1.FederateTokenResponse{
 		Token: token, ExpiresAt: rpc.Timestamp(expires), ExpiresIn: durationpb.New(expires.Sub(now)),
 	}, err

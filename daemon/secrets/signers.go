@@ -9,6 +9,7 @@ import (
 	"warder/daemon/core/feature"
 	"warder/daemon/core/requests/review"
 	"warder/daemon/core/requests/rpc"
+	"warder/daemon/secrets/recentuse"
 	"warder/daemon/secrets/signer"
 )
 
@@ -49,8 +50,8 @@ func declareSigning(name policy.Action, doc string, facts ...policy.ContextAttri
 }
 
 // signerParts issues OIDC tokens and SSH certificates.
-func signerParts(n *feature.Node) feature.Parts {
-	s := signerService{signer.Store{DB: n.DB, Clock: n.Clock}, n.Self.TrustDomain, n.Withhold}
+func signerParts(n *feature.Node, uses *recentuse.Log) feature.Parts {
+	s := signerService{signer.Store{DB: n.DB, Clock: n.Clock}, n.Self.TrustDomain, n.Withhold, uses}
 	return feature.Parts{
 		Name:      "signers",
 		Services:  []*rpc.Service{newSignerService(s)},

@@ -14,6 +14,7 @@ import (
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/core/requests/rpc"
+	"warder/daemon/secrets/recentuse"
 	"warder/daemon/secrets/signer"
 	"warder/keystore/kv"
 )
@@ -22,6 +23,7 @@ type signerService struct {
 	store       signer.Store
 	trustDomain string
 	withhold    error // see feature.Node.Withhold
+	uses        *recentuse.Log
 }
 
 func newSignerService(s signerService) *rpc.Service {
@@ -32,7 +34,7 @@ func newSignerService(s signerService) *rpc.Service {
 		}
 	}
 	return rpc.NewService[warderv1connect.SignerServiceHandler](warderv1connect.RegisterSignerServiceHandler, s, rpc.Rows{
-		"PutSigner":         change(signerWrite, judgePutSigner, 5),
+		"PutSigner":         change(signerWrite, s.judgePutSigner, 5),
 		"PrepareSignerKey":  change(signerWrite, access.Neutral, 2),
 		"ActivateSignerKey": change(signerWrite, judgeSignerKeys, 3),
 		"ConfirmSigner":     change(signerWrite, judgeSignerKeys, 2),
@@ -45,7 +47,7 @@ func newSignerService(s signerService) *rpc.Service {
 	}).WithSteps(rpc.NewStep(s.PutSigner)).ForWorkloads("PutSigner")
 }
 
-func judgePutSigner(_ context.Context, tx *kv.Tx, change *access.Change) error {
+func (s signerService) judgePutSigner(_ context.Context, tx *kv.Tx, change *access.Change) error {
 	wanted := change.Message.(*warderv1.PutSignerRequest).GetSettings()
 	stored, _ := signer.Read(tx, signerID(change.Target.Resource)) // it may be missing
 	change.Replaces(stored.Settings)
@@ -56,8 +58,24 @@ func judgePutSigner(_ context.Context, tx *kv.Tx, change *access.Change) error {
 	change.AddQuoting("", effect.Loosens("signs tokens as %s for those whom policies permit", wanted.GetIssuerUrl()).AsTyped())
 	if stored.IssuerURL != "" && stored.IssuerURL != wanted.GetIssuerUrl() {
 		change.Add(effect.Interrupts("verifiers that trust %s refuse its new tokens", stored.IssuerURL).ToAccept())
+		s.addTokenUsers(tx, change)
 	}
 	return nil
+}
+
+// addTokenUsers names the programs that have got a token from the signer within a day.
+func (s signerService) addTokenUsers(tx *kv.Tx, change *access.Change) {
+	uses, _ := s.uses.Of(tx, change.Target.Resource) // a damaged record must not stop the change
+	var names []string
+	for _, use := range uses {
+		if use.Identity.Kind != identity.Operator {
+			names = append(names, use.Identity.String())
+		}
+	}
+	if len(names) > 0 {
+		const text = "stops %s, whose tokens of the last day had the old URL"
+		change.AddQuoting(policy.IdentityRead, effect.Interrupts(text, effect.NameSome(names)).StopPrograms())
+	}
 }
 
 func judgeSignerKeys(_ context.Context, tx *kv.Tx, change *access.Change) error {

@@ -122,7 +122,7 @@ func TestTrialIsAwaitedDuringAnOutage(t *testing.T) {
 func TestTrialNeedsTheFieldsOfAllFiles(t *testing.T) {
 	rolloutTest(t, func(t *testing.T, f programFixture) {
 		servers := f.startServers(1, underAgent)
-		f.set("update shop/app --remove password", "host", "two")
+		f.set("update shop/app --remove password --stop-programs", "host", "two")
 		f.Fails("rotation wait shop/app --timeout 10s", "old +1")
 		expectHosts(t, servers, "one")
 	})

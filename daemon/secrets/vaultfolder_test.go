@@ -47,7 +47,7 @@ func TestACopyHasWhatClientsHaveReadFromAFolder(t *testing.T) {
 			ask("data/a", "^200")
 			ask("data/c", "^200")
 		})
-		f.Warder("secret delete shop/c --yes")
+		f.Warder("secret delete shop/c --yes --stop-programs")
 		run(func(ask func(path, want string)) {
 			ask("data/b", "^200")
 			ask("data/c", "^404")

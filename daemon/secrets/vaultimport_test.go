@@ -265,7 +265,7 @@ func TestAPolicyNamesAFolderOfVault(t *testing.T) {
 		for _, change := range []string{"prod-old-root --field warder.vault=@$DIR/origin", "prod-db --remove warder.vault"} {
 			f.Fails("credential update shop/"+change, "to change it, also give")
 		}
-		f.Warder("credential delete shop/prod-eu-db --yes")
+		f.Warder("credential delete shop/prod-eu-db --yes --stop-programs")
 		f.start("credential show prod-eu-db --reveal").expectEnd(2, "not found")
 
 		f.Pipe(`forbid (principal, action == Action::"credential.reveal", resource) when { context.vault_path like "teams/kv/prod-old/*" };`, "policy put system/old -")

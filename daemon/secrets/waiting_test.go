@@ -95,7 +95,7 @@ func TestChangesReachAWaitingProgramInASecond(t *testing.T) {
 			time.Sleep(30 * time.Second)
 			p.expectSoon(t, "shop/db", "dora")
 		}
-		f.Warder("credential delete shop/app --yes")
+		f.Warder("credential delete shop/app --yes --stop-programs")
 		p.expectSoon(t, "shop/app", "")
 		p.expectSoon(t, "shop/db", "dora")
 		f.Warder("identity revoke workload:shop/web --yes")

@@ -270,6 +270,7 @@ func TestLostFileStopsNoProgramAndCanBeReverted(t *testing.T) {
 		for _, file := range []string{"files/shop/policies/web.cedar", "files/shop/workloads/web.yaml"} {
 			restore := removeFile(f, file)
 			f.WantExit(2, apply+" --accept-risks", "STOPS: .*takes shop/db from shop/web", "--stop-programs", "!done:")
+			f.WantExit(2, apply+" --accept-risks --dry-run", "STOPS: ", "--stop-programs")
 			restore()
 		}
 		restore := removeFile(f, "files/shop/workloads/web.yaml")

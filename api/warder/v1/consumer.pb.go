@@ -186,7 +186,9 @@ type HeldSecret struct {
 	Dependents []*Dependent `protobuf:"bytes,5,rep,name=dependents,proto3" json:"dependents,omitempty"`
 	// In a report: why the consumer cannot verify that its program has this version. It must contain no secret. Without
 	// pending, it says why the program cannot take the active version.
-	Detail        string `protobuf:"bytes,6,opt,name=detail,proto3" json:"detail,omitempty"`
+	Detail string `protobuf:"bytes,6,opt,name=detail,proto3" json:"detail,omitempty"`
+	// In a report: the fields that the program uses. None means all. Commands refuse to remove one of them.
+	Fields        []string `protobuf:"bytes,7,rep,name=fields,proto3" json:"fields,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -261,6 +263,13 @@ func (x *HeldSecret) GetDetail() string {
 		return x.Detail
 	}
 	return ""
+}
+
+func (x *HeldSecret) GetFields() []string {
+	if x != nil {
+		return x.Fields
+	}
+	return nil
 }
 
 // Dependent is a program for which a consumer reports, such as a Deployment. It is listed with that consumer's ID.
@@ -2014,7 +2023,7 @@ var File_warder_v1_consumer_proto protoreflect.FileDescriptor
 
 const file_warder_v1_consumer_proto_rawDesc = "" +
 	"\n" +
-	"\x18warder/v1/consumer.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\x1a\x15warder/v1/probe.proto\x1a\x16warder/v1/source.proto\"\xea\x01\n" +
+	"\x18warder/v1/consumer.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\x1a\x15warder/v1/probe.proto\x1a\x16warder/v1/source.proto\"\x93\x02\n" +
 	"\n" +
 	"HeldSecret\x12\x1b\n" +
 	"\x04name\x18\x01 \x01(\tB\a\xbaH\x04r\x02(\x7fR\x04name\x12\x19\n" +
@@ -2024,7 +2033,8 @@ const file_warder_v1_consumer_proto_rawDesc = "" +
 	"\n" +
 	"dependents\x18\x05 \x03(\v2\x14.warder.v1.DependentB\t\xbaH\x06\x92\x01\x03\x10\x80\x02R\n" +
 	"dependents\x12 \n" +
-	"\x06detail\x18\x06 \x01(\tB\b\xbaH\x05r\x03(\xff\x01R\x06detail\"\xc3\x01\n" +
+	"\x06detail\x18\x06 \x01(\tB\b\xbaH\x05r\x03(\xff\x01R\x06detail\x12'\n" +
+	"\x06fields\x18\a \x03(\tB\x0f\xbaH\f\x92\x01\t\x10\xf4\x03\"\x04r\x02\x18?R\x06fields\"\xc3\x01\n" +
 	"\tDependent\x12\"\n" +
 	"\aprogram\x18\x01 \x01(\tB\b\xbaH\x05r\x03(\xff\x01R\aprogram\x12\x1c\n" +
 	"\x04host\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\xff\x01R\x04host\x128\n" +

@@ -79,6 +79,7 @@ func Run(ctx context.Context, config Config) (exitCode int, err error) {
 		return 0, err
 	}
 	defer a.source.Close(ctx)
+	a.source.Store.DeclareFields(config.Environment.neededFields(a.source.Latest(config.Environment.Credentials())))
 	exitCode, err = a.run(ctx)
 	return exitCode, withShellExitCode(err)
 }

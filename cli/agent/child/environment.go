@@ -94,6 +94,16 @@ func (e Environment) Secrets() map[string][]string {
 	return fields
 }
 
+// neededFields is [Environment.Secrets] with the first fields of each whole secret. A restart does not need those that come later.
+func (e Environment) neededFields(first delivery.Values) map[string][]string {
+	needed := e.Secrets()
+	for _, name := range e.Whole() {
+		fields, _ := first.Fields(name) // without them, it counts as using all
+		needed[name] = slices.Sorted(maps.Keys(fields))
+	}
+	return needed
+}
+
 // Credentials returns the names of [Environment.Secrets], sorted.
 func (e Environment) Credentials() []string { return slices.Sorted(maps.Keys(e.Secrets())) }
 

@@ -50,7 +50,15 @@ func newKeeper(source *delivery.Source, config Config, onWritten func() error) (
 			return nil, err
 		}
 	}
+	k.declareFields()
 	return k, nil
+}
+
+// declareFields tells the cluster which fields the files have. The clients of Vault's API may use any field of any secret.
+func (k *Keeper) declareFields() {
+	if k.Vault.Address == "" {
+		k.Store.DeclareFields(k.Secrets())
+	}
 }
 
 // Found returns the versions in the files that an earlier run has proven.
@@ -252,6 +260,7 @@ func (k *Keeper) checkEdit(ctx context.Context, edited File) error {
 	if _, err := k.render(edited, k.order.Values); err != nil {
 		return err
 	}
+	k.declareFields()
 	k.Wake() // so that the next order has its secrets
 	return nil
 }

@@ -12,6 +12,7 @@ import (
 	"warder/cli/agent/delivery"
 	"warder/cli/agent/kubernetes"
 	"warder/cli/internal/failure"
+	"warder/internal/slicesx"
 )
 
 // Config says what the agent keeps.
@@ -45,6 +46,7 @@ func Run(ctx context.Context, config Config) error {
 	}
 	defer source.Close(ctx)
 	source.LeavesValues.Store(config.WatchesPods)
+	source.Store.DeclareFields(config.fields())
 	keeper := New(source, config)
 	defer keeper.Deliver(ctx)()
 	failed, err := keeper.Update(ctx)
@@ -60,6 +62,20 @@ func Run(ctx context.Context, config Config) error {
 		_, err = keeper.Update(ctx)
 	}
 	return source.WhyAbandoned() // the keeper has then deleted the Secrets
+}
+
+// fields returns the fields of each credential that the Secrets have. It is empty for a credential that one of them has as a whole.
+func (c Config) fields() map[string][]string {
+	all := map[string][]string{}
+	for _, secret := range c.Secrets {
+		for name, fields := range secret.Secrets() {
+			all[name] = slicesx.AppendNew(all[name], fields...)
+		}
+	}
+	for _, secret := range c.Secrets {
+		delete(all, secret.Whole)
+	}
+	return all
 }
 
 // consumer says how the agent reports. Unless it watches pods, it cannot see when they switch.

@@ -107,7 +107,7 @@ func TestAWriteKeepsVaultsNumbersWithoutTheRightToRead(t *testing.T) {
 		f.Warder("secret list -n shop", "!new-")
 
 		// After a deletion, no number comes to mean another value.
-		f.Warder("secret delete shop/db-old --yes")
+		f.Warder("secret delete shop/db-old --yes --stop-programs")
 		r.expect(token, `PUT secret/data/db/old {"data":{"k":3}}`, `^200 .*"version":9`)
 		r.expect(r.logIn(reader), "GET secret/data/db/old", `"data":\{"k":3\}.*"version":9`)
 	})
@@ -130,7 +130,7 @@ func TestAnImportedSecretStillRequiresCheckAndSet(t *testing.T) {
 		r.expect(token, "GET secret/metadata/db", `"cas_required":true`)
 		f.Pipe("4", "secret update shop/db --field k=-")
 		r.expect(token, `PUT secret/data/db {"data":{"k":5}}`, required)
-		f.Warder("secret delete shop/db --yes")
+		f.Warder("secret delete shop/db --yes --stop-programs")
 		r.expect(token, `PUT secret/data/db {"data":{"k":6},"options":{"cas":0}}`, "^200")
 		r.expect(token, `PUT secret/data/db {"data":{"k":7}}`, required)
 	})
@@ -266,7 +266,7 @@ func TestEachCallerGetsWhatItGetsAtANode(t *testing.T) {
 		seen := map[string]int{}
 		for range seedtest.Size(12, 300) {
 			policy := randomPolicy(random, paths)
-			f.Pipe(policy+testnode.WithoutToken, "policy put shop/random -")
+			f.Pipe(policy+testnode.WithoutToken, "policy put shop/random - --stop-programs")
 			for _, name := range []string{"one", "two"} {
 				path, c := paths[random.IntN(len(paths))], clients[name]
 				compare := func(line, want string) {

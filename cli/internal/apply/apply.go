@@ -118,7 +118,7 @@ func (c *cluster) apply(ctx context.Context, dir string, o applyOptions) error {
 		c.PrintText("no changes")
 	case o.check:
 		err = failure.WithExitCode(failure.New("run warder apply to change the cluster, or warder export to change the folder", "the cluster differs from %s", dir), exitDrift)
-	case c.isPlanner && p.checkAccepted(o) != nil: // the deployer's run would fail
+	case p.checkAccepted(o) != nil: // a dry run fails as the real one would
 		err = p.checkAccepted(o)
 	case isDry:
 		c.PrintText("dry run: %s not made", output.Count(len(p.Changes), "change"))
@@ -157,9 +157,6 @@ func (p *plan) checkAccepted(o applyOptions) error {
 }
 
 func (c *cluster) execute(ctx context.Context, p *plan, o applyOptions) error {
-	if err := p.checkAccepted(o); err != nil {
-		return err
-	}
 	if err := c.Confirm(o.yes, "make %s", output.Count(len(p.Changes), "change")); err != nil {
 		return err
 	}

@@ -67,10 +67,13 @@ For an existing NAME, repeat each setting, or remove it with "none".`,
 			if !c.Cmd.Flags().Changed("listed-only") {
 				p.ListedOnly = p.GetManufacturersPem() != ""
 			}
+			request := &warderv1.PutDeviceProfileRequest{Profile: p, MoveServersNow: serversNow, NoCheck: noCheck}
+			if err := c.CheckUsersGoOn(request); err != nil {
+				return err
+			}
 			if err := confirmProfile(c, yes, p); err != nil {
 				return err
 			}
-			request := &warderv1.PutDeviceProfileRequest{Profile: p, MoveServersNow: serversNow, NoCheck: noCheck}
 			reply, err := caService(c).PutDeviceProfile(c.Context(), request)
 			defer c.LogWarnings(reply.GetWarnings())
 			return c.ShowResponse(reply, err, func(t *output.Table) { addProfileRows(t, reply.GetProfile()) })
@@ -81,6 +84,7 @@ For an existing NAME, repeat each setting, or remove it with "none".`,
 	f.StringVar(&p.Subject, "subject", "CN={name}", "the device's name in its certificate")
 	f.StringSliceVar(&p.DnsNames, "dns", nil, "DNS name in the certificate; may be repeated")
 	f.StringSliceVar(&p.IpAddresses, "ip", nil, "IP address in the certificate; may be repeated")
+	session.AddStopProgramsFlag(cmd, new(bool))
 	addServersNowFlag(cmd, &serversNow)
 	f.BoolVar(&p.Server, "server", false, "the certificate is for TLS servers too, and not only for clients")
 	f.BoolVar(&p.Acme, "acme", false, "workloads can order certificates for servers over ACME, for the names that policies permit; implies --server")

@@ -65,6 +65,7 @@ names it.`,
 			return copier.show(result)
 		}),
 	}
+	session.AddStopProgramsFlag(cmd, new(bool))
 	cmd.Flags().BoolVar(&overwrites, "overwrite", false, "if NEW-NAME exists, store the copy as its next version")
 	cmd.Flags().StringSliceVar(&fields, "field", nil, "`name` of a field to copy, while NEW-NAME keeps its others; may be repeated")
 	return cmd
@@ -232,10 +233,14 @@ func (r secretCopier) overwrite() (copyResult, error) {
 	if failure.IsTemporary(err) {
 		return copyResult{}, err
 	}
-	reply, err := r.Credentials.RotateCredential(r.Context(), &warderv1.RotateCredentialRequest{
+	request := &warderv1.RotateCredentialRequest{
 		Namespace: r.to.namespace, Name: r.to.name, Fields: r.original.fields(), Metadata: r.original.versionMetadata(),
 		IfRevision: new(stored.GetRevision()), CopiedFrom: r.original.source,
-	})
+	}
+	if err := r.CheckUsersGoOn(request); err != nil {
+		return copyResult{}, err
+	}
+	reply, err := r.Credentials.RotateCredential(r.Context(), request)
 	noteWhoRestores(r.Client, reply.GetRestorableUntil())
 	result := copyResult{Outcome: "overwritten", Warnings: reply.GetWarnings(), stored: reply.GetCredential()}
 	result.addRows = func(t *output.Table) { addReplacementRows(t, reply.GetCredential(), reply.GetRestorableUntil()) }

@@ -15,7 +15,7 @@ func newCredentialDeleteCmd(sess *session.Session, of noun) *cobra.Command {
 	request := &warderv1.DeleteCredentialRequest{}
 	cmd := &cobra.Command{
 		Use: "delete NAME", Short: "Delete a " + string(of) + " with all its versions",
-		Long: `Delete a ` + string(of) + `. Reads fail at once, programs that use it stop, and its name is free.
+		Long: `Delete a ` + string(of) + `. Reads fail at once, and its name is free. If running programs use it, you need --stop-programs.
 
 The cluster keeps a secret for its recovery window, and "warder secret restore" brings it back. API keys of exchanges are not kept.
 --destroy permanently removes every version with this name, even of a deleted secret. It refuses if a copy in another secret
@@ -25,6 +25,9 @@ has one of the values, unless you add --keep-copies.
 		Example: "  warder " + string(of) + " delete shop/db",
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
 			request.Namespace, request.Name = namespace, name
+			if err := c.CheckUsersGoOn(request); err != nil {
+				return err
+			}
 			if err := confirmDeletion(c, of, request, yes); err != nil {
 				return err
 			}
@@ -43,6 +46,7 @@ has one of the values, unless you add --keep-copies.
 		}),
 	}
 	cmd.Flags().BoolVar(&request.Destroy, "destroy", false, "keep nothing for the recovery window; this cannot be undone")
+	session.AddStopProgramsFlag(cmd, new(bool))
 	addKeepCopiesFlag(cmd, &keepsCopies)
 	addRevisionFlag(cmd, &request.IfRevision)
 	command.AddYesFlag(cmd, &yes)

@@ -22,7 +22,7 @@ import (
 )
 
 func newSecretEditCmd(sess *session.Session) *cobra.Command {
-	return &cobra.Command{
+	cmd := &cobra.Command{
 		Use: "edit NAME", Short: "Change, add and remove fields in your editor",
 		Long: `Open a secret's fields as YAML in $VISUAL or $EDITOR, and store your changes as one new version. The command names the changed
 fields, and prints no value. It needs credential.read, credential.reveal and credential.rotate. The editor must wait until you close
@@ -47,6 +47,8 @@ such as Vim's viminfo and undo files, or the local history of VS Code. For Vim, 
 			return e.run(opened)
 		}),
 	}
+	session.AddStopProgramsFlag(cmd, new(bool))
+	return cmd
 }
 
 // readToEdit returns a secret with its revision, which check-and-set needs.
@@ -205,10 +207,14 @@ func (e *secretEdit) store(values map[string]string) error {
 	if err := checkSize(fields); err != nil {
 		return err
 	}
-	reply, err := e.Credentials.RotateCredential(e.Context(), &warderv1.RotateCredentialRequest{
+	request := &warderv1.RotateCredentialRequest{
 		Namespace: name.namespace, Name: name.name, Fields: fields, KeepOtherFields: true, RemoveFields: result.Removed,
 		IfRevision: new(e.base.stored.GetRevision()),
-	})
+	}
+	if err := e.CheckUsersGoOn(request); err != nil {
+		return err
+	}
+	reply, err := e.Credentials.RotateCredential(e.Context(), request)
 	if err != nil {
 		return err
 	}

@@ -117,7 +117,10 @@ You need the actions credential.write, credential.rotate, credential.read and cr
 					return err
 				}
 				if err := c.WithProgress(func(report output.ReportFunc) error {
-					if err := chooseActions(c, plan, existing, allowEmpty, report); err != nil || isDryRun {
+					if err := chooseActions(c, plan, existing, allowEmpty, report); err != nil {
+						return err
+					}
+					if err := checkImport(c, plan); err != nil || isDryRun {
 						return err
 					}
 					return storeAll(c, plan, report)
@@ -131,6 +134,7 @@ You need the actions credential.write, credential.rotate, credential.read and cr
 	cmd.Flags().StringVar(&fileType, "type", "", "type of the file: env, json or yaml (default: by the file's name)")
 	command.CompleteFlagValues(cmd, "type", secretfile.Env, secretfile.JSON, secretfile.YAML)
 	cmd.Flags().StringVar(&existing, "existing", "refuse", "what to do with a credential that exists: refuse, skip, replace (a new version with only these fields) or update (keep its other fields)")
+	session.AddStopProgramsFlag(cmd, new(bool))
 	cmd.Flags().BoolVar(&isDryRun, "dry-run", false, "only print what the command would store")
 	cmd.Flags().BoolVar(&allowEmpty, "allow-empty", false, "let an empty value replace that of an existing field")
 	cmd.Flags().StringVar(&vault.path, "from-vault", "", "copy a mount, folder or secret at this `path` of Vault's KV engine, instead of a file")
@@ -269,6 +273,21 @@ func (i *importedCredential) rotation() *warderv1.RotateCredentialRequest {
 		return nil
 	}
 	return request
+}
+
+// checkImport refuses the whole import if one of its new versions would stop a running program.
+func checkImport(c *session.Client, plan []*importedCredential) error {
+	for _, own := range plan {
+		if own.Action == "skip" || own.Action == "create" {
+			continue
+		}
+		if request := own.rotation(); request != nil {
+			if err := c.CheckUsersGoOn(request); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // storeAll stores one credential after the other, and stops at the first error.

@@ -89,6 +89,13 @@ func (v *vaultImport) run(report output.ReportFunc) error {
 		return err
 	}
 	v.AgentFlags = v.agentFlags()
+	for _, s := range v.Secrets {
+		if s.Action == updates {
+			if err := v.cluster.CheckUsersGoOn(s.update()); err != nil {
+				return err
+			}
+		}
+	}
 	if v.DryRun || v.count(collides, conflicts) > 0 {
 		return nil
 	}

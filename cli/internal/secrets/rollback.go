@@ -33,6 +33,9 @@ first, as with "warder credential rotate". The command refuses a version with a 
 			if err != nil {
 				return err
 			}
+			if err := c.CheckUsersGoOn(request); err != nil {
+				return err
+			}
 			reply, err := c.Credentials.RotateCredential(c.Context(), request)
 			if err == nil {
 				c.Noticef("version %d has the fields of version %d", reply.GetCredential().GetActiveVersion(), request.GetKeepFromVersion())
@@ -46,6 +49,7 @@ first, as with "warder credential rotate". The command refuses a version with a 
 			})
 		}),
 	}
+	session.AddStopProgramsFlag(cmd, new(bool))
 	cmd.Flags().BoolVar(&skipsCheck, "no-check", false, noCheckHelp)
 	return cmd
 }

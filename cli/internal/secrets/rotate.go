@@ -97,6 +97,9 @@ func withNewVersion(sess *session.Session, of noun, request *warderv1.RotateCred
 					return err
 				}
 			}
+			if err := c.CheckUsersGoOn(request); err != nil {
+				return err
+			}
 			reply, err := c.Credentials.RotateCredential(c.Context(), request)
 			if why := client.Reason(err); why == warderv1.Reason_REASON_APPROVAL_REQUIRED || why == warderv1.Reason_REASON_SECOND_FACTOR_REQUIRED {
 				for _, e := range c.DryRun(request).GetEffects() { // most rotations do not wait, so say why this one does
@@ -121,6 +124,7 @@ func withNewVersion(sess *session.Session, of noun, request *warderv1.RotateCred
 		})
 	}
 	fields.add(cmd, of)
+	session.AddStopProgramsFlag(cmd, new(bool))
 	addKeepCopiesFlag(cmd, &keepsCopies)
 	addWithSharingFlag(cmd, &withSharing)
 	addRevisionFlag(cmd, &request.IfRevision)

@@ -48,15 +48,20 @@ A new URL needs confirmation, because verifiers that trust the earlier one refus
 			if settings.GetSsh() == (settings.GetIssuerUrl() != "") {
 				return failure.New("give either --issuer-url or --ssh", "a signer signs either tokens or SSH certificates")
 			}
+			request := &warderv1.PutSignerRequest{Namespace: namespace, Name: name, Settings: &settings}
+			if err := c.CheckUsersGoOn(request); err != nil {
+				return err
+			}
 			if err := confirmNewURL(c, namespace, name, settings.GetIssuerUrl(), yes); err != nil {
 				return err
 			}
-			reply, err := c.Signers.PutSigner(c.Context(), &warderv1.PutSignerRequest{Namespace: namespace, Name: name, Settings: &settings})
+			reply, err := c.Signers.PutSigner(c.Context(), request)
 			return showSigner(c, reply, err, exportStep(namespace, name))
 		}),
 	}
 	cmd.Flags().StringVar(&settings.IssuerUrl, "issuer-url", "", "sign tokens; you publish the exported files at this `URL`")
 	cmd.Flags().BoolVar(&settings.Ssh, "ssh", false, "sign SSH certificates")
+	session.AddStopProgramsFlag(cmd, new(bool))
 	command.AddYesFlag(cmd, &yes)
 	return cmd
 }

@@ -93,6 +93,9 @@ The command needs the action credential.restore, and also credential.rotate if t
 					return err
 				}
 			}
+			if err := c.CheckUsersGoOn(request); err != nil {
+				return err
+			}
 			reply, err := secretService(c).RestoreSecret(c.Context(), request)
 			if c.NeedsToken(c.Settings) {
 				err = failure.WithHint(err, client.ErrPermissionDenied, onlyPeopleRestore)
@@ -107,6 +110,7 @@ The command needs the action credential.restore, and also credential.rotate if t
 	}
 	cmd.Flags().StringVar(&version, "version", "", "`number` or ID of the version, from warder secret history")
 	cmd.Flags().BoolVar(&request.Partial, "partial", false, "restore even if its database login is revoked, or its source cannot come back")
+	session.AddStopProgramsFlag(cmd, new(bool))
 	addRevisionFlag(cmd, &request.IfRevision)
 	return cmd
 }

@@ -289,9 +289,20 @@ func (n *Notifier) Problem(ctx context.Context, r *Receiver) string {
 	return r.Failure
 }
 
+// isAt reports whether a channel leads to the address that an operator has confirmed for the receiver.
+func (r *Receiver) isAt(c *channel.Channel) bool {
+	return c.Server() == r.Server && (r.Bot == "" || c.Bot() == r.Bot)
+}
+
+// WorksWith reports whether the receiver gets messages while its credential has these fields.
+func (r *Receiver) WorksWith(fields channel.Fields) bool {
+	c, err := channel.New(r.Type, fields)
+	return err == nil && r.isAt(c)
+}
+
 func (n *Notifier) openSameChannel(ctx context.Context, r *Receiver) (*channel.Channel, error) {
 	c, err := n.openChannel(ctx, r)
-	if err == nil && (c.Server() != r.Server || r.Bot != "" && c.Bot() != r.Bot) {
+	if err == nil && !r.isAt(c) {
 		return nil, errors.New(`the credential names another server, recipient, bot or authority than before; confirm that with "warder notify add"`)
 	}
 	return c, err

@@ -12,7 +12,6 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/base/attention"
-	"warder/daemon/core/base/identity"
 	"warder/daemon/core/custody/backup"
 	"warder/daemon/core/lifecycle/diagnose"
 	"warder/daemon/core/requests/access"
@@ -64,14 +63,6 @@ type Parts struct {
 	Seal func()
 	// Close releases resources after the loops have ended.
 	Close func()
-}
-
-// HeldSecret is a secret or a database user that a running program of an identity holds.
-type HeldSecret struct {
-	Holder identity.Principal
-	SignIn identity.SignInSource // of the program
-	Secret policy.Resource
-	Action policy.Action // that the program needs to keep it
 }
 
 // Resources has, for each type, the function that returns "namespace/name" of all resources.

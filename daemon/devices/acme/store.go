@@ -127,13 +127,22 @@ func CheckCAUnused(tx *kv.Tx, namespace, name identity.Name, now time.Time, only
 
 // CheckProfileUnused returns [ca.ErrInUse] while a profile has a valid account.
 func CheckProfileUnused(tx *kv.Tx, namespace, name identity.Name) error {
+	users, err := UsersOfProfile(tx, namespace, name)
+	if len(users) > 0 {
+		return fmt.Errorf("%w by an ACME account of %s", ca.ErrInUse, users[0])
+	}
+	return err
+}
+
+// UsersOfProfile returns the workload of each valid account with a profile.
+func UsersOfProfile(tx *kv.Tx, namespace, name identity.Name) (users []identity.Principal, _ error) {
 	accounts, err := kvjson.List[Account](tx, kv.K(accountPrefix, namespace.String()))
 	for _, a := range accounts {
 		if a.Profile == name && a.Status == statusValid {
-			return fmt.Errorf("%w by an ACME account of %s", ca.ErrInUse, a.Workload)
+			users = append(users, a.Workload)
 		}
 	}
-	return err
+	return users, err
 }
 
 // expiry is the field that all records share, except accounts.

@@ -390,6 +390,21 @@ func (s *Store) DeleteProfile(ctx context.Context, namespace, name identity.Name
 	})
 }
 
+// LockedOutBy returns the expired devices that can still renew with a profile, and could not if it allowed that only for grace.
+func (s *Store) LockedOutBy(tx *kv.Tx, profile ca.Profile, grace time.Duration) (devices []identity.Principal, _ error) {
+	now := s.cfg.Clock()
+	err := eachEntry(tx, profile.Namespace, func(e Entry) error {
+		if e.Profile != profile.Name || e.Suspended || len(e.Certificates) == 0 { // a revoked device has no certificate
+			return nil
+		}
+		if late := now.Sub(e.Certificates[len(e.Certificates)-1].NotAfter); late > grace && late <= profile.RenewAfterExpiry {
+			devices = append(devices, e.Principal)
+		}
+		return nil
+	})
+	return devices, err
+}
+
 // eachEntry visits a namespace's inventory, until the first error.
 func eachEntry(tx *kv.Tx, namespace identity.Name, visit func(Entry) error) error {
 	for item, err := range tx.Scan(kv.K(entryPrefix, namespace.String())) {

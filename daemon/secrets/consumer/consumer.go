@@ -55,6 +55,8 @@ type Use struct {
 	Doubt     string            `json:"doubt,omitempty"` // why the consumer cannot verify a pending use, or else take the active version
 	// Read is the number of a read that no report covers yet, or 0.
 	Read uint64 `json:"read,omitempty"`
+	// Fields are those that the program uses. None means all.
+	Fields []string `json:"fields,omitempty"`
 	Handover
 }
 

@@ -8,8 +8,10 @@ import (
 	"time"
 
 	"warder/daemon/core/base/problem"
+	"warder/daemon/core/lifecycle/upgrade"
 	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/core/storage/kvwrite"
+	"warder/internal/version"
 	"warder/keystore/kv"
 )
 
@@ -17,6 +19,8 @@ const (
 	maxQueuedReports = 4096
 	// consumersPerBatch keeps a batch of the largest records below [kv.MaxBatchSize].
 	consumersPerBatch = 25
+	// maxReportedFields bounds the names of fields in one record, for the same reason.
+	maxReportedFields = 64
 )
 
 var errTooMany = problem.Public(problem.LimitReached, "too many consumers")
@@ -132,12 +136,30 @@ func (t *Tracker) storeReports(ctx context.Context, batch []queuedReport) error 
 	defer cancel()
 	now := t.cfg.Clock().UTC()
 	return kvwrite.Each(ctx, t.cfg.DB, batch, consumersPerBatch, func(tx *kv.Tx, report queuedReport) error {
-		err := update(tx, report.Key, func(c *record, _ bool) bool { return c.addReport(report.Report, now) })
+		stored, err := withStorableFields(tx, report.Report)
+		if err != nil {
+			return err
+		}
+		err = update(tx, report.Key, func(c *record, _ bool) bool { return c.addReport(stored, now) })
 		for _, key := range report.predecessors[:min(len(report.predecessors), consumersPerBatch)] {
 			err = errors.Join(err, update(tx, key, func(c *record, _ bool) bool { return c.handOver(report.Report) }))
 		}
 		return err
 	})
+}
+
+// withStorableFields leaves out the names of fields while nodes of release 0.9.0 may run, and those beyond maxReportedFields.
+// The program then counts as using all fields of that secret.
+func withStorableFields(tx *kv.Tx, report Report) (Report, error) {
+	isOn, err := upgrade.Enabled(tx, version.Release0100)
+	report.Uses = slices.Clone(report.Uses)
+	count := 0
+	for i, use := range report.Uses {
+		if count += len(use.Fields); !isOn || count > maxReportedFields {
+			report.Uses[i].Fields = nil
+		}
+	}
+	return report, err
 }
 
 // takesOver reports whether the consumer has replaced what an ended or silent one has left at the same destination.

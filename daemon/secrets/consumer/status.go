@@ -99,37 +99,35 @@ func (t *Tracker) Status(ctx context.Context, h credential.Handle) (status Statu
 	}
 }
 
-// Holding is a secret that at least one running consumer of an identity has.
+// Holding is a secret that a running consumer has.
 type Holding struct {
 	Identity identity.Principal
 	SignIn   identity.SignInSource
+	Program  string // with its host; empty before the consumer's first report
 	Secret   credential.Handle
+	Fields   []string // none means all
 }
 
-// Running returns what the consumers hold that report now, in no order. Each revocation waits for it, so it does not describe each replica.
-func (t *Tracker) Running(ctx context.Context) (holdings []Holding, _ error) {
-	distinct := map[Holding]bool{}
+// Running returns who has a secret and is not silent. If only is zero, it returns that for all secrets. Some may be deleted.
+func (t *Tracker) Running(ctx context.Context, only credential.Handle) (holdings []Holding, _ error) {
 	err := t.each(ctx, func(c *record) {
 		if c.isSilent() {
 			return
 		}
 		for _, use := range c.Uses {
-			distinct[Holding{c.Identity, c.SignIn, use.Secret}] = true
+			if only == (credential.Handle{}) || use.Secret == only {
+				holdings = append(holdings, Holding{c.Identity, c.SignIn, c.describe(), use.Secret, use.Fields})
+			}
 		}
 	})
-	if err != nil {
-		return nil, err
+	return holdings, err
+}
+
+func (c *record) describe() string {
+	if c.Program == "" || c.Host == "" {
+		return c.Program
 	}
-	for holding := range distinct {
-		active, err := t.Versions.Active(ctx, holding.Secret)
-		if err != nil {
-			return nil, err
-		}
-		if active.Revision != 0 {
-			holdings = append(holdings, holding)
-		}
-	}
-	return holdings, nil
+	return c.Program + " on " + c.Host
 }
 
 func (t *Tracker) reportedUses(ctx context.Context, only credential.Handle) ([]Entry, error) {

@@ -23,6 +23,7 @@ import (
 	"warder/daemon/core/base/identity"
 	"warder/daemon/core/storage/cache"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/secrets/recentuse"
 	"warder/keystore/keyring"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
@@ -54,6 +55,8 @@ type Config struct {
 // Tracker is one node's part in following consumers. It is safe for concurrent use.
 type Tracker struct {
 	Versions *Versions
+	// Unreported has the programs that cannot report, and still count as running.
+	Unreported *recentuse.Log
 
 	cfg     Config
 	reports chan queuedReport
@@ -81,6 +84,7 @@ func New(cfg Config) *Tracker {
 		Versions: newVersions(cfg), cfg: cfg, changes: cfg.DB.Follow(kv.K(consumerPrefix)),
 		reports: make(chan queuedReport, maxQueuedReports), flushes: make(chan flushRequest),
 	}
+	t.Unreported = recentuse.New(cfg.DB, cfg.Clock)
 	t.groups.changes = cfg.DB.Follow(kv.K(groupPrefix))
 	t.oldReaders.changes = followReadersAndSecrets(cfg.DB)
 	t.pending.isIncomplete = true // the node may have crashed

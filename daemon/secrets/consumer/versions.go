@@ -55,7 +55,7 @@ func readSecret(tx *kv.Tx, h credential.Handle) (credential.Credential, error) {
 type Found struct {
 	Version
 	Revision uint64
-	isKey    bool
+	IsKey    bool // see [credential.IsKey]
 }
 
 // Versions looks up versions without their values, and issues their tags. It is safe for concurrent use.
@@ -103,7 +103,7 @@ func (v *Versions) Active(ctx context.Context, h credential.Handle) (Found, erro
 // IsKey is [credential.IsKey] for a name. It also reports true if the node cannot tell.
 func (v *Versions) IsKey(namespace, name identity.Name) bool {
 	found, err := v.Active(context.Background(), credential.Handle{Namespace: namespace, Name: name})
-	return err != nil || found.isKey
+	return err != nil || found.IsKey
 }
 
 // A tag proves that a recorded read has returned a version to an identity. Clients treat it as opaque.

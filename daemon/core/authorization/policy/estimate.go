@@ -29,25 +29,11 @@ type Question struct {
 	within   identity.Name // the namespace of any resource; by default that of the principal
 }
 
-// WithSignIn returns a question for a program whose sign-in has an age. Programs have no second factor. A zero source changes nothing.
-func WithSignIn(asked Question, source identity.SignInSource, age time.Duration) Question {
-	if source == (identity.SignInSource{}) {
-		return asked
-	}
-	asked.SignIn.Method, asked.SignIn.Issuer, asked.SignIn.Subject = source.Method, source.Issuer, source.Subject
-	asked.SignIn.Age = Age{Seconds: int64(age / time.Second), Known: source.Method != identity.MethodCertificate}
-	asked.Unknown = slices.DeleteFunc(slices.Clone(asked.Unknown), func(name string) bool { return name == SignInAttribute })
-	return asked
-}
-
 // Estimate is the answer to a [Question].
 type Estimate struct {
 	// IsSure means that the unknown parts do not matter. Only then is Decision valid.
 	IsSure   bool
 	Decision Decision
-	// IsTargeted means that a forbid singles the request out: it is sure to match, no step lifts it, and it has no "unless".
-	// An "unless" says who keeps access, and a typo in it would hit them.
-	IsTargeted bool
 	// Permits are the ids of the permits that can match. SurePermits match whatever the unknown parts are.
 	Permits, SurePermits []string
 
@@ -109,7 +95,7 @@ func (s *Set) Estimate(asked Question) (e Estimate) {
 		switch {
 		case one.policy.Effect() == cedar.Forbid:
 			if must && one.requirements.IsZero() {
-				isForbidden, e.IsTargeted = true, e.IsTargeted || !one.hasUnless()
+				isForbidden = true
 			}
 			mayBeForbidden = mayBeForbidden || can && !must
 		case must:
@@ -279,8 +265,4 @@ func (s statement) fittingActions() (all []Action) {
 		}
 	}
 	return all
-}
-
-func (s statement) hasUnless() bool {
-	return slices.ContainsFunc(s.tree().Conditions, func(c ast.ConditionType) bool { return c.Condition == ast.ConditionUnless })
 }

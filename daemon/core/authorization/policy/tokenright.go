@@ -4,7 +4,6 @@ import (
 	"iter"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/cedar-policy/cedar-go"
 
@@ -33,18 +32,13 @@ func TokenQuestion(use Request) Question {
 // EstimateToken says whether the caller of a request gets the token that Warder's clients ask for. If policies permit only another
 // token, the answer is not sure.
 func (s *Set) EstimateToken(use Request) Estimate {
-	return s.EstimateTokenAfter(identity.SignInSource{}, 0, use)
-}
-
-// EstimateTokenAfter is [Set.EstimateToken] for a program whose sign-in is known; see [WithSignIn].
-func (s *Set) EstimateTokenAfter(signIn identity.SignInSource, age time.Duration, use Request) Estimate {
 	asked := TokenQuestion(use)
 	usual := asked
 	usual.Context, usual.Unknown = map[string]any{"bound": true, "ttl": int64(OwnTokenTTL)}, []string{SignInAttribute}
-	if e := s.Estimate(WithSignIn(usual, signIn, age)); !e.Denies() {
+	if e := s.Estimate(usual); !e.Denies() {
 		return e
 	}
-	return s.Estimate(WithSignIn(asked, signIn, age))
+	return s.Estimate(asked)
 }
 
 // OwnTokenTTL is the lifetime, in seconds, of the tokens that clients get for their own requests.

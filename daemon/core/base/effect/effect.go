@@ -77,6 +77,16 @@ func OneLine(text string) string {
 	return line.String()
 }
 
+// NameSome joins the first distinct names in their order, and counts the others.
+func NameSome(names []string) string {
+	const most = 10
+	names = slices.Compact(slices.Sorted(slices.Values(names)))
+	if len(names) > most {
+		names = append(names[:most-1], fmt.Sprint(len(names)-most+1, " more"))
+	}
+	return strings.Join(names, ", ")
+}
+
 // WhileTrading sets DependsOnTrading.
 func (e Effect) WhileTrading() Effect {
 	e.DependsOnTrading = true
@@ -149,6 +159,9 @@ func (l List) Messages() (messages []*warderv1.Effect) {
 		}
 		if e.HiddenWithout != "" {
 			message.Text = "the details need the action " + e.HiddenWithout
+			if e.StopsPrograms {
+				message.Text = "stops programs that run now; " + message.Text
+			}
 		}
 		if hasSeveralSubjects {
 			message.Text = e.Subject + ": " + message.Text

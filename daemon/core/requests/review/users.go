@@ -130,34 +130,6 @@ func (n *Node) MayUse(known registry.Identity, action policy.Action, secret poli
 	return !n.estimateUse(known, action, secret, nil).Denies()
 }
 
-// ProgramAccess is what the policies say about a program's use of a secret.
-type ProgramAccess int
-
-// The values of [ProgramAccess].
-const (
-	Possible    ProgramAccess = iota // at least in some context
-	Unpermitted                      // it lacks a permit, is no exception of a forbid, or needs a factor or an approval
-	Forbidden                        // a forbid singles it out, whatever the permits say
-)
-
-// AccessOfProgram says whether a program can perform an action, and get the token for it. It needs only the fields Policies and Identities.
-func (n *Node) AccessOfProgram(
-	known registry.Identity, signIn identity.SignInSource, age time.Duration, action policy.Action, secret policy.Resource,
-) ProgramAccess {
-	asked := policy.WithSignIn(n.useQuestion(known, action, secret, nil), signIn, age)
-	needed := []policy.Estimate{n.Policies.Estimate(asked)}
-	if use := (policy.Request{Principal: known.Principal, Groups: known.Groups, Action: action, Resource: secret}); use.NeedsToken() {
-		needed = append(needed, n.Policies.EstimateTokenAfter(signIn, age, use))
-	}
-	if slices.ContainsFunc(needed, func(e policy.Estimate) bool { return e.IsTargeted }) {
-		return Forbidden
-	}
-	if slices.ContainsFunc(needed, func(e policy.Estimate) bool { return e.IsSure && !e.Decision.Allow }) {
-		return Unpermitted
-	}
-	return Possible
-}
-
 // usesOf returns the actions that use a secret.
 func usesOf(all []Secret, secret policy.Resource) (actions []policy.Action) {
 	for spec := range policy.Actions() {

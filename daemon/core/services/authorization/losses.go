@@ -2,9 +2,7 @@ package authorization
 
 import (
 	"context"
-	"fmt"
 	"slices"
-	"strings"
 	"sync"
 
 	warderv1 "warder/api/warder/v1"
@@ -18,9 +16,6 @@ import (
 	"warder/daemon/core/requests/rpc"
 	"warder/keystore/kv"
 )
-
-// maxNamedWorkloads is how many workloads one sentence names.
-const maxNamedWorkloads = 10
 
 // lossWatch follows the workloads through one change, or through the steps of a plan. It says which of them may lose a request.
 type lossWatch struct {
@@ -103,23 +98,24 @@ func (w *lossWatch) writePolicies(changes []*access.Change) {
 	w.now = before.After(writes...)
 	byPolicy, affected := map[policy.Resource]losers{}, policy.AffectedBy(before, w.now, writes)
 	for one := range w.identities.All() {
-		if who := one.Principal; who.Kind == identity.Workload && (namespaces[who.Namespace] || namespaces[policy.SystemNamespace()]) {
-			now := w.current(one)
-			if !affected.Includes(policy.Subject{Principal: who, Groups: now.Groups}) {
-				continue
-			}
-			losses := w.finder.Find(standing(w.original, one), standing(before, now), standing(w.now, now))
-			for _, loss := range losses {
-				found := byPolicy[loss.Policy]
-				w.note(&found, who, loss)
-				byPolicy[loss.Policy] = found
-			}
-			if len(losses) > 0 {
-				cause := causeAmong(changes, losses)
-				found := byPolicy[cause]
-				found.taken = append(found.taken, w.findStopped(who, standing(before, now), standing(w.now, now))...)
-				byPolicy[cause] = found
-			}
+		who, now := one.Principal, w.current(one)
+		if who.Kind == identity.Operator || !affected.Includes(policy.Subject{Principal: who, Groups: now.Groups}) {
+			continue
+		}
+		var losses []policy.Loss
+		if who.Kind == identity.Workload && (namespaces[who.Namespace] || namespaces[policy.SystemNamespace()]) {
+			losses = w.finder.Find(standing(w.original, one), standing(before, now), standing(w.now, now))
+		}
+		for _, loss := range losses {
+			found := byPolicy[loss.Policy]
+			w.note(&found, who, loss)
+			byPolicy[loss.Policy] = found
+		}
+		if taken := w.findStopped(holder{now, before}, holder{now, w.now}); len(taken) > 0 {
+			cause := causeAmong(changes, losses)
+			found := byPolicy[cause]
+			found.taken = append(found.taken, taken...)
+			byPolicy[cause] = found
 		}
 	}
 	for _, change := range changes {
@@ -152,7 +148,7 @@ func (w *lossWatch) changeIdentity(change *access.Change) {
 // findLosses adds what one identity loses by such a change to found.
 func (w *lossWatch) findLosses(found *losers, change *access.Change, who identity.Principal) {
 	original, exists := w.identities.Lookup(who)
-	if !exists || who.Kind != identity.Workload {
+	if !exists || who.Kind == identity.Operator {
 		return
 	}
 	before := w.current(original)
@@ -171,7 +167,10 @@ func (w *lossWatch) findLosses(found *losers, change *access.Change, who identit
 		after.State = registry.Disabled
 	}
 	if maySurprise {
-		found.taken = append(found.taken, w.findStopped(who, standing(w.now, before), standing(w.now, after))...)
+		found.taken = append(found.taken, w.findStopped(holder{before, w.now}, holder{after, w.now})...)
+	}
+	if who.Kind != identity.Workload {
+		return
 	}
 	for _, loss := range w.finder.Find(standing(w.original, original), standing(w.now, before), standing(w.now, after)) {
 		w.note(found, who, loss)
@@ -196,17 +195,11 @@ func standing(policies *policy.Set, workload registry.Identity) policy.Standing 
 func (l losers) addTo(change *access.Change) {
 	addStopped(change, l.taken)
 	if len(l.bots) > 0 {
-		change.AddQuoting(policy.IdentityRead, effect.Interrupts("can stop the exits, cancellations and reads of %s", nameSome(l.bots)).ToAccept())
+		const text = "can stop the exits, cancellations and reads of %s"
+		change.AddQuoting(policy.IdentityRead, effect.Interrupts(text, effect.NameSome(l.bots)).ToAccept())
 	}
 	if programs := slices.DeleteFunc(l.programs, func(name string) bool { return slices.Contains(l.bots, name) }); len(programs) > 0 {
-		change.AddQuoting(policy.IdentityRead, effect.Interrupts("can take a secret or a key from the running programs of %s", nameSome(programs)))
+		const text = "can take a secret or a key from the running programs of %s"
+		change.AddQuoting(policy.IdentityRead, effect.Interrupts(text, effect.NameSome(programs)))
 	}
-}
-
-func nameSome(names []string) string {
-	names = slices.Compact(slices.Sorted(slices.Values(names)))
-	if len(names) > maxNamedWorkloads {
-		names = append(names[:maxNamedWorkloads-1], fmt.Sprint(len(names)-maxNamedWorkloads+1, " more"))
-	}
-	return strings.Join(names, ", ")
 }

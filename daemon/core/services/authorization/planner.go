@@ -7,6 +7,7 @@ import (
 
 	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/authorization/registry"
+	"warder/daemon/core/base/effect"
 	"warder/daemon/core/base/identity"
 	"warder/daemon/core/base/problem"
 	"warder/daemon/core/requests/access"
@@ -46,7 +47,7 @@ func (s planService) deployerFor(caller access.Caller) (deployer access.Caller, 
 		return caller, true, errNoDeployer
 	case len(deployers) > 1:
 		names := rpc.ConvertAll(deployers, func(known registry.Identity) string { return known.Principal.String() })
-		return caller, true, fmt.Errorf("%w: %s", errSeveralDeployers, nameSome(names))
+		return caller, true, fmt.Errorf("%w: %s", errSeveralDeployers, effect.NameSome(names))
 	}
 	deployer = caller
 	deployer.Identity, deployer.SignIn.Issuer, deployer.SignIn.Subject = deployers[0], "", ""

@@ -139,7 +139,7 @@ func issueTokenTarget(ctx context.Context, caller access.Caller, message any) (a
 		return found, errChained
 	}
 	request := message.(*warderv1.IssueTokenRequest)
-	found.Context = map[string]any{"bound": true, "ttl": request.GetTtl().GetSeconds()}
+	found.Context = access.TokenContext(request.GetTtl().GetSeconds())
 	found.Wanted = func() []access.Permission { return permissionsOf(request.GetGrants()) }
 	return found, err
 }

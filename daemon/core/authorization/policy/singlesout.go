@@ -1,0 +1,28 @@
+package policy
+
+import (
+	"slices"
+
+	"github.com/cedar-policy/cedar-go"
+	"github.com/cedar-policy/cedar-go/x/exp/ast"
+)
+
+// SinglesOut reports whether a plain forbid matches a request, which shows that somebody means to deny it. A forbid is plain if no
+// step lifts it, and it has no "unless". An "unless" says who keeps access, and a typo in it would hit them.
+func (s *Set) SinglesOut(r Request) bool {
+	q, err := s.newQuery(r)
+	if err != nil {
+		return false
+	}
+	plainForbids := q.candidates(func(one statement) *cedar.Policy {
+		if one.policy.Effect() == cedar.Forbid && one.requirements.IsZero() && !one.hasUnless() {
+			return q.counted(one)
+		}
+		return nil
+	})
+	return len(q.evaluate(plainForbids).Policies) > 0
+}
+
+func (s statement) hasUnless() bool {
+	return slices.ContainsFunc(s.tree().Conditions, func(c ast.ConditionType) bool { return c.Condition == ast.ConditionUnless })
+}
