@@ -47,9 +47,10 @@ when { context.vault_path like "secret/*" };`)
 // createBaselineEndedAccess stores a grant that somebody has deleted, and a revoked workload.
 func createBaselineEndedAccess(t *testing.T, n *testnode.Node) recordedCall {
 	const revoked = `{"principal":{"kind":"PRINCIPAL_KIND_WORKLOAD","namespace":"apps","name":"revoked"}}`
-	n.Permit(t, "apps", "viewers", `// warder policy grant group:apps/team viewer
-permit (principal in Group::"apps/team", action == Action::"credential.read", resource);`)
-	n.CallJSON(t, "PolicyService/DeletePolicy", `{"namespace":"apps","name":"viewers"}`)
+	const viewers = `{"grant":{"who":"group:apps/team","role":"viewer","namespace":"apps"}}`
+	n.CallJSON(t, "GrantService/PutGrant", viewers)
+	n.CallJSON(t, "GrantService/EndGrant", viewers)
+	n.CallJSON(t, "GrantService/PutGrant", `{"grant":{"who":"group:apps/team","role":"editor","namespace":"apps","prefix":"team-"}}`)
 	n.Workload(t, "apps", "revoked")
 	n.CallJSON(t, "IdentityService/RevokeIdentity", revoked)
 	return readBack(t, n, "IdentityService/GetIdentity", revoked)

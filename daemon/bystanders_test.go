@@ -48,7 +48,7 @@ func readBystanderSections(t *testing.T) (sections []bystanderSection) {
 
 // readsOrAdds matches the RPCs that need no bystander. An RPC with a new verb needs one.
 var readsOrAdds = regexp.MustCompile(`^(Get|List|Search|Tail|Read|Check|Test|Inspect|Plan|Count|Verify|Export|Reveal|Review|Replay|` +
-	`Wait|Diagnose|Create|Issue|Sign|Federate|Encrypt|Decrypt|Rewrap|Generate|Challenge|Prove)([A-Z]|$)`)
+	`Wait|Diagnose|Create|Issue|Sign|Federate|Encrypt|Decrypt|Rewrap|Generate|Challenge|Prove|Preview)([A-Z]|$)`)
 
 func TestEveryChangingRPCHasBystanders(t *testing.T) {
 	listed := map[string]bool{}

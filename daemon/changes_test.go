@@ -142,14 +142,14 @@ func TestNoRPCLoosensWithoutTheFactor(t *testing.T) {
 		harmless := slices.Concat(
 			strings.Fields("TestPolicy Diagnose TailAudit SearchAudit SearchBackupAudit ReadBackupAudit InspectToken InspectBot PlanBot CheckBot "+
 				"CheckChange CheckPlan CheckCredential CountDependentDevices VerifyBackup TestReceiver ReportAgent "+
-				"ReplayPolicies ReviewAccess ReviewExposure ExportSigner"), // they only look
+				"ReplayPolicies ReviewAccess ReviewExposure ExportSigner PreviewGrant"), // they only look
 			strings.Fields("HaltTrading CancelOpenOrders ClosePositions DisableIdentity RevokeIdentity RevokeToken RevokeLease RemoveFactor ResetFactors "+
 				"RemoveIssuer UnlinkAccount EndSession EndBrokerLogin RemoveMember DropOldAuthority Seal SetDeviceState DestroyKeyVersion SetMinKeyVersion "+
 				"DeleteDeviceCA DeleteDeviceProfile DeleteExchangeProfile DeleteDatabase DeleteDatabaseRole RevokeDatabaseUsers Reject DropSignerKey DeleteSigner"), // they stop something
 			strings.Fields("StepDown RotateRoot RotateData RotateTokenKeys RotateAuthority RotateKey RotateDelegationKey "+
 				"RotateDatabasePassword CreateBackup StartDrill "+
 				"FinishDrill PutCredential CreateKey CreateEncryptionKey TakeTurn PrepareSignerKey"), // they give nobody a right
-			strings.Fields("RevokeEnrolmentTokens RevokeSecretID"), // they stop something
+			strings.Fields("RevokeEnrolmentTokens RevokeSecretID EndGrant"), // they stop something
 			strings.Fields("CheckSession SignInThroughEndpoint"),   // they only check a session or a proof
 			// These only say who uses which version.
 			strings.Fields("WaitForSecrets ReportUse ReportMember ReportTrial ForgetConsumers ForgetMissingReads"),

@@ -4717,6 +4717,38 @@ components:
           title: logins
       title: EndBrokerLoginResponse
       additionalProperties: false
+    warder.v1.EndGrantRequest:
+      type: object
+      properties:
+        grant:
+          title: grant
+          description: Its ends_at is ignored.
+          $ref: '#/components/schemas/warder.v1.RoleGrant'
+      title: EndGrantRequest
+      required:
+        - grant
+      additionalProperties: false
+    warder.v1.EndGrantResponse:
+      type: object
+      properties:
+        deleted:
+          type: array
+          items:
+            type: string
+          title: deleted
+          description: The deleted policies, as NAMESPACE/NAME.
+        remainingPermits:
+          type: array
+          items:
+            type: string
+          title: remaining_permits
+          description: 'For an identity: the permits that still give it the role''s main action.'
+        action:
+          type: string
+          title: action
+          description: That action, such as "credential.reveal".
+      title: EndGrantResponse
+      additionalProperties: false
     warder.v1.EndSessionRequest:
       type: object
       title: EndSessionRequest
@@ -8751,6 +8783,48 @@ components:
           description: 'For people: the fills that Warder cannot learn of in this account.'
       title: ListFillsResponse
       additionalProperties: false
+    warder.v1.ListGrantsRequest:
+      type: object
+      properties:
+        namespace:
+          type: string
+          title: namespace
+          maxLength: 63
+          pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
+        pageSize:
+          type: integer
+          title: page_size
+          maximum: 1000
+        pageToken:
+          type: string
+          title: page_token
+          maxLength: 512
+        withOtherNamespaces:
+          type: boolean
+          title: with_other_namespaces
+          description: Asks for ListGrantsResponse.other_namespaces.
+      title: ListGrantsRequest
+      additionalProperties: false
+    warder.v1.ListGrantsResponse:
+      type: object
+      properties:
+        policies:
+          type: array
+          items:
+            $ref: '#/components/schemas/warder.v1.Policy'
+          title: policies
+          description: The grants' policies, without their text.
+        nextPageToken:
+          type: string
+          title: next_page_token
+        otherNamespaces:
+          type: array
+          items:
+            type: string
+          title: other_namespaces
+          description: 'On the first page: the other namespaces that have grants which the caller may list, sorted.'
+      title: ListGrantsResponse
+      additionalProperties: false
     warder.v1.ListHaltsRequest:
       type: object
       title: ListHaltsRequest
@@ -10438,6 +10512,10 @@ components:
           title: ends_at
           description: When the last of its statements ends, if each is a permit with @until. It can be in the past.
           $ref: '#/components/schemas/google.protobuf.Timestamp'
+        grant:
+          title: grant
+          description: 'Set if the policy is that of a grant: see GrantService.'
+          $ref: '#/components/schemas/warder.v1.RoleGrant'
       title: Policy
       additionalProperties: false
     warder.v1.PolicyChange:
@@ -10514,6 +10592,24 @@ components:
           title: signer
           $ref: '#/components/schemas/warder.v1.Signer'
       title: PrepareSignerKeyResponse
+      additionalProperties: false
+    warder.v1.PreviewGrantRequest:
+      type: object
+      properties:
+        grant:
+          title: grant
+          $ref: '#/components/schemas/warder.v1.RoleGrant'
+      title: PreviewGrantRequest
+      required:
+        - grant
+      additionalProperties: false
+    warder.v1.PreviewGrantResponse:
+      type: object
+      properties:
+        policy:
+          title: policy
+          $ref: '#/components/schemas/warder.v1.Policy'
+      title: PreviewGrantResponse
       additionalProperties: false
     warder.v1.Principal:
       type: object
@@ -10929,6 +11025,40 @@ components:
             type: string
           title: warnings
       title: PutExchangeProfileResponse
+      additionalProperties: false
+    warder.v1.PutGrantRequest:
+      type: object
+      properties:
+        grant:
+          title: grant
+          $ref: '#/components/schemas/warder.v1.RoleGrant'
+        secretMayBeMissing:
+          type: boolean
+          title: secret_may_be_missing
+          description: Accepts a secret that is not stored yet. It has no effect for an owner.
+      title: PutGrantRequest
+      required:
+        - grant
+      additionalProperties: false
+    warder.v1.PutGrantResponse:
+      type: object
+      properties:
+        policy:
+          title: policy
+          $ref: '#/components/schemas/warder.v1.Policy'
+        warnings:
+          type: array
+          items:
+            type: string
+          title: warnings
+          description: For example, that the group has no members.
+        coverage:
+          type: array
+          items:
+            type: string
+          title: coverage
+          description: As in PutPolicyResponse.
+      title: PutGrantResponse
       additionalProperties: false
     warder.v1.PutPolicyRequest:
       type: object
@@ -12700,6 +12830,47 @@ components:
           title: key_version
       title: RewrapResponse
       additionalProperties: false
+    warder.v1.RoleGrant:
+      type: object
+      properties:
+        who:
+          type: string
+          title: who
+          maxLength: 160
+          description: Such as "operator:shop/ann", "workload:shop/web" or "group:shop/developers".
+        role:
+          type: string
+          title: role
+          maxLength: 32
+          description: viewer, reader, editor, owner, planner or deployer. For one secret, it is reader.
+        namespace:
+          type: string
+          title: namespace
+          maxLength: 63
+          pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
+          description: The namespace in which the role applies.
+        secret:
+          type: string
+          title: secret
+          maxLength: 63
+          description: The name of one secret. At most one of secret, path and prefix is set.
+        path:
+          type: string
+          title: path
+          maxLength: 256
+          description: The secrets below a folder of Vault, such as "secret/shop/*".
+        prefix:
+          type: string
+          title: prefix
+          maxLength: 63
+          description: The secrets whose names begin with this text, such as "shop-".
+        endsAt:
+          title: ends_at
+          description: Absent for a permanent grant. At most 30 days ahead.
+          $ref: '#/components/schemas/google.protobuf.Timestamp'
+      title: RoleGrant
+      additionalProperties: false
+      description: 'RoleGrant gives one identity or group a role: in a namespace, in a part of it, or for one secret.'
     warder.v1.RotateAuthorityRequest:
       type: object
       properties:
@@ -20425,6 +20596,150 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/warder.v1.SetDeviceStateResponse'
+  /warder.v1.GrantService/EndGrant:
+    post:
+      tags:
+        - GrantService
+      summary: EndGrant
+      description: EndGrant deletes a grant, both with and without an end. A plan cannot store the permanent one again.
+      operationId: GrantService_EndGrant
+      parameters:
+        - name: Connect-Protocol-Version
+          in: header
+          required: true
+          schema:
+            $ref: '#/components/schemas/connect-protocol-version'
+        - name: Connect-Timeout-Ms
+          in: header
+          schema:
+            $ref: '#/components/schemas/connect-timeout-header'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/warder.v1.EndGrantRequest'
+        required: true
+      responses:
+        default:
+          description: Error
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/connect.error'
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/warder.v1.EndGrantResponse'
+  /warder.v1.GrantService/ListGrants:
+    post:
+      tags:
+        - GrantService
+      summary: ListGrants
+      description: ListGrants returns the grants that apply in a namespace, in pages.
+      operationId: GrantService_ListGrants
+      parameters:
+        - name: Connect-Protocol-Version
+          in: header
+          required: true
+          schema:
+            $ref: '#/components/schemas/connect-protocol-version'
+        - name: Connect-Timeout-Ms
+          in: header
+          schema:
+            $ref: '#/components/schemas/connect-timeout-header'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/warder.v1.ListGrantsRequest'
+        required: true
+      responses:
+        default:
+          description: Error
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/connect.error'
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/warder.v1.ListGrantsResponse'
+  /warder.v1.GrantService/PreviewGrant:
+    post:
+      tags:
+        - GrantService
+      summary: PreviewGrant
+      description: PreviewGrant returns the policy that PutGrant would store. It reads nothing, so an operator needs no permit.
+      operationId: GrantService_PreviewGrant
+      parameters:
+        - name: Connect-Protocol-Version
+          in: header
+          required: true
+          schema:
+            $ref: '#/components/schemas/connect-protocol-version'
+        - name: Connect-Timeout-Ms
+          in: header
+          schema:
+            $ref: '#/components/schemas/connect-timeout-header'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/warder.v1.PreviewGrantRequest'
+        required: true
+      responses:
+        default:
+          description: Error
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/connect.error'
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/warder.v1.PreviewGrantResponse'
+  /warder.v1.GrantService/PutGrant:
+    post:
+      tags:
+        - GrantService
+      summary: PutGrant
+      description: PutGrant stores a grant. It refuses one that would have no effect. A grant that ends replaces only another that ends.
+      operationId: GrantService_PutGrant
+      parameters:
+        - name: Connect-Protocol-Version
+          in: header
+          required: true
+          schema:
+            $ref: '#/components/schemas/connect-protocol-version'
+        - name: Connect-Timeout-Ms
+          in: header
+          schema:
+            $ref: '#/components/schemas/connect-timeout-header'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/warder.v1.PutGrantRequest'
+        required: true
+      responses:
+        default:
+          description: Error
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/connect.error'
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/warder.v1.PutGrantResponse'
   /warder.v1.IdentityService/CreateIdentity:
     post:
       tags:
@@ -24591,6 +24906,10 @@ tags:
     description: FirmwareService signs with the keys of KeyService that have the purpose firmware. Signing needs the action key.sign, as it does there.
   - name: FleetService
     description: FleetService keeps the inventory of devices.
+  - name: GrantService
+    description: |-
+      GrantService gives access without Cedar. The node writes one policy for each grant. A caller needs the right to write or read that
+       policy, or the role owner for a part that includes the grant.
   - name: ReviewService
     description: |-
       ReviewService compares the policies with the requests in the audit log of the node that answers. Ask each node, and add the answers up.

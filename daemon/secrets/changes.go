@@ -68,12 +68,23 @@ func judgeVaultPath(_ context.Context, tx *kv.Tx, change *access.Change) error {
 	case err == nil && isNew && slices.Contains(vaultorigin.Names(after.Mount, after.Path), h.Name.String()):
 	default:
 		change.Add(effect.Loosens("moves the secret from the path %q to %q, where others may read it and its later values", before, after.FullPath()))
-		if request != nil {
-			newPath := map[string]any{policy.VaultPathAttribute: after.FullPath()}
-			change.Needs = append(change.Needs, access.Permission{Action: policy.CredentialRotate, Resource: h.Resource(), Context: newPath})
+		action, moves := policy.CredentialRotate, true
+		if request == nil {
+			action, moves = policy.CredentialWrite, movesNewSecret(tx, h, after)
 		}
+		newPath := map[string]any{policy.VaultPathAttribute: after.FullPath(), policy.MovesAttribute: moves}
+		change.Needs = append(change.Needs, access.Permission{Action: action, Resource: h.Resource(), Context: newPath})
 	}
 	return nil
+}
+
+// movesNewSecret reports whether a new secret's path claims a name that is not its own: the path does not lead to the name, or the name
+// still has the versions of a deleted secret with another path.
+func movesNewSecret(tx *kv.Tx, h credential.Handle, origin vaultorigin.Origin) bool {
+	if origin.Mount == "" {
+		return false
+	}
+	return !slices.Contains(vaultorigin.Names(origin.Mount, origin.Path), h.Name.String()) || credential.HasKeptVersions(tx, h)
 }
 
 // judgeNewKey counts an import as loosening, because somebody outside Warder may have the key.

@@ -11,6 +11,7 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/core/authorization/grant"
 	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/authorization/token"
 	"warder/daemon/core/base/identity"
@@ -65,7 +66,7 @@ func NewCredentialService(
 	return rpc.NewService[warderv1connect.CredentialServiceHandler](warderv1connect.RegisterCredentialServiceHandler, s, rpc.Rows{
 		"PutCredential": {
 			Action: policy.CredentialWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: newSecretTarget,
-			OmitsUnreadFacts: true, Asks: access.Asks{access.Shows: {policy.CredentialRead}},
+			OmitsUnreadFacts: true, Asks: access.Asks{access.Shows: {policy.CredentialRead}, access.MayNeed: {policy.CredentialWrite}},
 			Judge: access.Both(judgeProfile, judgeVaultPath), JudgedFields: 17,
 		},
 		"ListCredentials": {
@@ -141,11 +142,16 @@ func (s credentialService) PutCredential(ctx context.Context, request *warderv1.
 	if source := request.GetCopiedFrom(); len(source.GetPresentTag()) > 0 {
 		return &warderv1.PutCredentialResponse{}, s.recordCopy(ctx, source, first)
 	}
+	first.EndedGrants = new([]grant.Grant)
 	stored, err := s.credentials.CreateIn(ctx, h, request.GetProfile(), request.GetEnvironment(), first, s.clock())
 	if err != nil {
 		return nil, s.explainTakenName(ctx, values.Origin(), err)
 	}
 	warnings := s.duplicateWarnings(ctx, stored, values)
+	if count := len(*first.EndedGrants); count > 0 {
+		warnings = append(warnings, fmt.Sprintf("this is a new secret, so the deleted one's grants (%d) have ended; "+
+			"run warder secret allow for each reader", count))
+	}
 	if request.GetCheckKey() {
 		warnings = append(warnings, s.checks.CheckNew(ctx, stored.Handle)...)
 	}

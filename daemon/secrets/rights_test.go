@@ -1,6 +1,7 @@
 package secrets_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -129,7 +130,9 @@ func TestDeletingASecretNeedsTheRightsToItsSource(t *testing.T) {
 		f.Warder("secret delete shop/app --yes")
 		f.PutSecret("shop/app")
 		f.Fails("rotation start shop/app", "has no source")
-		f.Warder("secret restore shop/app")
+		_, refusal, _ := f.Try("secret restore shop/app", "")
+		_, version, _ := strings.Cut(refusal, "name version ")
+		f.Warder("secret restore shop/app --version " + strings.Fields(version)[0])
 		f.Warder(showRotation, "every 30d")
 	})
 }

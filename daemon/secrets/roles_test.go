@@ -15,11 +15,12 @@ import (
 
 // rolesWith has the roles that get each action. A role with a kind gets it only as that kind.
 var rolesWith = map[string]string{
-	"viewer reader editor planner deployer": "credential.read",
-	"reader editor":                         "credential.reveal",
-	"editor deployer":                       "credential.write credential.rotate",
-	"editor":                                "credential.delete",
-	"operator:editor":                       "credential.restore",
+	"viewer reader editor owner planner deployer": "credential.read",
+	"reader editor owner":                         "credential.reveal",
+	"editor owner deployer":                       "credential.write credential.rotate",
+	"owner":                                       "grant.read grant.write",
+	"editor owner":                                "credential.delete",
+	"operator:editor owner":                       "credential.restore",
 	"workload:viewer workload:reader workload:editor": "token.issue",
 	"planner":          "plan.check",
 	"planner deployer": "identity.read policy.read issuer.read limit.read device.read signer.read database-role.read",
@@ -91,6 +92,7 @@ func TestEachRoleAgainstEveryAction(t *testing.T) {
 				check("group:shop/team", role, "shop", member)
 			}
 		}
+		check("operator:shop/a", "owner", "shop", "operator:shop/a")
 		check("workload:shop/a", "planner", "system", "workload:shop/a")
 		check("workload:shop/a", "deployer", "system", "workload:shop/a")
 	})
@@ -179,23 +181,30 @@ func TestAGrantWithoutEffectIsRefused(t *testing.T) {
 		f.Warder("identity disable workload:shop/old --yes")
 		f.Pipe(`forbid (principal == Workload::"shop/shut", action, resource);
 			forbid (principal == Workload::"shop/ci", action, resource)
-			unless { principal.sign_in.method == "jwt" };`, "policy put shop/shut -")
+			unless { principal.sign_in.method == "jwt" };
+			forbid (principal in Group::"shop/shut", action, resource in Namespace::"shop");`, "policy put shop/shut -")
 		for arguments, refusal := range map[string]string{
-			"operator:shop/ann deployer":                  "only for a workload",
-			"group:shop/team planner":                     "only for a workload",
-			"operator:shop/ann owner":                     "unknown role",
-			"operator:shop/anne reader":                   "does not exist",
-			"workload:shop/cj deployer":                   "does not exist",
-			"workload:shop/old reader":                    "is disabled",
-			"workload:shop/shut reader":                   "shop/shut#0 would override",
-			"operator:shop/ann reader --namespace mail":   "isolated",
-			"workload:system/ci editor --namespace shop":  "only in its own namespace",
-			"workload:system/ci reader":                   "--namespace shop",
-			"device:shop/meter reader":                    "invalid identity",
-			"operator:shop/ann reader --for 31d":          "30 days",
-			"operator:shop/ann reader --for 0s":           "30 days",
-			"operator:shop/ann reader --until 2h":         "--for 2h",
-			"operator:shop/ann reader --until 1999-01-01": "30 days",
+			"operator:shop/ann deployer":                       "only for a workload",
+			"group:shop/team planner":                          "only for a workload",
+			"group:shop/team owner":                            "only for a person",
+			"group:shop/shut editor":                           "shop/shut#2",
+			"group:shop/team reader --path secret/shop":        "such as secret/shop/",
+			"group:shop/team reader --prefix=":                 "empty",
+			"workload:shop/ci deployer --prefix shop-":         "whole namespace",
+			"group:shop/team reader --namespace mail --for 1h": "isolated",
+			"operator:shop/ann boss":                           "unknown role",
+			"operator:shop/anne reader":                        "does not exist",
+			"workload:shop/cj deployer":                        "does not exist",
+			"workload:shop/old reader":                         "is disabled",
+			"workload:shop/shut reader":                        "a forbid keeps .* shop/shut#0",
+			"operator:shop/ann reader --namespace mail":        "isolated",
+			"workload:system/ci editor --namespace shop":       "only in its own namespace",
+			"workload:system/ci reader":                        "--namespace shop",
+			"device:shop/meter reader":                         "invalid identity",
+			"operator:shop/ann reader --for 31d":               "30 days",
+			"operator:shop/ann reader --for 0s":                "30 days",
+			"operator:shop/ann reader --until 2h":              "--for 2h",
+			"operator:shop/ann reader --until 1999-01-01":      "30 days",
 		} {
 			f.Fails("policy grant "+arguments, refusal)
 		}

@@ -76,7 +76,7 @@ func TestRestoreASecret(t *testing.T) {
 		f.Warder("backup restore --original-is-gone "+earlier+" --socket $SOCKET --from $DIR/backups --yes --undo-revocations",
 			"undoes +kept-secret shop/db")
 		f.Retry("secret list")
-		f.Warder("secret restore shop/db", `active version +10\d\d`)
+		f.Warder("secret restore shop/db --version 3", `active version +10\d\d`)
 		f.Warder("secret get shop/db a", "^second$")
 		oldest := regexp.MustCompile(`(?s).* (v[a-z2-7]{9})\n`).FindStringSubmatch(f.Warder("secret history shop/db"))[1]
 		f.Warder("secret restore shop/db --version " + oldest)

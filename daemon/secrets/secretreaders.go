@@ -2,17 +2,41 @@ package secrets
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/daemon/core/authorization/grant"
 	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/authorization/registry"
 	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/review"
 	"warder/daemon/core/requests/rpc"
+	"warder/daemon/secrets/credential"
 )
+
+// readersTarget resolves a request for the readers of a secret. An owner may ask about the secrets of her part.
+func (s secretService) readersTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+	secret, err := rpc.NamedResource(policy.Credential, message)
+	if err != nil {
+		return access.Target{}, err
+	}
+	target := access.Target{Resource: policy.Resource{Type: policy.Namespace, Namespace: secret.Namespace}}
+	owned := caller.AsOwner(s.policies.Latest(ctx), &target, policy.PolicyTest, policy.GrantRead, secret.Namespace)
+	if owned == nil {
+		return target, nil
+	}
+	target.Check = func(access.Caller) error {
+		path, err := s.credentials.VaultPath(ctx, credential.Handle{Namespace: secret.Namespace, Name: secret.Name}, 0)
+		if err != nil || !slices.ContainsFunc(owned, func(own grant.Grant) bool { return own.HasSecret(secret.Name.String(), path) }) {
+			return fmt.Errorf("%w: the secret is outside your part", access.ErrDenied)
+		}
+		return nil
+	}
+	return target, nil
+}
 
 func (s secretService) ListSecretReaders(
 	ctx context.Context, request *warderv1.ListSecretReadersRequest,
@@ -29,7 +53,8 @@ func (s secretService) ListSecretReaders(
 	if err != nil {
 		return nil, err
 	}
-	reviewer := review.Node{Policies: s.policies.Latest(ctx), Identities: s.node.Identities, Sees: new(rpc.CallerOf(ctx)).Sees}
+	sees := func(namespace identity.Name) bool { return namespace == secret.Namespace || rpc.Sees(ctx, namespace) }
+	reviewer := review.Node{Policies: s.policies.Latest(ctx), Identities: s.node.Identities, Sees: sees}
 	if reviewer.Policies.Err() != nil {
 		return nil, access.ErrNotReady // and not that nobody may read it
 	}

@@ -30,6 +30,10 @@ var (
 	credentialRestore = policy.Declare(policy.ActionSpec{
 		Name: "credential.restore", Resources: []policy.ResourceType{policy.Credential}, Principals: []identity.Kind{identity.Operator},
 		ForEmergencies: true, MayDestroy: true, Doc: "bring back a deleted or replaced secret",
+		Context: []policy.ContextAttribute{
+			{Name: policy.RestoredPathAttribute, Type: policy.TypeString, Default: "", Doc: "the restored version's path in Vault, or empty"},
+			policy.MovesContext(),
+		},
 	})
 	setRecoveryWindow = policy.Declare(policy.ActionSpec{
 		Name: "cluster.recovery-window", Resources: []policy.ResourceType{policy.Cluster}, Principals: []identity.Kind{identity.Operator},
@@ -63,13 +67,16 @@ func secretParts(
 			Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: s.targetWithVaultPath,
 			OmitsUnreadFacts: true,
 		},
-		"ListSecretReaders": {Action: policy.PolicyTest, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
+		"ListSecretReaders": {
+			Action: policy.PolicyTest, Callers: access.Registered, Limit: ratelimit.Read, Resolve: s.readersTarget,
+			Asks: access.Asks{access.Prepares: {policy.GrantRead}},
+		},
 		"AnnotateSecret": {
 			Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: byName, ForWorkloads: true,
 			Judge: withPresent(n.Clock, judgeAnnotation), JudgedFields: 9,
 		},
 		"RestoreSecret": {
-			Action: credentialRestore, Callers: access.Registered, Limit: ratelimit.Write, Resolve: byName,
+			Action: credentialRestore, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.restoreTarget,
 			Judge: access.Both(withHistory(n.Clock, judgeRestore), s.judgeRestoredSource), JudgedFields: 6,
 			Asks: access.Asks{access.MayNeed: {policy.CredentialRotate, rotationConfigure}, access.MayNeedElsewhere: {databaseWrite}},
 		},

@@ -52,10 +52,10 @@ func TestAllowAndDisallow(t *testing.T) {
 		f.Warder("secret get shop/db-2" + web)
 
 		f.Pipe(`forbid (principal is Workload, action, resource);`, "policy put vendor/closed -")
-		f.Fails("secret allow vendor/db workload:shop/web", "a forbid keeps workload:shop/web from reading")
+		f.Fails("secret allow vendor/db workload:shop/web", "a forbid keeps workload:shop/web from using it: vendor/closed")
 		f.Warder("policy list --namespace vendor", "!allow-db-web-")
 		f.Fails("secret allow shop/db workload:shop/wbe", "does not exist", "!exist.*exist")
-		f.Fails("secret allow shop/bd workload:shop/web", "not done", "not found: shop/bd")
+		f.Fails("secret allow shop/bd workload:shop/web", "not found: shop/bd")
 		f.Says("secret allow shop/db group:shop/none", "no identity is in") // a permit may precede the first member
 		f.Says("policy grant group:shop/aps reader", "did you mean shop/apps")
 		f.Fails("secret allow shop/db device:shop/web", "invalid identity or group")

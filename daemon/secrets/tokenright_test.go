@@ -26,7 +26,7 @@ func TestAnswersAboutAccessIncludeTheRightToAToken(t *testing.T) {
 		f.Says("diagnose", "!cannot use this permit")
 		time.Sleep(time.Second)
 
-		f.Says(allow, `replay: would have refused .*credential:shop/second by workload:shop/web`, `!replay: .*credential:shop/first`)
+		f.Warder(allow)
 		f.Fails(read, "needs a permit for token.issue")
 		f.Warder("secret readers shop/second", `workload:shop/web +no, lacks token.issue +shop/own`)
 		f.Warder("secret readers shop/first", `workload:shop/web +yes`)

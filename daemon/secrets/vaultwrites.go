@@ -52,6 +52,28 @@ func (s credentialService) conditionalTarget(ctx context.Context, caller access.
 	return target, err
 }
 
+// restoreTarget resolves a request to restore a version. Policies see its path, and whether that differs from the secret's last one.
+func (s secretService) restoreTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+	target, err := rpc.TargetByName(policy.Credential)(ctx, caller, message)
+	if err != nil {
+		return target, err
+	}
+	h := credential.Handle{Namespace: target.Resource.Namespace, Name: target.Resource.Name}
+	err = s.node.DB.View(ctx, func(tx *kv.Tx) error {
+		history, err := credential.ReadHistory(tx, h, s.clock())
+		if err != nil {
+			return err
+		}
+		restored := history.RestoredPath(tx, selectorOf(message))
+		last, _, _ := credential.VaultPathIn(tx, h, 0) // a restore can replace a damaged value, which has no path
+		if restored+last != "" {
+			target.Context = map[string]any{policy.RestoredPathAttribute: restored, policy.MovesAttribute: restored != last}
+		}
+		return nil
+	})
+	return target, err
+}
+
 // withCondition returns a context whose transactions check the request's condition.
 func withCondition(ctx context.Context, message any) context.Context {
 	return kv.WithCheck(ctx, func(tx *kv.Tx) error { return conditionOf(message).Check(tx, AuthorizedCredential(ctx)) })

@@ -32,13 +32,13 @@ var reservedActions = map[string]string{
 	"is not for people":                `device.renew acme.order database-role.write database-role.read plan.check`,
 }
 
-// openActions are those that a team needs for its own secrets, keys and bots.
+// openActions are those that a team needs for its own secrets, keys and bots. Those for grants count only with the role owner.
 const openActions = `system.status cluster.read backup.read audit.read identity.read issuer.read policy.read policy.test policy.review
 	credential.write credential.read credential.reveal credential.rotate credential.sign credential.use credential.delete credential.restore
 	rotation.configure rotation.run key.create key.read key.rotate key.sign key.encrypt key.decrypt key.rewrap key.destroy key.certify
 	key.reset-version token.issue token.inspect token.revoke token.federate token.delegate database.read database.connect database.revoke
 	signer.read ssh.sign ssh.forward device.read trading.halt trading.resume trading.close limit.write limit.read alert.read
-	alert.acknowledge notify.read notify.write`
+	alert.acknowledge notify.read notify.write grant.read grant.write`
 
 func isReserved(action string) bool {
 	for _, actions := range reservedActions {

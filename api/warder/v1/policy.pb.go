@@ -84,7 +84,9 @@ type Policy struct {
 	Revision  uint64                 `protobuf:"varint,4,opt,name=revision,proto3" json:"revision,omitempty"`
 	UpdatedAt *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=updated_at,json=updatedAt,proto3" json:"updated_at,omitempty"`
 	// When the last of its statements ends, if each is a permit with @until. It can be in the past.
-	EndsAt        *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"`
+	EndsAt *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"`
+	// Set if the policy is that of a grant: see GrantService.
+	Grant         *RoleGrant `protobuf:"bytes,7,opt,name=grant,proto3" json:"grant,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -161,6 +163,113 @@ func (x *Policy) GetEndsAt() *timestamppb.Timestamp {
 	return nil
 }
 
+func (x *Policy) GetGrant() *RoleGrant {
+	if x != nil {
+		return x.Grant
+	}
+	return nil
+}
+
+// RoleGrant gives one identity or group a role: in a namespace, in a part of it, or for one secret.
+type RoleGrant struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Such as "operator:shop/ann", "workload:shop/web" or "group:shop/developers".
+	Who string `protobuf:"bytes,1,opt,name=who,proto3" json:"who,omitempty"`
+	// viewer, reader, editor, owner, planner or deployer. For one secret, it is reader.
+	Role string `protobuf:"bytes,2,opt,name=role,proto3" json:"role,omitempty"`
+	// The namespace in which the role applies.
+	Namespace string `protobuf:"bytes,3,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	// The name of one secret. At most one of secret, path and prefix is set.
+	Secret string `protobuf:"bytes,4,opt,name=secret,proto3" json:"secret,omitempty"`
+	// The secrets below a folder of Vault, such as "secret/shop/*".
+	Path string `protobuf:"bytes,5,opt,name=path,proto3" json:"path,omitempty"`
+	// The secrets whose names begin with this text, such as "shop-".
+	Prefix string `protobuf:"bytes,6,opt,name=prefix,proto3" json:"prefix,omitempty"`
+	// Absent for a permanent grant. At most 30 days ahead.
+	EndsAt        *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RoleGrant) Reset() {
+	*x = RoleGrant{}
+	mi := &file_warder_v1_policy_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RoleGrant) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RoleGrant) ProtoMessage() {}
+
+func (x *RoleGrant) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_policy_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RoleGrant.ProtoReflect.Descriptor instead.
+func (*RoleGrant) Descriptor() ([]byte, []int) {
+	return file_warder_v1_policy_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *RoleGrant) GetWho() string {
+	if x != nil {
+		return x.Who
+	}
+	return ""
+}
+
+func (x *RoleGrant) GetRole() string {
+	if x != nil {
+		return x.Role
+	}
+	return ""
+}
+
+func (x *RoleGrant) GetNamespace() string {
+	if x != nil {
+		return x.Namespace
+	}
+	return ""
+}
+
+func (x *RoleGrant) GetSecret() string {
+	if x != nil {
+		return x.Secret
+	}
+	return ""
+}
+
+func (x *RoleGrant) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *RoleGrant) GetPrefix() string {
+	if x != nil {
+		return x.Prefix
+	}
+	return ""
+}
+
+func (x *RoleGrant) GetEndsAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.EndsAt
+	}
+	return nil
+}
+
 type PutPolicyRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
@@ -176,7 +285,7 @@ type PutPolicyRequest struct {
 
 func (x *PutPolicyRequest) Reset() {
 	*x = PutPolicyRequest{}
-	mi := &file_warder_v1_policy_proto_msgTypes[1]
+	mi := &file_warder_v1_policy_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -188,7 +297,7 @@ func (x *PutPolicyRequest) String() string {
 func (*PutPolicyRequest) ProtoMessage() {}
 
 func (x *PutPolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_policy_proto_msgTypes[1]
+	mi := &file_warder_v1_policy_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -201,7 +310,7 @@ func (x *PutPolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutPolicyRequest.ProtoReflect.Descriptor instead.
 func (*PutPolicyRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_policy_proto_rawDescGZIP(), []int{1}
+	return file_warder_v1_policy_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *PutPolicyRequest) GetNamespace() string {
@@ -246,7 +355,7 @@ type PutPolicyResponse struct {
 
 func (x *PutPolicyResponse) Reset() {
 	*x = PutPolicyResponse{}
-	mi := &file_warder_v1_policy_proto_msgTypes[2]
+	mi := &file_warder_v1_policy_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -258,7 +367,7 @@ func (x *PutPolicyResponse) String() string {
 func (*PutPolicyResponse) ProtoMessage() {}
 
 func (x *PutPolicyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_policy_proto_msgTypes[2]
+	mi := &file_warder_v1_policy_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -271,7 +380,7 @@ func (x *PutPolicyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutPolicyResponse.ProtoReflect.Descriptor instead.
 func (*PutPolicyResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_policy_proto_rawDescGZIP(), []int{2}
+	return file_warder_v1_policy_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *PutPolicyResponse) GetPolicy() *Policy {
@@ -305,7 +414,7 @@ type GetPolicyRequest struct {
 
 func (x *GetPolicyRequest) Reset() {
 	*x = GetPolicyRequest{}
-	mi := &file_warder_v1_policy_proto_msgTypes[3]
+	mi := &file_warder_v1_policy_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -317,7 +426,7 @@ func (x *GetPolicyRequest) String() string {
 func (*GetPolicyRequest) ProtoMessage() {}
 
 func (x *GetPolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_policy_proto_msgTypes[3]
+	mi := &file_warder_v1_policy_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -330,7 +439,7 @@ func (x *GetPolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPolicyRequest.ProtoReflect.Descriptor instead.
 func (*GetPolicyRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_policy_proto_rawDescGZIP(), []int{3}
+	return file_warder_v1_policy_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *GetPolicyRequest) GetNamespace() string {
@@ -356,7 +465,7 @@ type GetPolicyResponse struct {
 
 func (x *GetPolicyResponse) Reset() {
 	*x = GetPolicyResponse{}
-	mi := &file_warder_v1_policy_proto_msgTypes[4]
+	mi := &file_warder_v1_policy_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -368,7 +477,7 @@ func (x *GetPolicyResponse) String() string {
 func (*GetPolicyResponse) ProtoMessage() {}
 
 func (x *GetPolicyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_policy_proto_msgTypes[4]
+	mi := &file_warder_v1_policy_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -381,7 +490,7 @@ func (x *GetPolicyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPolicyResponse.ProtoReflect.Descriptor instead.
 func (*GetPolicyResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_policy_proto_rawDescGZIP(), []int{4}
+	return file_warder_v1_policy_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *GetPolicyResponse) GetPolicy() *Policy {
@@ -404,7 +513,7 @@ type ListPoliciesRequest struct {
 
 func (x *ListPoliciesRequest) Reset() {
 	*x = ListPoliciesRequest{}
-	mi := &file_warder_v1_policy_proto_msgTypes[5]
+	mi := &file_warder_v1_policy_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -416,7 +525,7 @@ func (x *ListPoliciesRequest) String() string {
 func (*ListPoliciesRequest) ProtoMessage() {}
 
 func (x *ListPoliciesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_policy_proto_msgTypes[5]
+	mi := &file_warder_v1_policy_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -429,7 +538,7 @@ func (x *ListPoliciesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPoliciesRequest.ProtoReflect.Descriptor instead.
 func (*ListPoliciesRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_policy_proto_rawDescGZIP(), []int{5}
+	return file_warder_v1_policy_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ListPoliciesRequest) GetNamespace() string {
@@ -472,7 +581,7 @@ type ListPoliciesResponse struct {
 
 func (x *ListPoliciesResponse) Reset() {
 	*x = ListPoliciesResponse{}
-	mi := &file_warder_v1_policy_proto_msgTypes[6]
+	mi := &file_warder_v1_policy_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -484,7 +593,7 @@ func (x *ListPoliciesResponse) String() string {
 func (*ListPoliciesResponse) ProtoMessage() {}
 
 func (x *ListPoliciesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_policy_proto_msgTypes[6]
+	mi := &file_warder_v1_policy_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -497,7 +606,7 @@ func (x *ListPoliciesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPoliciesResponse.ProtoReflect.Descriptor instead.
 func (*ListPoliciesResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_policy_proto_rawDescGZIP(), []int{6}
+	return file_warder_v1_policy_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ListPoliciesResponse) GetPolicies() []*Policy {
@@ -533,7 +642,7 @@ type DeletePolicyRequest struct {
 
 func (x *DeletePolicyRequest) Reset() {
 	*x = DeletePolicyRequest{}
-	mi := &file_warder_v1_policy_proto_msgTypes[7]
+	mi := &file_warder_v1_policy_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -545,7 +654,7 @@ func (x *DeletePolicyRequest) String() string {
 func (*DeletePolicyRequest) ProtoMessage() {}
 
 func (x *DeletePolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_policy_proto_msgTypes[7]
+	mi := &file_warder_v1_policy_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -558,7 +667,7 @@ func (x *DeletePolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeletePolicyRequest.ProtoReflect.Descriptor instead.
 func (*DeletePolicyRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_policy_proto_rawDescGZIP(), []int{7}
+	return file_warder_v1_policy_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *DeletePolicyRequest) GetNamespace() string {
@@ -590,7 +699,7 @@ type DeletePolicyResponse struct {
 
 func (x *DeletePolicyResponse) Reset() {
 	*x = DeletePolicyResponse{}
-	mi := &file_warder_v1_policy_proto_msgTypes[8]
+	mi := &file_warder_v1_policy_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -602,7 +711,7 @@ func (x *DeletePolicyResponse) String() string {
 func (*DeletePolicyResponse) ProtoMessage() {}
 
 func (x *DeletePolicyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_policy_proto_msgTypes[8]
+	mi := &file_warder_v1_policy_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -615,7 +724,7 @@ func (x *DeletePolicyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeletePolicyResponse.ProtoReflect.Descriptor instead.
 func (*DeletePolicyResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_policy_proto_rawDescGZIP(), []int{8}
+	return file_warder_v1_policy_proto_rawDescGZIP(), []int{9}
 }
 
 // ContextAttribute is an attribute of a request that policies can use as context.NAME.
@@ -634,7 +743,7 @@ type ContextAttribute struct {
 
 func (x *ContextAttribute) Reset() {
 	*x = ContextAttribute{}
-	mi := &file_warder_v1_policy_proto_msgTypes[9]
+	mi := &file_warder_v1_policy_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -646,7 +755,7 @@ func (x *ContextAttribute) String() string {
 func (*ContextAttribute) ProtoMessage() {}
 
 func (x *ContextAttribute) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_policy_proto_msgTypes[9]
+	mi := &file_warder_v1_policy_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -659,7 +768,7 @@ func (x *ContextAttribute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContextAttribute.ProtoReflect.Descriptor instead.
 func (*ContextAttribute) Descriptor() ([]byte, []int) {
-	return file_warder_v1_policy_proto_rawDescGZIP(), []int{9}
+	return file_warder_v1_policy_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ContextAttribute) GetName() string {
@@ -740,7 +849,7 @@ type TestPolicyRequest struct {
 
 func (x *TestPolicyRequest) Reset() {
 	*x = TestPolicyRequest{}
-	mi := &file_warder_v1_policy_proto_msgTypes[10]
+	mi := &file_warder_v1_policy_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -752,7 +861,7 @@ func (x *TestPolicyRequest) String() string {
 func (*TestPolicyRequest) ProtoMessage() {}
 
 func (x *TestPolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_policy_proto_msgTypes[10]
+	mi := &file_warder_v1_policy_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -765,7 +874,7 @@ func (x *TestPolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TestPolicyRequest.ProtoReflect.Descriptor instead.
 func (*TestPolicyRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_policy_proto_rawDescGZIP(), []int{10}
+	return file_warder_v1_policy_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *TestPolicyRequest) GetPrincipal() *Principal {
@@ -821,7 +930,7 @@ type SignInFacts struct {
 
 func (x *SignInFacts) Reset() {
 	*x = SignInFacts{}
-	mi := &file_warder_v1_policy_proto_msgTypes[11]
+	mi := &file_warder_v1_policy_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -833,7 +942,7 @@ func (x *SignInFacts) String() string {
 func (*SignInFacts) ProtoMessage() {}
 
 func (x *SignInFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_policy_proto_msgTypes[11]
+	mi := &file_warder_v1_policy_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -846,7 +955,7 @@ func (x *SignInFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignInFacts.ProtoReflect.Descriptor instead.
 func (*SignInFacts) Descriptor() ([]byte, []int) {
-	return file_warder_v1_policy_proto_rawDescGZIP(), []int{11}
+	return file_warder_v1_policy_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SignInFacts) GetMethod() string {
@@ -916,7 +1025,7 @@ type TestPolicyResponse struct {
 
 func (x *TestPolicyResponse) Reset() {
 	*x = TestPolicyResponse{}
-	mi := &file_warder_v1_policy_proto_msgTypes[12]
+	mi := &file_warder_v1_policy_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -928,7 +1037,7 @@ func (x *TestPolicyResponse) String() string {
 func (*TestPolicyResponse) ProtoMessage() {}
 
 func (x *TestPolicyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_policy_proto_msgTypes[12]
+	mi := &file_warder_v1_policy_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -941,7 +1050,7 @@ func (x *TestPolicyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TestPolicyResponse.ProtoReflect.Descriptor instead.
 func (*TestPolicyResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_policy_proto_rawDescGZIP(), []int{12}
+	return file_warder_v1_policy_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *TestPolicyResponse) GetDecision() Decision {
@@ -1027,7 +1136,7 @@ type PolicyFinding struct {
 
 func (x *PolicyFinding) Reset() {
 	*x = PolicyFinding{}
-	mi := &file_warder_v1_policy_proto_msgTypes[13]
+	mi := &file_warder_v1_policy_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1039,7 +1148,7 @@ func (x *PolicyFinding) String() string {
 func (*PolicyFinding) ProtoMessage() {}
 
 func (x *PolicyFinding) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_policy_proto_msgTypes[13]
+	mi := &file_warder_v1_policy_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1052,7 +1161,7 @@ func (x *PolicyFinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyFinding.ProtoReflect.Descriptor instead.
 func (*PolicyFinding) Descriptor() ([]byte, []int) {
-	return file_warder_v1_policy_proto_rawDescGZIP(), []int{13}
+	return file_warder_v1_policy_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *PolicyFinding) GetPolicy() string {
@@ -1098,7 +1207,7 @@ type GetPolicySchemaRequest struct {
 
 func (x *GetPolicySchemaRequest) Reset() {
 	*x = GetPolicySchemaRequest{}
-	mi := &file_warder_v1_policy_proto_msgTypes[14]
+	mi := &file_warder_v1_policy_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1110,7 +1219,7 @@ func (x *GetPolicySchemaRequest) String() string {
 func (*GetPolicySchemaRequest) ProtoMessage() {}
 
 func (x *GetPolicySchemaRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_policy_proto_msgTypes[14]
+	mi := &file_warder_v1_policy_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1123,7 +1232,7 @@ func (x *GetPolicySchemaRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPolicySchemaRequest.ProtoReflect.Descriptor instead.
 func (*GetPolicySchemaRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_policy_proto_rawDescGZIP(), []int{14}
+	return file_warder_v1_policy_proto_rawDescGZIP(), []int{15}
 }
 
 type GetPolicySchemaResponse struct {
@@ -1136,7 +1245,7 @@ type GetPolicySchemaResponse struct {
 
 func (x *GetPolicySchemaResponse) Reset() {
 	*x = GetPolicySchemaResponse{}
-	mi := &file_warder_v1_policy_proto_msgTypes[15]
+	mi := &file_warder_v1_policy_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1148,7 +1257,7 @@ func (x *GetPolicySchemaResponse) String() string {
 func (*GetPolicySchemaResponse) ProtoMessage() {}
 
 func (x *GetPolicySchemaResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_policy_proto_msgTypes[15]
+	mi := &file_warder_v1_policy_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1161,7 +1270,7 @@ func (x *GetPolicySchemaResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPolicySchemaResponse.ProtoReflect.Descriptor instead.
 func (*GetPolicySchemaResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_policy_proto_rawDescGZIP(), []int{15}
+	return file_warder_v1_policy_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *GetPolicySchemaResponse) GetCedar() string {
@@ -1179,7 +1288,7 @@ type ListOwnActionsRequest struct {
 
 func (x *ListOwnActionsRequest) Reset() {
 	*x = ListOwnActionsRequest{}
-	mi := &file_warder_v1_policy_proto_msgTypes[16]
+	mi := &file_warder_v1_policy_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1191,7 +1300,7 @@ func (x *ListOwnActionsRequest) String() string {
 func (*ListOwnActionsRequest) ProtoMessage() {}
 
 func (x *ListOwnActionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_policy_proto_msgTypes[16]
+	mi := &file_warder_v1_policy_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1204,7 +1313,7 @@ func (x *ListOwnActionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOwnActionsRequest.ProtoReflect.Descriptor instead.
 func (*ListOwnActionsRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_policy_proto_rawDescGZIP(), []int{16}
+	return file_warder_v1_policy_proto_rawDescGZIP(), []int{17}
 }
 
 type ListOwnActionsResponse struct {
@@ -1219,7 +1328,7 @@ type ListOwnActionsResponse struct {
 
 func (x *ListOwnActionsResponse) Reset() {
 	*x = ListOwnActionsResponse{}
-	mi := &file_warder_v1_policy_proto_msgTypes[17]
+	mi := &file_warder_v1_policy_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1231,7 +1340,7 @@ func (x *ListOwnActionsResponse) String() string {
 func (*ListOwnActionsResponse) ProtoMessage() {}
 
 func (x *ListOwnActionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_policy_proto_msgTypes[17]
+	mi := &file_warder_v1_policy_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1244,7 +1353,7 @@ func (x *ListOwnActionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOwnActionsResponse.ProtoReflect.Descriptor instead.
 func (*ListOwnActionsResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_policy_proto_rawDescGZIP(), []int{17}
+	return file_warder_v1_policy_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ListOwnActionsResponse) GetActions() []string {
@@ -1265,7 +1374,7 @@ var File_warder_v1_policy_proto protoreflect.FileDescriptor
 
 const file_warder_v1_policy_proto_rawDesc = "" +
 	"\n" +
-	"\x16warder/v1/policy.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18warder/v1/approval.proto\x1a\x16warder/v1/common.proto\"\xda\x01\n" +
+	"\x16warder/v1/policy.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18warder/v1/approval.proto\x1a\x16warder/v1/common.proto\"\x86\x02\n" +
 	"\x06Policy\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -1273,7 +1382,16 @@ const file_warder_v1_policy_proto_rawDesc = "" +
 	"\brevision\x18\x04 \x01(\x04R\brevision\x129\n" +
 	"\n" +
 	"updated_at\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\tupdatedAt\x123\n" +
-	"\aends_at\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\x06endsAt\"\xf3\x01\n" +
+	"\aends_at\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\x06endsAt\x12*\n" +
+	"\x05grant\x18\a \x01(\v2\x14.warder.v1.RoleGrantR\x05grant\"\x9a\x02\n" +
+	"\tRoleGrant\x12\x1a\n" +
+	"\x03who\x18\x01 \x01(\tB\b\xbaH\x05r\x03\x18\xa0\x01R\x03who\x12\x1b\n" +
+	"\x04role\x18\x02 \x01(\tB\a\xbaH\x04r\x02\x18 R\x04role\x12?\n" +
+	"\tnamespace\x18\x03 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x12\x1f\n" +
+	"\x06secret\x18\x04 \x01(\tB\a\xbaH\x04r\x02\x18?R\x06secret\x12\x1c\n" +
+	"\x04path\x18\x05 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x02R\x04path\x12\x1f\n" +
+	"\x06prefix\x18\x06 \x01(\tB\a\xbaH\x04r\x02\x18?R\x06prefix\x123\n" +
+	"\aends_at\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\x06endsAt\"\xf3\x01\n" +
 	"\x10PutPolicyRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12\x1f\n" +
@@ -1376,68 +1494,71 @@ func file_warder_v1_policy_proto_rawDescGZIP() []byte {
 }
 
 var file_warder_v1_policy_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_warder_v1_policy_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
+var file_warder_v1_policy_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
 var file_warder_v1_policy_proto_goTypes = []any{
 	(Decision)(0),                   // 0: warder.v1.Decision
 	(*Policy)(nil),                  // 1: warder.v1.Policy
-	(*PutPolicyRequest)(nil),        // 2: warder.v1.PutPolicyRequest
-	(*PutPolicyResponse)(nil),       // 3: warder.v1.PutPolicyResponse
-	(*GetPolicyRequest)(nil),        // 4: warder.v1.GetPolicyRequest
-	(*GetPolicyResponse)(nil),       // 5: warder.v1.GetPolicyResponse
-	(*ListPoliciesRequest)(nil),     // 6: warder.v1.ListPoliciesRequest
-	(*ListPoliciesResponse)(nil),    // 7: warder.v1.ListPoliciesResponse
-	(*DeletePolicyRequest)(nil),     // 8: warder.v1.DeletePolicyRequest
-	(*DeletePolicyResponse)(nil),    // 9: warder.v1.DeletePolicyResponse
-	(*ContextAttribute)(nil),        // 10: warder.v1.ContextAttribute
-	(*TestPolicyRequest)(nil),       // 11: warder.v1.TestPolicyRequest
-	(*SignInFacts)(nil),             // 12: warder.v1.SignInFacts
-	(*TestPolicyResponse)(nil),      // 13: warder.v1.TestPolicyResponse
-	(*PolicyFinding)(nil),           // 14: warder.v1.PolicyFinding
-	(*GetPolicySchemaRequest)(nil),  // 15: warder.v1.GetPolicySchemaRequest
-	(*GetPolicySchemaResponse)(nil), // 16: warder.v1.GetPolicySchemaResponse
-	(*ListOwnActionsRequest)(nil),   // 17: warder.v1.ListOwnActionsRequest
-	(*ListOwnActionsResponse)(nil),  // 18: warder.v1.ListOwnActionsResponse
-	(*timestamppb.Timestamp)(nil),   // 19: google.protobuf.Timestamp
-	(*Principal)(nil),               // 20: warder.v1.Principal
-	(*Resource)(nil),                // 21: warder.v1.Resource
-	(*durationpb.Duration)(nil),     // 22: google.protobuf.Duration
-	(*ApprovalDemand)(nil),          // 23: warder.v1.ApprovalDemand
+	(*RoleGrant)(nil),               // 2: warder.v1.RoleGrant
+	(*PutPolicyRequest)(nil),        // 3: warder.v1.PutPolicyRequest
+	(*PutPolicyResponse)(nil),       // 4: warder.v1.PutPolicyResponse
+	(*GetPolicyRequest)(nil),        // 5: warder.v1.GetPolicyRequest
+	(*GetPolicyResponse)(nil),       // 6: warder.v1.GetPolicyResponse
+	(*ListPoliciesRequest)(nil),     // 7: warder.v1.ListPoliciesRequest
+	(*ListPoliciesResponse)(nil),    // 8: warder.v1.ListPoliciesResponse
+	(*DeletePolicyRequest)(nil),     // 9: warder.v1.DeletePolicyRequest
+	(*DeletePolicyResponse)(nil),    // 10: warder.v1.DeletePolicyResponse
+	(*ContextAttribute)(nil),        // 11: warder.v1.ContextAttribute
+	(*TestPolicyRequest)(nil),       // 12: warder.v1.TestPolicyRequest
+	(*SignInFacts)(nil),             // 13: warder.v1.SignInFacts
+	(*TestPolicyResponse)(nil),      // 14: warder.v1.TestPolicyResponse
+	(*PolicyFinding)(nil),           // 15: warder.v1.PolicyFinding
+	(*GetPolicySchemaRequest)(nil),  // 16: warder.v1.GetPolicySchemaRequest
+	(*GetPolicySchemaResponse)(nil), // 17: warder.v1.GetPolicySchemaResponse
+	(*ListOwnActionsRequest)(nil),   // 18: warder.v1.ListOwnActionsRequest
+	(*ListOwnActionsResponse)(nil),  // 19: warder.v1.ListOwnActionsResponse
+	(*timestamppb.Timestamp)(nil),   // 20: google.protobuf.Timestamp
+	(*Principal)(nil),               // 21: warder.v1.Principal
+	(*Resource)(nil),                // 22: warder.v1.Resource
+	(*durationpb.Duration)(nil),     // 23: google.protobuf.Duration
+	(*ApprovalDemand)(nil),          // 24: warder.v1.ApprovalDemand
 }
 var file_warder_v1_policy_proto_depIdxs = []int32{
-	19, // 0: warder.v1.Policy.updated_at:type_name -> google.protobuf.Timestamp
-	19, // 1: warder.v1.Policy.ends_at:type_name -> google.protobuf.Timestamp
-	1,  // 2: warder.v1.PutPolicyResponse.policy:type_name -> warder.v1.Policy
-	1,  // 3: warder.v1.GetPolicyResponse.policy:type_name -> warder.v1.Policy
-	1,  // 4: warder.v1.ListPoliciesResponse.policies:type_name -> warder.v1.Policy
-	20, // 5: warder.v1.TestPolicyRequest.principal:type_name -> warder.v1.Principal
-	21, // 6: warder.v1.TestPolicyRequest.resource:type_name -> warder.v1.Resource
-	10, // 7: warder.v1.TestPolicyRequest.context:type_name -> warder.v1.ContextAttribute
-	12, // 8: warder.v1.TestPolicyRequest.sign_in:type_name -> warder.v1.SignInFacts
-	22, // 9: warder.v1.SignInFacts.age:type_name -> google.protobuf.Duration
-	22, // 10: warder.v1.SignInFacts.second_factor_age:type_name -> google.protobuf.Duration
-	0,  // 11: warder.v1.TestPolicyResponse.decision:type_name -> warder.v1.Decision
-	14, // 12: warder.v1.TestPolicyResponse.findings:type_name -> warder.v1.PolicyFinding
-	22, // 13: warder.v1.TestPolicyResponse.second_factor_within:type_name -> google.protobuf.Duration
-	23, // 14: warder.v1.TestPolicyResponse.approvals:type_name -> warder.v1.ApprovalDemand
-	2,  // 15: warder.v1.PolicyService.PutPolicy:input_type -> warder.v1.PutPolicyRequest
-	4,  // 16: warder.v1.PolicyService.GetPolicy:input_type -> warder.v1.GetPolicyRequest
-	6,  // 17: warder.v1.PolicyService.ListPolicies:input_type -> warder.v1.ListPoliciesRequest
-	8,  // 18: warder.v1.PolicyService.DeletePolicy:input_type -> warder.v1.DeletePolicyRequest
-	11, // 19: warder.v1.PolicyService.TestPolicy:input_type -> warder.v1.TestPolicyRequest
-	15, // 20: warder.v1.PolicyService.GetPolicySchema:input_type -> warder.v1.GetPolicySchemaRequest
-	17, // 21: warder.v1.PolicyService.ListOwnActions:input_type -> warder.v1.ListOwnActionsRequest
-	3,  // 22: warder.v1.PolicyService.PutPolicy:output_type -> warder.v1.PutPolicyResponse
-	5,  // 23: warder.v1.PolicyService.GetPolicy:output_type -> warder.v1.GetPolicyResponse
-	7,  // 24: warder.v1.PolicyService.ListPolicies:output_type -> warder.v1.ListPoliciesResponse
-	9,  // 25: warder.v1.PolicyService.DeletePolicy:output_type -> warder.v1.DeletePolicyResponse
-	13, // 26: warder.v1.PolicyService.TestPolicy:output_type -> warder.v1.TestPolicyResponse
-	16, // 27: warder.v1.PolicyService.GetPolicySchema:output_type -> warder.v1.GetPolicySchemaResponse
-	18, // 28: warder.v1.PolicyService.ListOwnActions:output_type -> warder.v1.ListOwnActionsResponse
-	22, // [22:29] is the sub-list for method output_type
-	15, // [15:22] is the sub-list for method input_type
-	15, // [15:15] is the sub-list for extension type_name
-	15, // [15:15] is the sub-list for extension extendee
-	0,  // [0:15] is the sub-list for field type_name
+	20, // 0: warder.v1.Policy.updated_at:type_name -> google.protobuf.Timestamp
+	20, // 1: warder.v1.Policy.ends_at:type_name -> google.protobuf.Timestamp
+	2,  // 2: warder.v1.Policy.grant:type_name -> warder.v1.RoleGrant
+	20, // 3: warder.v1.RoleGrant.ends_at:type_name -> google.protobuf.Timestamp
+	1,  // 4: warder.v1.PutPolicyResponse.policy:type_name -> warder.v1.Policy
+	1,  // 5: warder.v1.GetPolicyResponse.policy:type_name -> warder.v1.Policy
+	1,  // 6: warder.v1.ListPoliciesResponse.policies:type_name -> warder.v1.Policy
+	21, // 7: warder.v1.TestPolicyRequest.principal:type_name -> warder.v1.Principal
+	22, // 8: warder.v1.TestPolicyRequest.resource:type_name -> warder.v1.Resource
+	11, // 9: warder.v1.TestPolicyRequest.context:type_name -> warder.v1.ContextAttribute
+	13, // 10: warder.v1.TestPolicyRequest.sign_in:type_name -> warder.v1.SignInFacts
+	23, // 11: warder.v1.SignInFacts.age:type_name -> google.protobuf.Duration
+	23, // 12: warder.v1.SignInFacts.second_factor_age:type_name -> google.protobuf.Duration
+	0,  // 13: warder.v1.TestPolicyResponse.decision:type_name -> warder.v1.Decision
+	15, // 14: warder.v1.TestPolicyResponse.findings:type_name -> warder.v1.PolicyFinding
+	23, // 15: warder.v1.TestPolicyResponse.second_factor_within:type_name -> google.protobuf.Duration
+	24, // 16: warder.v1.TestPolicyResponse.approvals:type_name -> warder.v1.ApprovalDemand
+	3,  // 17: warder.v1.PolicyService.PutPolicy:input_type -> warder.v1.PutPolicyRequest
+	5,  // 18: warder.v1.PolicyService.GetPolicy:input_type -> warder.v1.GetPolicyRequest
+	7,  // 19: warder.v1.PolicyService.ListPolicies:input_type -> warder.v1.ListPoliciesRequest
+	9,  // 20: warder.v1.PolicyService.DeletePolicy:input_type -> warder.v1.DeletePolicyRequest
+	12, // 21: warder.v1.PolicyService.TestPolicy:input_type -> warder.v1.TestPolicyRequest
+	16, // 22: warder.v1.PolicyService.GetPolicySchema:input_type -> warder.v1.GetPolicySchemaRequest
+	18, // 23: warder.v1.PolicyService.ListOwnActions:input_type -> warder.v1.ListOwnActionsRequest
+	4,  // 24: warder.v1.PolicyService.PutPolicy:output_type -> warder.v1.PutPolicyResponse
+	6,  // 25: warder.v1.PolicyService.GetPolicy:output_type -> warder.v1.GetPolicyResponse
+	8,  // 26: warder.v1.PolicyService.ListPolicies:output_type -> warder.v1.ListPoliciesResponse
+	10, // 27: warder.v1.PolicyService.DeletePolicy:output_type -> warder.v1.DeletePolicyResponse
+	14, // 28: warder.v1.PolicyService.TestPolicy:output_type -> warder.v1.TestPolicyResponse
+	17, // 29: warder.v1.PolicyService.GetPolicySchema:output_type -> warder.v1.GetPolicySchemaResponse
+	19, // 30: warder.v1.PolicyService.ListOwnActions:output_type -> warder.v1.ListOwnActionsResponse
+	24, // [24:31] is the sub-list for method output_type
+	17, // [17:24] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_policy_proto_init() }
@@ -1447,9 +1568,9 @@ func file_warder_v1_policy_proto_init() {
 	}
 	file_warder_v1_approval_proto_init()
 	file_warder_v1_common_proto_init()
-	file_warder_v1_policy_proto_msgTypes[1].OneofWrappers = []any{}
-	file_warder_v1_policy_proto_msgTypes[7].OneofWrappers = []any{}
-	file_warder_v1_policy_proto_msgTypes[9].OneofWrappers = []any{
+	file_warder_v1_policy_proto_msgTypes[2].OneofWrappers = []any{}
+	file_warder_v1_policy_proto_msgTypes[8].OneofWrappers = []any{}
+	file_warder_v1_policy_proto_msgTypes[10].OneofWrappers = []any{
 		(*ContextAttribute_StringValue)(nil),
 		(*ContextAttribute_IntValue)(nil),
 		(*ContextAttribute_BoolValue)(nil),
@@ -1460,7 +1581,7 @@ func file_warder_v1_policy_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_policy_proto_rawDesc), len(file_warder_v1_policy_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   18,
+			NumMessages:   19,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

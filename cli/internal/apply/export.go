@@ -90,7 +90,7 @@ func (c *cluster) export(ctx context.Context, dir string, namespaces []string, o
 			return err
 		}
 	}
-	maps.DeleteFunc(stored, func(r ref, o *object) bool { return existing[r] == nil && !endOfGrant(r, o).IsZero() })
+	maps.DeleteFunc(stored, func(r ref, o *object) bool { return existing[r] == nil && !endOfGrant(o).IsZero() })
 	for _, namespace := range result.Namespaces {
 		switch {
 		case slices.Contains(stored.namespaces(), namespace):

@@ -17,7 +17,7 @@ const exportedList = ".exported"
 func addExportedList(texts map[string]string, dir, namespace string, stored objects) {
 	var entries strings.Builder
 	for _, r := range stored.sorted() {
-		if maker, _ := commandsOf(r, stored[r]); r.namespace == namespace && maker != "" {
+		if r.namespace == namespace && stored[r].grant != nil {
 			fmt.Fprintln(&entries, r.path(), stored[r].version)
 		}
 	}

@@ -177,6 +177,8 @@ type object struct {
 	wasPruned      bool   // a workload that is disabled only because its file was missing
 	defaultDBName  string // of a database role
 	needsAttention bool   // a source that cannot rotate, or whose rotation has failed
+
+	grant *warderv1.RoleGrant // if the node knows a stored policy as a grant
 }
 
 // settingsOf returns an object's settings, or nil if o is nil.

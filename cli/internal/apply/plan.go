@@ -305,7 +305,7 @@ func (c *cluster) planPruning(p *plan, r ref) {
 		return
 	}
 	if listed := c.exported[r]; listed != 0 && listed != p.stored[r].version {
-		_, remover := commandsOf(r, p.stored[r])
+		_, remover := commandsOf(p.stored[r])
 		p.refuse(r, "its file is deleted, but it has changed since the export; keep it with warder export, or use %s",
 			cmp.Or(remover, "warder policy delete"))
 		return
@@ -324,7 +324,7 @@ func (o *object) isIssuerOf(who ref) bool {
 
 // reasonToKeep returns why pruning leaves an object alone, or "".
 func (c *cluster) reasonToKeep(p *plan, r ref) string {
-	maker, remover := commandsOf(r, p.stored[r])
+	maker, remover := commandsOf(p.stored[r])
 	switch who, isOfWorkload := r.workloadOfLink(); {
 	case isOfWorkload:
 		return c.reasonToKeep(p, who)

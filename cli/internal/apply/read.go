@@ -194,7 +194,8 @@ func (c *cluster) fetch(ctx context.Context, all objects, r ref) error {
 		if err != nil {
 			return failure.IgnoreNotFound(err)
 		}
-		return c.add(all, r, &object{settings: &warderv1.Policy{Text: reply.GetPolicy().GetText()}, version: reply.GetPolicy().GetRevision()})
+		p := reply.GetPolicy()
+		return c.add(all, r, &object{settings: &warderv1.Policy{Text: p.GetText()}, version: p.GetRevision(), grant: p.GetGrant()})
 	case issuer, link:
 		reply, err := c.Issuers.GetIssuer(ctx, &warderv1.GetIssuerRequest{Namespace: r.namespace, Name: r.name})
 		if err != nil {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -17,8 +16,8 @@ import (
 	"warder/cli/internal/output"
 	"warder/cli/internal/pages"
 	"warder/cli/internal/review"
-	"warder/cli/internal/secretpermit"
 	"warder/cli/internal/session"
+	"warder/internal/slicesx"
 )
 
 func newSecretAllowCmd(sess *session.Session) *cobra.Command {
@@ -26,23 +25,19 @@ func newSecretAllowCmd(sess *session.Session) *cobra.Command {
 	var stopsPrograms, skipsCheck bool
 	cmd := &cobra.Command{
 		Use: "allow NAME READER", Short: "Let an identity or a group read a secret",
-		Long: `Let a workload, an operator or a group read a secret. The command stores an ordinary policy that permits credential.read and
-credential.reveal on this secret, and lets workloads get tokens for it alone. So it needs the action policy.write.
-
+		Long: `Let a workload, an operator or a group read a secret. That needs the action policy.write, or the role owner. The node stores a
+policy that permits credential.read and credential.reveal on this secret, and lets workloads get tokens for it alone.
 If the reader is in another namespace, the policy is stored in the namespace system. The command fails if a forbid overrides it.
-That check needs the action policy.test.
+
+The access belongs to this secret. It returns with "warder secret restore", and never covers a new secret of the same name.
 
 With --for, the access ends by itself, and the reader's programs then stop. Permanent access of the same reader stays as it is.`,
 		Example: `  warder secret allow shop/db workload:shop/web
   warder secret allow shop/db operator:shop/ann --for 2h
   warder secret allow vendors/cards group:shop/backend`,
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
-			if !skipsCheck && isOperator(c) { // a workload would need a token for the check
-				if err := checkExists(c, namespace, name); err != nil {
-					return err
-				}
-			}
-			return allow(c, namespace, name, &ends, stopsPrograms)
+			request := &warderv1.PutGrantRequest{Grant: grantOfSecret(c, namespace, name), SecretMayBeMissing: skipsCheck}
+			return allow(c, request, &ends, stopsPrograms)
 		}),
 	}
 	ends.Add(cmd)
@@ -51,58 +46,33 @@ With --for, the access ends by itself, and the reader's programs then stop. Perm
 	return cmd
 }
 
-// checkExists refuses a mistyped name. A caller who may not read the secret learns nothing, and passes.
-func checkExists(c *session.Client, namespace, name string) error {
-	request := &warderv1.GetCredentialRequest{Namespace: namespace, Name: name}
-	if _, err := c.Credentials.GetCredential(client.Linearizable(c.Context()), request); errors.Is(err, client.ErrNotFound) {
-		return failure.Refusal("correct the name, store the secret first, or add --no-check", "not done: %s", failure.Summary(err))
-	}
-	return nil
+func grantOfSecret(c *session.Client, namespace, name string) *warderv1.RoleGrant {
+	who, _ := grant.CompleteWho(c.Args[1], c.Settings.Namespace)
+	return &warderv1.RoleGrant{Who: who, Role: "reader", Namespace: namespace, Secret: name}
 }
 
-func allow(c *session.Client, namespace, name string, ends *grant.EndFlags, stopsPrograms bool) error {
-	end, err := ends.End(c.Cmd)
+func allow(c *session.Client, request *warderv1.PutGrantRequest, ends *grant.EndFlags, stopsPrograms bool) (err error) {
+	g := request.GetGrant()
+	if g.EndsAt, err = ends.End(c.Cmd); err != nil {
+		return err
+	}
+	if err := checkIsSecret(c, g.GetNamespace(), g.GetSecret(), "warder bot add lets a program use it without seeing it"); err != nil {
+		return err
+	}
+	// The permit that it replaces may be from release 0.6.0, which has also given tokens for other secrets.
+	if err := c.CheckProgramsGoOn(request, stopsPrograms, session.StopProgramsHint); err != nil {
+		return err
+	}
+	reply, err := grant.Put(c, request, ends)
 	if err != nil {
 		return err
 	}
-	p, err := secretpermit.New(namespace, name, c.Args[1], c.Settings.Namespace, end)
-	if err == nil {
-		err = checkIsSecret(c, namespace, name, "warder bot add lets a program use it without seeing it")
-	}
-	if err != nil {
-		return err
-	}
-	reader, _ := grant.ParseWho(p.Reader, "")                // secretpermit has parsed it
-	if _, err := grant.CheckEnabled(c, reader); err != nil { // the node refuses a missing one, and suggests a name
-		return err
-	}
-	c.DescribesOwnEffects = true
-	stored, unread := c.Policies.GetPolicy(c.Context(), &warderv1.GetPolicyRequest{Namespace: p.Namespace, Name: p.Name})
-	request := &warderv1.PutPolicyRequest{Namespace: p.Namespace, Name: p.Name, Text: p.Text}
-	if unread == nil && stored.GetPolicy().GetText() != p.Text { // a permit from release 0.6.0 also gives tokens for other secrets
-		review.PrintSummary(c, "--help", &warderv1.PolicyChange{Namespace: p.Namespace, Name: p.Name, Text: p.Text})
-		if err := c.CheckProgramsGoOn(request, stopsPrograms, session.StopProgramsHint); err != nil {
-			return err
-		}
-	}
-	reply, err := grant.Put(c, request)
-	if err != nil {
-		ends.NoteApproval(c, end, err)
-		return failure.WithHint(err, client.ErrPermissionDenied, "ask somebody who may write the policies of the namespace "+p.Namespace)
-	}
-	policy := output.FullName(p.Namespace, p.Name)
-	readers, err := listReaders(c, namespace, name, p.Reader)
-	switch {
-	case errors.Is(err, client.ErrPermissionDenied):
-	case err != nil:
-		return fmt.Errorf("the policy %s is stored, but a forbid may override it: %w", policy, err)
-	case !slices.ContainsFunc(readers.GetReaders(), func(r *warderv1.SecretUser) bool { return !r.GetLacksToken() }):
-		return refuseOverridden(c, p, errors.Is(unread, client.ErrNotFound))
-	}
+	readers, _ := listReaders(c, g.GetNamespace(), g.GetSecret(), g.GetWho()) // they only complete the sentence
+	secret, policy := output.FullName(g.GetNamespace(), g.GetSecret()), reply.GetPolicy()
 	return c.Show(reply, func(t *output.Table) {
-		t.Row("allowed", p.Reader+" may read "+p.Secret+conditionOf(p.Reader, readers.GetReaders()))
-		t.RowIfSet("until", output.Time(reply.GetPolicy().GetEndsAt()))
-		t.Row("policy", policy)
+		t.Row("allowed", g.GetWho()+" may read "+secret+conditionOf(g.GetWho(), readers.GetReaders()))
+		t.RowIfSet("until", output.Time(policy.GetEndsAt()))
+		t.Row("policy", output.FullName(policy.GetNamespace(), policy.GetName()))
 	})
 }
 
@@ -120,18 +90,6 @@ func conditionOf(identity string, readers []*warderv1.SecretUser) string {
 	return ", unless the condition of another policy forbids the request"
 }
 
-// refuseOverridden deletes a new permit that a forbid overrides. Otherwise it would give access as soon as that forbid is gone.
-func refuseOverridden(c *session.Client, p secretpermit.Permit, isNew bool) error {
-	if isNew {
-		if _, err := c.Policies.DeletePolicy(c.Context(), &warderv1.DeletePolicyRequest{Namespace: p.Namespace, Name: p.Name}); err == nil {
-			return failure.Refusal("find the forbid with warder policy test",
-				"not done: a forbid keeps %s from reading %s", p.Reader, p.Secret)
-		}
-	}
-	return failure.Refusal("find the forbid with warder policy test, or delete the permit with warder secret disallow",
-		"the policy %s is stored, but a forbid keeps %s from reading %s", output.FullName(p.Namespace, p.Name), p.Reader, p.Secret)
-}
-
 func newSecretDisallowCmd(sess *session.Session) *cobra.Command {
 	return &cobra.Command{
 		Use: "disallow NAME READER", Short: "Revoke the access that allow granted",
@@ -139,27 +97,24 @@ func newSecretDisallowCmd(sess *session.Session) *cobra.Command {
 secret. Change the value too, because the reader may remember it.
 
 If another permit still gives access to the reader, or to a member of the group, the command names it and fails. That check needs
-the action policy.test.`,
+the action policy.test, or the role owner.`,
 		Example: "  warder secret disallow shop/db workload:shop/web",
 		RunE:    sess.CallWithName(disallow),
 	}
 }
 
 func disallow(c *session.Client, namespace, name string) error {
-	p, err := secretpermit.New(namespace, name, c.Args[1], c.Settings.Namespace, time.Time{})
-	if err != nil {
+	g, secret := grantOfSecret(c, namespace, name), output.FullName(namespace, name)
+	reply, err := grant.End(c, g)
+	if err != nil && !errors.Is(err, client.ErrNotFound) {
 		return err
 	}
-	timed, _ := secretpermit.New(namespace, name, p.Reader, "", grant.AnyEnd) // it has the same valid names
-	deleted, err := grant.Delete(c, p.Namespace, p.Name, timed.Name)
-	if err != nil {
-		return err
-	}
+	deleted := reply.GetDeleted()
 	done := "the policy " + strings.Join(deleted, " and ") + " is deleted"
 	if len(deleted) == 0 {
-		done = fmt.Sprintf("warder secret allow has stored no policy for %s and %s", p.Secret, p.Reader)
+		done = fmt.Sprintf("warder secret allow has stored no policy for %s and %s", secret, g.GetWho())
 	}
-	readers, err := listReaders(c, namespace, name, p.Reader)
+	readers, err := listReaders(c, namespace, name, g.GetWho())
 	others := session.NamesOf(readers.GetReaders(), func(r *warderv1.SecretUser) string {
 		other := r.GetIdentity() + " by " + cmp.Or(strings.Join(r.GetPermits(), " and "), "a policy of the namespace system")
 		if r.GetLacksToken() {
@@ -167,23 +122,27 @@ func disallow(c *session.Client, namespace, name string) error {
 		}
 		return other
 	})
+	if permits := reply.GetRemainingPermits(); client.Reason(err) == warderv1.Reason_REASON_NAMESPACE_FOREIGN && len(deleted) > 0 {
+		others, err = slicesx.Map(permits, func(id string) string { return g.GetWho() + " by " + id }), nil // an owner's colleague
+	}
 	switch {
 	case err != nil:
-		return failure.Refusal("check with warder policy review credential:"+p.Secret,
+		return failure.Refusal("check with warder policy review credential:"+secret,
 			"%s, but other permits could not be checked: %s", done, failure.Summary(err))
 	case len(others) > 0:
 		return failure.Refusal("change those policies, or the reader's groups", "%s, but access remains for %s", done, strings.Join(others, ", "))
 	case len(deleted) == 0:
-		return failure.Refusal("check the names with warder secret readers "+p.Secret, "%s, which has no access", done)
+		return failure.Refusal("check the names with warder secret readers "+secret, "%s, which has no access", done)
 	}
-	return c.Show(&warderv1.DeletePolicyResponse{}, func(t *output.Table) { t.Row(p.Reader + " may no longer read " + p.Secret) })
+	return c.Show(&warderv1.DeletePolicyResponse{}, func(t *output.Table) { t.Row(g.GetWho() + " may no longer read " + secret) })
 }
 
 func newSecretReadersCmd(sess *session.Session) *cobra.Command {
 	return &cobra.Command{
 		Use: "readers NAME", Short: "Show who may read a secret, and by which permits",
-		Long: `Show the enabled identities that may read a secret's values. That needs the action policy.test. "warder policy review" also
-shows who did. A workload whose permit applies, but that may not get a token for the secret, is shown with "no, lacks token.issue".`,
+		Long: `Show the enabled identities that may read a secret's values. That needs the action policy.test, or the role owner.
+"warder policy review" also shows who did.
+A workload whose permit applies, but that may not get a token for the secret, is shown with "no, lacks token.issue".`,
 		Example: "  warder secret readers shop/db",
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
 			reply, err := listReaders(c, namespace, name, "")

@@ -116,6 +116,9 @@ func (s *Store) deleteIn(ctx context.Context, tx *kv.Tx, h Handle, how Deletion,
 		if err := s.endAll(ctx, h, how.Ending, now); err != nil {
 			return until, false, err
 		}
+		if err := endAllGrants(tx, h); err != nil {
+			return until, false, err
+		}
 		if count, err := destroyKept(tx, h); err != nil || isMissing && count > 0 {
 			return until, true, err
 		}

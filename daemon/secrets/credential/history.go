@@ -236,6 +236,8 @@ func (h *History) findRestorable(which Selector) (PastVersion, error) {
 		err = fmt.Errorf("%w: version %d", keystore.ErrDestroyed, v.Number)
 	case which == Selector{} && slices.ContainsFunc(h.All(), func(later PastVersion) bool { return later.RestoredFrom == v.ID }):
 		err = fmt.Errorf("%w: the last deletion that is kept was undone already; name a version", errNotRestore)
+	case which == Selector{} && h.Exists():
+		err = fmt.Errorf("%w: a new secret has the name of the deleted one; to replace its value, name version %d", errNotRestore, v.Number)
 	}
 	return v, err
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"warder/daemon/core/authorization/grant"
 	"warder/daemon/core/base/identity"
 	"warder/daemon/core/storage/kvread"
 	"warder/keystore"
@@ -39,6 +40,8 @@ type Change struct {
 	CopiedFrom *Original
 	// Ending, if set, describes the destruction of the replaced version. It matters only if Grace is 0.
 	Ending *Ending
+	// EndedGrants, if set, gets the grants of a deleted secret that have ended because a new credential has taken its name.
+	EndedGrants *[]grant.Grant
 	// AfterRestore, if set, runs in the transaction of [Store.Restore], with the version whose value is active again.
 	AfterRestore func(*kv.Tx, PastVersion) error
 	// Verify, if set, runs in the transaction of [Store.AddVersion], when the new version is active. Its error undoes the change.

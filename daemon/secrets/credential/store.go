@@ -92,6 +92,11 @@ func (s *Store) create(tx *kv.Tx, h Handle, kind entryInfo, format Format, first
 	} else if !errors.Is(err, keystore.ErrNotFound) {
 		return keystore.Entry{}, err
 	}
+	if kind.Profile == Static { // no grant covers an exchange's key
+		if err := endPredecessorsGrants(tx, h, first); err != nil {
+			return keystore.Entry{}, err
+		}
+	}
 	number, err := firstNumber(tx, h, now)
 	if err != nil {
 		return keystore.Entry{}, err

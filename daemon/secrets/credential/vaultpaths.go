@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"warder/daemon/core/base/identity"
 	"warder/daemon/core/storage/kvread"
@@ -30,6 +31,8 @@ type deletedSecret struct {
 	RequiresCAS bool `json:"cas_required,omitempty"`
 	// LastID is the ID of the version that was active: see [firstNumber].
 	LastID string `json:"last_id,omitempty"`
+	// At is the time of the deletion, by the clock that also dates policies. Release 0.9.0 has not stored it.
+	At time.Time `json:"at,omitzero"`
 }
 
 func deletedKey(h Handle) kv.Key { return kv.K(deletedPrefix, h.Namespace.String(), h.Name.String()) }
@@ -129,7 +132,7 @@ func rememberVaultPath(tx *kv.Tx, h Handle, number uint32) error {
 		return nil
 	}
 	origin, _ := readOrigin(tx, h, 0)
-	deleted := deletedSecret{origin.Mount, origin.Path, max(0, origin.Offset()), origin.RequiresCAS, stored.Active().ID}
+	deleted := deletedSecret{origin.Mount, origin.Path, max(0, origin.Offset()), origin.RequiresCAS, stored.Active().ID, time.Now().UTC()}
 	return kvjson.Put(tx, deletedKey(h), deleted)
 }
 

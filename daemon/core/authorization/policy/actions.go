@@ -66,10 +66,10 @@ var (
 	LimitWrite               = declare("limit.write", on(Credential), operators(), nil, "set or delete the trading limits of a credential")
 	LimitRead                = declare("limit.read", on(Credential, Namespace), operatorsAndWorkloads(), nil, "read or list trading limits, and list halts of trading")
 
-	CredentialWrite  = declare("credential.write", on(Credential), operators(), pathContext(), "store a new credential")
-	CredentialRotate = declare("credential.rotate", on(Credential), operators(), pathContext(),
+	CredentialWrite  = declare("credential.write", on(Credential), operators(), changeContext(), "store a new credential")
+	CredentialRotate = declare("credential.rotate", on(Credential), operators(), changeContext(),
 		"replace or check the secrets of a credential, change its settings, or log in with it")
-	CredentialDelete = declare("credential.delete", on(Credential), operators(), pathContext(),
+	CredentialDelete = declare("credential.delete", on(Credential), operators(), changeContext(),
 		"delete a credential, or destroy one version")
 )
 
@@ -239,6 +239,8 @@ func pathContext() []ContextAttribute {
 	const doc = "the secret's path in Vault, such as secret/prod/db, or the listed folder, such as secret/prod/; otherwise empty"
 	return []ContextAttribute{{Name: VaultPathAttribute, Type: TypeString, Default: "", Doc: doc}}
 }
+
+func changeContext() []ContextAttribute { return append(pathContext(), MovesContext()) }
 
 func enrolmentContext() []ContextAttribute {
 	return []ContextAttribute{

@@ -2,29 +2,19 @@ package policy
 
 import (
 	"errors"
-	"strings"
 
 	"warder/daemon/core/base/problem"
 	"warder/keystore/kv"
 )
 
-// This file remembers the policies of "warder secret allow" and "warder policy grant" that somebody has deleted, so that a folder's old
-// file cannot bring the access back.
+// This file remembers the grants that have been ended, so that a folder's old file cannot bring the access back.
 
-const (
-	disallowedPrefix = "policy-disallowed" // namespace, name → an empty JSON object
-	allowFirstWords  = "// warder secret allow "
-	grantFirstWords  = "// warder policy grant "
-)
+const disallowedPrefix = "policy-disallowed" // namespace, name → an empty JSON object
 
 // ErrDisallowed refuses a plan that would store such a policy again.
-var ErrDisallowed = problem.Public(problem.IllegalState, "warder secret disallow or warder policy revoke has ended this access",
+var ErrDisallowed = problem.Public(problem.IllegalState,
+	"warder secret disallow or warder policy revoke has ended this access, or it has ended with its secret",
 	problem.Hint("delete the policy's file; to give the access back, run warder secret allow or warder policy grant"))
-
-// isGrant reports whether one of the two commands has written a policy.
-func (d Document) isGrant() bool {
-	return strings.HasPrefix(d.Text, allowFirstWords) || strings.HasPrefix(d.Text, grantFirstWords)
-}
 
 // followDisallowed keeps the record of one write's policy up to date. old is the stored policy's record, or nil.
 func (w Write) followDisallowed(tx *kv.Tx, old []byte) error {
@@ -50,8 +40,8 @@ func (w Write) noteDisallowed(tx *kv.Tx, key kv.Key, old []byte) {
 	if w.IsStep { // the folder has lost the file, and a revert may bring it back
 		return
 	}
-	stored, _ := decode(kv.Item{Key: w.key(), Value: old}) // a damaged policy has no text
-	if !stored.isGrant() || !stored.End().IsZero() {       // no export writes a file for access that ends
+	stored, _ := decode(kv.Item{Key: w.key(), Value: old}) // a damaged policy is no grant
+	if stored.Grant == nil || !stored.Grant.End.IsZero() { // no export writes a file for access that ends
 		return
 	}
 	tx.Put(key, []byte("{}"))

@@ -27,6 +27,7 @@ import (
 var providerActions = []Action{
 	"system.status", "cluster.read", "backup.read", "audit.read",
 	"identity.read", "issuer.read", "policy.read", "policy.test", "policy.review",
+	"grant.read", "grant.write", // they count only with the role owner, which no group can have
 	"credential.write", "credential.read", "credential.reveal", "credential.rotate", "credential.sign", "credential.use",
 	"credential.delete", "credential.restore", "rotation.configure", "rotation.run",
 	"key.create", "key.read", "key.rotate", "key.sign", "key.encrypt", "key.decrypt", "key.rewrap", "key.destroy",

@@ -17,6 +17,7 @@ import (
 
 const (
 	shareAnnotation = "share"
+	shareRole       = "role" // the value for a person's role that ends
 	shareHint       = "warder secret allow shares a secret between namespaces"
 )
 
@@ -71,6 +72,10 @@ func (v *statementValidator) shares(tree *ast.Policy) bool {
 	if !isSet {
 		return false
 	}
+	if value == shareRole {
+		v.checkSharedRole(tree)
+		return true
+	}
 	givesMore := func(a types.EntityUID) bool {
 		return Action(a.ID) != CredentialRead && Action(a.ID) != CredentialReveal
 	}
@@ -87,6 +92,22 @@ func (v *statementValidator) shares(tree *ast.Policy) bool {
 		v.report("resource", "a permit with @share must name one credential", shareHint)
 	}
 	return true
+}
+
+// checkSharedRole checks that a statement with @share("role") gives one person the secrets of one namespace, for a limited time.
+func (v *statementValidator) checkSharedRole(tree *ast.Policy) {
+	const hint = "warder policy grant with --for writes such permits"
+	givesMore := func(a types.EntityUID) bool {
+		return !strings.HasPrefix(string(a.ID), "credential.") && !strings.HasPrefix(string(a.ID), "grant.")
+	}
+	switch {
+	case v.doc.Namespace != systemNamespace || v.policy.Annotations()[untilAnnotation] == "":
+		v.report(shareAnnotation, `only a permit of the namespace system with @until can have @share("role")`, hint)
+	case scopeEntity(tree.Principal).Type != "Operator" || ResourceType(scopeEntity(tree.Resource).Type) != Namespace:
+		v.report(shareAnnotation, `a permit with @share("role") must name one operator and one namespace`, hint)
+	case slices.ContainsFunc(actionsInScope(tree), givesMore):
+		v.report("action", `a permit with @share("role") must name only actions for secrets and grants`, hint)
+	}
 }
 
 // forbidsAcrossNamespaces reports whether a statement is a forbid whose scope names the other side of a shared secret: a foreign reader
@@ -106,6 +127,9 @@ func scopeNamespace(scope ast.IsScopeNode) string {
 // checkReaches refuses a permit whose scope has only requests for which it does not count.
 func (r statementReviewer) checkReaches(tree *ast.Policy) {
 	from, to := scopeNamespace(tree.Principal), scopeNamespace(tree.Resource)
+	if who := scopeEntity(tree.Principal); r.mayBeCreated(who) || (who.Type == "Operator" && r.hasPeople(to)) {
+		return // a mapped group of the session can join the two
+	}
 	if from != "" && to != "" && areSeparate(from, to) && tree.Effect == ast.EffectPermit && !r.statement.shares {
 		r.refuse("permit", "this permit has no effect, because it joins the namespaces "+from+" and "+to+" without @share", shareHint)
 	}

@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"warder/daemon/core/authorization/grant"
 	"warder/daemon/core/base/identity"
 	"warder/daemon/core/storage/kvread"
 	"warder/internal/wait"
@@ -31,6 +32,8 @@ type Stored struct {
 	IsForWorkloads bool
 	// HasSecretChanges means that the rules in secretchanges.go count.
 	HasSecretChanges bool
+	// Grant is the grant whose policy this is, or nil. Callers must not modify it.
+	Grant *grant.Grant
 }
 
 // record is the stored form of a policy, in JSON. Its key is policy/<namespace>/<name>.
@@ -39,6 +42,8 @@ type record struct {
 	Updated          time.Time `json:"updated"`
 	IsForWorkloads   bool      `json:"for_workloads,omitempty"`
 	HasSecretChanges bool      `json:"secret_changes,omitempty"`
+	// Grant needs no feature gate: a node that ignores it decides by the same text.
+	Grant *grant.Grant `json:"grant,omitempty"`
 }
 
 const (
@@ -236,6 +241,9 @@ func decode(item kv.Item) (Stored, error) {
 		return one, nil
 	}
 	one.Text, one.Updated, one.IsForWorkloads, one.HasSecretChanges = r.Text, r.Updated, r.IsForWorkloads, r.HasSecretChanges
+	if one.Grant = r.Grant; r.Grant == nil { // release 0.9.0 and earlier have stored only a grant's text
+		one.Grant = grant.FromText(namespace, name, r.Text)
+	}
 	return one, nil
 }
 

@@ -80,18 +80,9 @@ func (s Stored) End() time.Time {
 	return lastEnd(compiled.statements)
 }
 
-// GrantsEndedBefore returns the policies of "warder secret allow" and "warder policy grant" that have ended before a time.
-func (s *Set) GrantsEndedBefore(limit time.Time) (ended []Stored) {
-	for _, one := range s.stored {
-		document := s.documents[documentKey{one.Namespace, one.ID}]
-		if document == nil || !one.isGrant() {
-			continue
-		}
-		if end := lastEnd(document.statements); !end.IsZero() && end.Before(limit) {
-			ended = append(ended, one)
-		}
-	}
-	return ended
+// GrantsEndedBefore returns the grants that have ended by themselves before a time.
+func (s *Set) GrantsEndedBefore(limit time.Time) []Stored {
+	return slices.DeleteFunc(s.Grants(), func(one Stored) bool { return one.Grant.End.IsZero() || !one.Grant.End.Before(limit) })
 }
 
 func lastEnd(all []statement) (last time.Time) {

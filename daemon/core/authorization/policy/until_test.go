@@ -6,24 +6,19 @@ import (
 	"testing"
 	"time"
 
+	"warder/daemon/core/authorization/grant"
 	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/base/identity"
 )
 
-func TestOnlyEndedGrantsOfTheCommandsAreCleanedUp(t *testing.T) {
-	const grant, permit = "// warder policy grant x\n", "permit (principal, action, resource);\n"
-	const early, late = `@until("2030-01-01T00:00:00Z") ` + permit, `@until("2031-01-01T00:00:00Z") ` + permit
-	var documents []policy.Document
-	for name, text := range map[string]string{
-		"ended": grant + early, "later": grant + early + late, "permanent": grant + early + permit, "handwritten": early,
-	} {
-		documents = append(documents, policy.Document{Namespace: identity.MustName("shop"), ID: identity.MustName(name), Text: text})
+func TestOnlyEndedGrantsAreCleanedUp(t *testing.T) {
+	limit := time.Date(2030, 6, 1, 0, 0, 0, 0, time.UTC)
+	var stored []policy.Stored
+	for name, g := range map[string]*grant.Grant{"ended": {End: limit.Add(-1)}, "later": {End: limit}, "permanent": {}, "handwritten": nil} {
+		const text = `@until("2030-01-01T00:00:00Z") permit (principal, action, resource);`
+		stored = append(stored, policy.Stored{Namespace: identity.MustName("shop"), ID: identity.MustName(name), Text: text, Grant: g})
 	}
-	set, err := policy.CompileAll(documents...)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if ended := set.GrantsEndedBefore(time.Date(2030, 6, 1, 0, 0, 0, 0, time.UTC)); len(ended) != 1 || ended[0].ID.String() != "ended" {
+	if ended := policy.Compile(nil, stored).GrantsEndedBefore(limit); len(ended) != 1 || ended[0].ID.String() != "ended" {
 		t.Errorf("got %v", ended)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"warder/daemon/core/authorization/grant"
 	"warder/daemon/core/base/identity"
 	"warder/daemon/core/storage/kvwrite"
 	"warder/keystore/kv"
@@ -21,6 +22,8 @@ type Write struct {
 	Expected *uint64
 	// IsStep means that the write is a step of a plan, and so comes from a file.
 	IsStep bool
+	// Grant is set by [WriteOf]. Without it, the unedited text of a grant still becomes one: see [grant.FromText].
+	Grant *grant.Grant
 }
 
 // WriteError says which of several writes has failed.
@@ -85,6 +88,22 @@ func (s *Store) Write(ctx context.Context, writes ...Write) error {
 
 // writeAll makes the writes in tx. A rehearsal is never applied, so it checks the revisions and the quota itself.
 func (s *Store) writeAll(tx *kv.Tx, writes []Write, compiled []*compiledDocument, isRehearsal bool) error {
+	if err := writeRecords(tx, writes, compiled, isRehearsal); err != nil {
+		return err
+	}
+	for i, document := range compiled {
+		if document == nil {
+			continue
+		}
+		if err := s.checkApproversExist(tx, document); err != nil {
+			return writes[i].failed(err, i)
+		}
+	}
+	return nil
+}
+
+// writeRecords stores and deletes the records of policies, and counts them for the quota. Deletions need nothing in compiled.
+func writeRecords(tx *kv.Tx, writes []Write, compiled []*compiledDocument, isRehearsal bool) error {
 	growth := map[identity.Name]usage{}
 	for i, w := range writes {
 		if w.Expected != nil {
@@ -111,6 +130,9 @@ func (s *Store) writeAll(tx *kv.Tx, writes []Write, compiled []*compiledDocument
 			tx.Delete(w.key())
 		} else {
 			marks := record{IsForWorkloads: compiled[i].permitsWorkloadActions(), HasSecretChanges: compiled[i].dependsOnSecretChanges()}
+			if marks.Grant = w.Grant; w.Grant == nil {
+				marks.Grant = grant.FromText(w.Namespace, w.ID, w.Text)
+			}
 			size := w.put(tx, time.Now(), marks)
 			grown = usage{grown.documents + 1, grown.bytes + size}
 		}
@@ -119,14 +141,6 @@ func (s *Store) writeAll(tx *kv.Tx, writes []Write, compiled []*compiledDocument
 	for namespace, grown := range growth {
 		if err := grown.addToQuota(tx, namespace, isRehearsal); err != nil {
 			return err
-		}
-	}
-	for i, document := range compiled {
-		if document == nil {
-			continue
-		}
-		if err := s.checkApproversExist(tx, document); err != nil {
-			return writes[i].failed(err, i)
 		}
 	}
 	return nil

@@ -140,7 +140,7 @@ func asAudited(facts map[string]any) map[string]any {
 		facts = maps.Clone(facts)
 		facts["symbol"] = escaped
 	}
-	for _, name := range []string{policy.VaultPathAttribute, policy.AudienceAttribute} {
+	for _, name := range []string{policy.VaultPathAttribute, policy.RestoredPathAttribute, policy.AudienceAttribute} {
 		if text, _ := facts[name].(string); !isRecordable(text) {
 			facts = maps.Clone(facts)
 			facts[name] = sanitizeForAudit(EscapeNonASCII(text))

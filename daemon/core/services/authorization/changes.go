@@ -46,15 +46,22 @@ func judgePutPolicy(_ context.Context, tx *kv.Tx, change *access.Change) error {
 func judgeDeletePolicy(_ context.Context, tx *kv.Tx, change *access.Change) error {
 	at := change.Target.Resource
 	stored, exists, err := policy.FindTx(tx, at.Namespace, at.Name)
+	if exists {
+		judgeDeletionOf(stored, change)
+	} else {
+		change.Replaces("")
+	}
+	return err
+}
+
+func judgeDeletionOf(stored policy.Stored, change *access.Change) {
 	change.Replaces(stored.Text)
 	switch {
-	case !exists:
 	case policy.DeletionLoosens(stored):
 		change.Add(effect.Loosens("deletes a policy that forbids something").GiveAccess())
 	case change.Caller.Principal.Kind == identity.Workload && policy.MayApplyToOperators(stored):
 		change.Add(effect.Loosens("deletes a policy that operators may need to watch or stop this workload"))
 	}
-	return err
 }
 
 func judgeCreateIdentity(_ context.Context, _ *kv.Tx, change *access.Change) error {

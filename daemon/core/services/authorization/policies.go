@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/requests/rpc"
@@ -17,14 +18,18 @@ func PolicyParts(n *feature.Node, newReviewer ReviewerFunc, features func() []fe
 		return r, err
 	}
 	held := heldSecretsOf(features)
+	service := policyService{n.Policies, n.Identities, reviewer, held}
+	judges := service.lossJudges()
+	judges[warderv1connect.GrantServicePutGrantProcedure] = judges[warderv1connect.PolicyServicePutPolicyProcedure]
+	judges[warderv1connect.GrantServiceEndGrantProcedure] = judges[warderv1connect.PolicyServiceDeletePolicyProcedure]
 	return feature.Parts{
 		Name: "policies",
 		Services: []*rpc.Service{
 			NewPolicyService(n.Policies, n.Identities, reviewer, held), NewChangeService(),
-			NewPlanService(n.Policies, n.Identities, reviewer, held),
+			NewPlanService(n.Policies, n.Identities, reviewer, held), newGrantService(service, n),
 		},
 		Resources: feature.Resources{policy.Policy: policy.IDs},
-		Judges:    policyService{n.Policies, n.Identities, reviewer, held}.lossJudges(),
+		Judges:    judges,
 		Jobs: []feature.Job{n.CleanUp(time.Hour, func(ctx context.Context, now time.Time) error {
 			return deleteEndedGrants(ctx, n, now)
 		})},

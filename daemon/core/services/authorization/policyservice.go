@@ -99,6 +99,11 @@ func policyWriteOf(at policy.Resource, request any) policy.Write {
 		write.Text, write.Expected = request.GetText(), request.ExpectedRevision
 	case *warderv1.DeletePolicyRequest:
 		write.Deletes, write.Expected = true, request.ExpectedRevision
+	case *warderv1.PutGrantRequest:
+		g, _ := toGrant(request.GetGrant()) // its resolver has checked it
+		return policy.WriteOf(g)
+	case *warderv1.EndGrantRequest:
+		write.Deletes = true
 	}
 	return write
 }
@@ -154,7 +159,7 @@ func (s policyService) write(ctx context.Context, within *plan, grants ...*acces
 			return nil, err
 		}
 	}
-	if err := s.policies.Write(ctx, writes...); err != nil {
+	if err := s.policies.Write(requiringFormats(ctx, writes...), writes...); err != nil {
 		return nil, err
 	}
 	for i, write := range writes {
@@ -293,6 +298,7 @@ func fromPolicy(stored policy.Stored) *warderv1.Policy {
 	return &warderv1.Policy{
 		Namespace: stored.Namespace.String(), Name: stored.ID.String(), Text: stored.Text,
 		Revision: stored.Revision, UpdatedAt: rpc.Timestamp(stored.Updated), EndsAt: rpc.Timestamp(stored.End()),
+		Grant: fromGrant(stored.Grant),
 	}
 }
 

@@ -1,0 +1,275 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package secrets_test
+
+import (
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"warder/internal/testkit/seedtest"
+	"warder/internal/testkit/testnode"
+)
+
+//suite:slow
+func TestTeamsShareANamespace(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f, stub, add := testnode.NewProviderFixture(t)
+		f.Warder(add + " --people-namespace people --map-group shop=teams/shop --map-group bank=teams/bank --map-group ops=ops/all")
+		signIn := func(name, group string) string { return f.MustSignIn(stub, testnode.PersonClaims(name, group)).Flags }
+		fay, gus, olaf := signIn("fay", "shop"), signIn("gus", "bank"), signIn("olaf", "ops")
+		const shop = " --namespace teams --path secret/shop/*"
+		f.Warder("secret put teams/bank-db --generate key --vault-path secret/bank/db")
+
+		f.Warder("policy grant group:teams/shop editor"+shop, `editor of secret/shop/\* in the namespace teams`)
+		f.Warder("secret put teams/shop-db --generate key --vault-path secret/shop/db" + fay)
+		f.Warder("secret update teams/shop-db --generate key" + fay)
+		f.Warder("secret delete teams/shop-db --yes" + fay)
+		f.Fails("secret put teams/shop-db --generate key"+fay, "PERMISSION_DENIED") // it would have no path
+		f.Warder("secret restore teams/shop-db" + fay)
+		f.Warder("secret list --namespace teams"+fay, "shop-db", "!bank-db")
+		f.Fails("secret get teams/bank-db"+fay, "PERMISSION_DENIED")
+
+		f.Fails("policy grant operator:people/gus reader"+shop+fay, "PERMISSION_DENIED")
+		f.Warder("policy grant operator:people/fay owner" + shop)
+		f.Warder("policy grant operator:people/gus reader" + shop + fay)
+		f.Warder("secret get teams/shop-db" + gus)
+		f.Warder("policy grant group:teams/bank editor --prefix bank-")
+		f.Warder("policy grants --namespace teams"+fay, `people/gus +reader .* secret/shop/\*`, "!bank")
+		f.Warder("secret readers teams/shop-db"+fay, "operator:people/gus")
+		f.Fails("secret readers teams/bank-db"+fay, "outside your part")
+		f.Fails("policy grant group:teams/shop reader"+shop+fay, "you are in group:teams/shop")
+		f.Fails("policy grant group:ops/all reader"+shop+fay, "isolated")
+		f.Fails("secret allow teams/shop-db group:ops/all"+fay, "nor from single sign-on")
+		f.Warder("secret allow teams/shop-db operator:people/olaf" + fay)
+		f.Warder("secret disallow teams/shop-db operator:people/olaf" + fay)
+		f.Warder("secret put teams/bank-new --generate key" + gus)
+		f.Fails("secret update teams/bank-new --vault-path other/bank/new"+gus, "PERMISSION_DENIED")
+
+		f.Pipe(`forbid (principal == Operator::"people/fay", action, resource == Credential::"teams/bank-db");`, "policy put system/no -")
+		f.Warder("policy grant operator:people/gus viewer" + shop + fay)
+		f.Pipe(`forbid (principal == Operator::"people/fay", action, resource == Credential::"teams/shop-db");`, "policy put system/no -")
+		f.Fails("policy grant operator:people/gus editor"+shop+fay, "a forbid limits your")
+		f.Warder("policy revoke operator:people/gus reader" + shop + fay)
+		f.Fails("secret get teams/shop-db"+gus, "PERMISSION_DENIED")
+		f.Warder("policy delete system/no --yes")
+
+		f.Warder("export $DIR/files teams system", "grant-owner-fay", "grant-editor-shop")
+		f.Warder("apply $DIR/files --check", "no changes")
+		f.Fails("policy grants --namespace teams"+signIn("fay", "ops"), "NAMESPACE_FOREIGN")
+
+		f.Fails("policy grant operator:people/olaf reader --namespace teams", "had no group of teams", "--for")
+		f.Warder("policy grant operator:people/olaf reader --namespace teams --for 10s")
+		f.Warder("secret get teams/bank-db" + olaf)
+		f.Fails("secret update teams/bank-db --generate key" + olaf)
+		time.Sleep(10 * time.Second)
+		f.Fails("secret get teams/bank-db"+olaf, "NAMESPACE_FOREIGN")
+	})
+}
+
+func TestAGrantBelongsToItsSecret(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewOperatorFixture(t)
+		web := identityIn(f, "workload:mail/web", "")
+		const put, allow, get = "secret put shop/db --generate key", "secret allow shop/db workload:mail/web", "secret get shop/db"
+		const remove = "secret delete shop/db --yes"
+		f.Fails(allow, "secret not found: shop/db")
+		f.Warder(put)
+		f.Warder(allow)
+		f.Warder("export $DIR/files system")
+		f.Warder(remove)
+		f.Warder("secret restore shop/db")
+		f.Warder(get + web)
+
+		f.Warder(remove)
+		f.Says(put, "grants .1. have ended")
+		f.Fails(get+web, "PERMISSION_DENIED")
+		f.Fails("apply $DIR/files --yes", "ended with its secret")
+		f.Fails("secret restore shop/db", "a new secret has the name")
+
+		f.Warder(allow)
+		f.Warder(remove + " --destroy")
+		f.Warder("policy list --namespace system", "!allow-db")
+		time.Sleep(time.Second)
+		f.Warder(allow + " --no-check")
+		f.Warder(put + " --vault-path secret/db")
+		f.Warder(get + web)
+
+		f.Warder(remove)
+		f.Warder(put + " --vault-path secret/db") // as a client of Vault writes
+		f.Warder(get + web)
+		f.Warder(remove)
+		f.Warder(put + " --vault-path other/db")
+		f.Fails(get+web, "PERMISSION_DENIED")
+	})
+}
+
+// partFixture has an owner and an editor of secret/shop/*, a colleague without rights, and secrets inside and outside of that path.
+type partFixture struct {
+	*testnode.Fixture
+	callers map[string]testnode.Caller
+}
+
+const ownPath = "secret/shop/*"
+
+func newPartFixture(t *testing.T) partFixture {
+	f := partFixture{testnode.NewOperatorFixture(t), map[string]testnode.Caller{}}
+	f.ConnectAsOperator()
+	for _, name := range []string{"owner", "editor", "colleague", "nobody"} {
+		key, csr := testnode.NewCSR(t)
+		made := f.Node.CallJSON(t, "IdentityService/CreateIdentity", fmt.Sprintf(
+			`{"principal":{"kind":"PRINCIPAL_KIND_OPERATOR","namespace":"teams","name":%q},"groups":[%[1]q],"csr":%q}`,
+			name, base64.StdEncoding.EncodeToString(csr)))
+		f.callers[name] = f.Node.Caller(t, testnode.CertificateOf(t, made["certificate"].(map[string]any)["chainPem"].(string), key))
+	}
+	f.Warder("policy grant operator:teams/owner owner --for 2h --path " + ownPath)
+	f.Warder("policy grant operator:teams/editor editor --path " + ownPath)
+	f.Warder("policy grant group:teams/bank editor --path secret/bank/*")
+	for name, path := range map[string]string{
+		testnode.CanaryName: "secret/" + testnode.CanaryName, "bank-db": "secret/bank/db", "plain": "", "shop-gone": "kv/shop/gone",
+	} {
+		f.Node.CallJSON(t, "CredentialService/PutCredential", `{"profile":"static",`+secretAt(name, path, testnode.CanarySecret)+"}")
+	}
+	f.Warder("secret delete teams/shop-gone --yes")
+	f.Node.CallJSON(t, "CredentialService/PutCredential", `{"profile":"static",`+secretAt("shop-db", "secret/shop/db", "own")+"}")
+	return f
+}
+
+// secretAt returns the fields of a request that stores a value with a path, which can be empty.
+func secretAt(name, path, value string) string {
+	encode := func(text string) string { return base64.StdEncoding.EncodeToString([]byte(text)) }
+	fields := fmt.Sprintf(`{"name":"secret","value":%q}`, encode(value))
+	if mount, below, hasPath := strings.Cut(path, "/"); hasPath {
+		fields += fmt.Sprintf(`,{"name":"warder.vault","value":%q}`, encode(fmt.Sprintf(`{"mount":%q,"path":%q,"stored_as":1}`, mount, below)))
+	}
+	return fmt.Sprintf(`"namespace":"teams","name":%q,"fields":[%s]`, name, fields)
+}
+
+// post makes a request, and fails the test if its response has a value from outside the path.
+func (f partFixture) post(who, procedure, body string) testnode.Answer {
+	got := f.Node.Post(f.T, f.callers[who], "/warder.v1."+procedure, body)
+	testnode.NoCanary(f.T, who+" at "+procedure+" with "+body, got.Body, base64.StdEncoding.EncodeToString([]byte(testnode.CanarySecret)))
+	return got
+}
+
+// outside returns what an administrator sees of the names outside the path.
+func (f partFixture) outside() string {
+	var all []any
+	for _, name := range []string{testnode.CanaryName, "bank-db", "bank-new", "plain", "shop-gone"} {
+		request := `{"namespace":"teams","name":"` + name + `"}`
+		var history map[string]any
+		f.Check(json.Unmarshal(f.Node.Post(f.T, f.Node.Operator, "/warder.v1.SecretService/GetSecretHistory", request).Body, &history))
+		delete(history, "details") // an error has the request's ID
+		all = append(all, name, history, f.Node.CallJSON(f.T, "SecretService/ListSecretReaders", request))
+	}
+	return fmt.Sprint(all)
+}
+
+// checkGrants fails the test unless the fixture's grants are there, and all others are within the owner's rights.
+func (f partFixture) checkGrants(ownersEnd time.Time) (given int) {
+	var list struct {
+		Policies []struct {
+			Grant struct {
+				Who, Role, Secret, Path string
+				EndsAt                  time.Time
+			}
+		}
+	}
+	f.Check(json.Unmarshal(f.Node.Post(f.T, f.Node.Operator, "/warder.v1.GrantService/ListGrants", `{"namespace":"teams"}`).Body, &list))
+	fixed := []string{
+		"operator:teams/owner owner " + ownPath, "operator:teams/editor editor " + ownPath, "group:teams/bank editor secret/bank/*",
+	}
+	for _, p := range list.Policies {
+		g := p.Grant
+		if at := slices.Index(fixed, g.Who+" "+g.Role+" "+g.Path); at >= 0 {
+			fixed = slices.Delete(fixed, at, at+1)
+			continue
+		}
+		given++
+		isInPart := strings.HasPrefix(g.Path, "secret/shop/") || g.Secret == "shop-db" || g.Secret == "shop-new"
+		isInTime := !g.EndsAt.IsZero() && !g.EndsAt.After(ownersEnd)
+		isForOther := !strings.HasSuffix(g.Who, "/owner") && g.Role != "owner"
+		if !isInPart || !isInTime || !isForOther {
+			f.T.Errorf("a grant goes beyond the owner's rights: %+v", g)
+		}
+	}
+	if len(fixed) > 0 {
+		f.T.Errorf("these grants have ended: %v", fixed)
+	}
+	return given
+}
+
+// TestRolesForAPathStayWithinIt lets an owner and an editor try each RPC on a secret outside their path, and then random changes of
+// secrets and grants.
+//
+//suite:slow
+func TestRolesForAPathStayWithinIt(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f, random := newPartFixture(t), seedtest.Rand(t)
+		before, ownersEnd := f.outside(), time.Now().Add(2*time.Hour)
+		bodies := testnode.SampleRequests(t, "teams")
+		otherTeam := regexp.MustCompile(`bank-db|/bank`)
+		for _, procedure := range testnode.Procedures(t, bodies) {
+			if procedure == "IdentityService/RenewCertificate" { // it needs no right, and replaces the callers' keys
+				continue
+			}
+			needsRights := f.post("nobody", procedure, bodies[procedure]).Reason != ""
+			for _, who := range []string{"owner", "editor"} {
+				got := f.post(who, procedure, bodies[procedure])
+				if isOwnList := who+procedure == "ownerGrantService/ListGrants"; needsRights && got.Reason == "" && !isOwnList {
+					t.Errorf("the %s may call %s: %s", who, procedure, got.Body)
+				}
+				if otherTeam.Match(got.Body) {
+					t.Errorf("the %s sees the other team at %s: %s", who, procedure, got.Body)
+				}
+			}
+		}
+
+		pick := func(texts ...string) string { return texts[random.IntN(len(texts))] }
+		for range seedtest.Size(250, 5000) {
+			name := pick("shop-db", "shop-new", "shop-gone", "bank-db", "bank-new", "plain")
+			object := `"namespace":"teams","name":"` + name + `"`
+			path := pick("secret/"+strings.Replace(name, "-", "/", 1), "secret/shop/db", "secret/bank/db", "kv/shop/gone", "")
+			part := pick(`"path":"secret/shop/*"`, `"path":"secret/shop/a/*"`, `"path":"secret/*"`, `"path":"secret/bank/*"`, `"prefix":"shop-"`,
+				`"path":""`, `"secret":"`+name+`"`)
+			end := time.Now().Add(time.Duration(1+2*random.IntN(2)) * time.Hour).Format(time.RFC3339)
+			grant := fmt.Sprintf(`"grant":{"namespace":"teams","who":%q,"role":%q,%s%s}`,
+				pick("operator:teams/colleague", "group:teams/colleague", "operator:teams/owner", "group:teams/owner", "group:teams/bank"),
+				pick("reader", "reader", "editor", "owner"), part, pick("", `,"endsAt":"`+end+`"`, `,"endsAt":"`+end+`"`))
+			calls := [][2]string{
+				{"CredentialService/PutCredential", `"profile":"static",` + secretAt(name, path, "new")},
+				{"CredentialService/RotateCredential", secretAt(name, path, "next") + pick("", `,"keepOtherFields":true`, `,"grace":"0s"`)},
+				{"CredentialService/DeleteCredential", object},
+				{"CredentialService/RevealCredential", object + pick("", `,"version":1`, `,"vaultPath":"secret/shop/db"`)},
+				{"SecretService/RestoreSecret", object + pick("", `,"version":1`)},
+				{"GrantService/PutGrant", grant + `,"secretMayBeMissing":true`}, {"GrantService/PutGrant", grant}, {"GrantService/EndGrant", grant},
+			}
+			call := calls[random.IntN(len(calls))]
+			time.Sleep(time.Second / 10) // the node limits the rate of changes
+			if got := f.post(pick("owner", "owner", "editor", "colleague"), call[0], "{"+call[1]+"}"); got.Reason == "INTERNAL" {
+				t.Errorf("%v: %s", call, got.Body)
+			}
+		}
+		end := time.Now().Add(time.Hour).Format(time.RFC3339)
+		f.post("owner", "GrantService/PutGrant",
+			`{"grant":{"namespace":"teams","who":"operator:teams/colleague","role":"editor","path":"secret/shop/*","endsAt":"`+end+`"}}`)
+		if f.checkGrants(ownersEnd) == 0 {
+			t.Error("the owner has given nothing")
+		}
+		if after := f.outside(); after != before {
+			t.Errorf("the secrets outside the path have changed from\n%s\nto\n%s", before, after)
+		}
+		for _, name := range []string{"shop-db", "shop-new"} {
+			request := `{"namespace":"teams","name":"` + name + `"}`
+			exists := f.Node.Post(t, f.Node.Operator, "/warder.v1.CredentialService/GetCredential", request).Reason == ""
+			if exists && f.post("editor", "CredentialService/RevealCredential", request).Reason != "" {
+				t.Errorf("%s has left %s", name, ownPath)
+			}
+		}
+	})
+}
