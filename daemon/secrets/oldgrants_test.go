@@ -46,6 +46,7 @@ func returnTo090(tx *kv.Tx) error {
 	return kvjson.Put(tx, upgrade.StateKey(), state)
 }
 
+//suite:slow
 func TestGrantsOfTheLastRelease(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		var db *kv.DB
