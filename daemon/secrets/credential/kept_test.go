@@ -143,7 +143,8 @@ func TestDestructionIsFinalAndSparesOthers(t *testing.T) {
 		t.Errorf("a repeated destruction must not reach the deleted secret's version 1: %v", err)
 	}
 	f.wantRestored(2, "")
-	f.wantRestored(0, "deleted")
+	f.wantRestored(0, "") // a new secret has the name
+	f.wantRestored(1, "deleted")
 	f.remove(credential.Deletion{})
 	f.remove(credential.Deletion{IsFinal: true})
 	f.wantStored(1)
