@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/vaultdraft"
 	"warder/cli/internal/vaultsource"
 	"warder/daemon/core/authorization/policy"
@@ -33,7 +34,12 @@ func draft(t *testing.T, roles []vaultsource.Role, texts ...string) (vaultdraft.
 			stored = append(stored, policy.Stored{Document: document})
 		}
 	}
-	return drafts, policy.Compile(nil, stored)
+	set := policy.Compile(nil, stored)
+	key := policy.Resource{Type: policy.Credential, Namespace: identity.MustName("shop"), Name: identity.MustName("binance")}
+	if found := set.FindNarrowed([]policy.Resource{key}, nil); len(found) > 0 {
+		t.Errorf("a draft covers an exchange's key: %.500v", found)
+	}
+	return drafts, set
 }
 
 // permits reports whether the members of the first count groups may read a secret, or list a path that ends with a slash.
@@ -154,4 +160,35 @@ func FuzzDraftsAreValid(f *testing.F) {
 	f.Add(hcl("secret/+/a/* read,list; +/{{x}} deny"), `{"path": {"old/+": {"policy": "write"}}}`)
 	f.Add(`path = 1`, `path "\777" "b" { capabilities = "read" }`)
 	f.Fuzz(func(t *testing.T, first, second string) { draft(t, nil, first, second) })
+}
+
+func TestDraftsTakeOverNothing(t *testing.T) {
+	web := &warderv1.Principal{Name: "web"}
+	issuer := func(preset, roleID, workload string) []*warderv1.Issuer {
+		settings := &warderv1.IssuerSettings{Preset: preset, RoleId: roleID, Identity: &warderv1.Principal{Name: workload}}
+		return []*warderv1.Issuer{{Name: "web", Settings: settings}}
+	}
+	withLogin := vaultsource.Role{Name: "web", RoleID: "id", NeedsSecretID: true}
+	for i, c := range []struct {
+		role    vaultsource.Role
+		groups  []string
+		issuers []*warderv1.Issuer
+		want    string
+	}{
+		{withLogin, nil, nil, "the workload web"},
+		{withLogin, []string{"vault-p0", "frontend"}, nil, "the workload web"},
+		{withLogin, []string{"vault-p0"}, nil, ""},
+		{withLogin, []string{"frontend"}, issuer("approle", "id", "web"), ""},
+		{withLogin, []string{"vault-p0"}, issuer("approle", "of-another-vault", "web"), "the issuer web"},
+		{withLogin, []string{"vault-p0"}, issuer("approle", "id", "api"), "the issuer web"},
+		{withLogin, []string{"vault-p0"}, issuer("github", "id", "web"), "the issuer web"},
+		{vaultsource.Role{Name: "web"}, nil, issuer("github", "", "web"), ""},
+		{vaultsource.Role{Name: "web", Policies: []string{"p0"}}, nil, nil, "the workload web"},
+		{vaultsource.Role{Name: "api", Policies: []string{"p0"}}, nil, nil, ""},
+	} {
+		drafts, _ := draft(t, []vaultsource.Role{c.role}, hcl("old/a read"))
+		if got := strings.Join(drafts.Collisions([]*warderv1.Identity{{Principal: web, Groups: c.groups}}, c.issuers), ", "); got != c.want {
+			t.Errorf("case %d: got %q, want %q", i, got, c.want)
+		}
+	}
 }

@@ -81,7 +81,8 @@ func checkChange(t *testing.T, c *client.Client, procedure, body string) (*warde
 
 // addSigners lets the sample requests for a federated token and an SSH certificate succeed.
 func addSigners(t *testing.T, n *testnode.Node, bodies map[string]string) {
-	n.Permit(t, "system", "federation", `permit (principal, action in [Action::"token.federate", Action::"ssh.sign"], resource);`)
+	n.Permit(t, "system", "federation", `permit (principal, action == Action::"token.federate", resource);
+		permit (principal, action == Action::"ssh.sign", resource) when { context.ssh_principal like "*" };`)
 	n.CallJSON(t, "SignerService/PutSigner", `{"namespace":"default","name":"cloud","settings":{"issuerUrl":"https://id.example.com"}}`)
 	n.CallJSON(t, "SignerService/PutSigner", `{"namespace":"default","name":"servers","settings":{"ssh":true}}`)
 	for procedure, signer := range map[string]string{"SignerService/FederateToken": "cloud", "SignerService/SignSSHKey": "servers"} {

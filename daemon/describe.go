@@ -15,7 +15,7 @@ func (m *member) describe() []byte {
 	}
 	_, unready := m.checkOwnHealth()
 	description.Ready, description.Applied = unready == nil, m.store.Applied()
-	description.WhyUnfit = m.whyUnfit()
+	description.WhyUnfit, description.Refusals = m.whyUnfit(), m.upgrades.OwnRefusals()
 	description.Fit = description.WhyUnfit == ""
 	if token, err := m.keeper.Token(); err == nil {
 		description.SealType, description.RootKeyBits = lifecycle.SealType(token.Info()), token.Info().RootKeyBits()

@@ -20,7 +20,7 @@ func TestARefusedItemCountsAtEachPosition(t *testing.T) {
 		f.Warder("signer put shop/jump --ssh")
 		f.Warder("signer put shop/cloud --issuer-url https://id.example.com")
 		f.WriteFile("id.pub", []byte("ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAABAgMEBQYHCAkKCwwNDg8QERITFBUWFxgZGhscHR4f"))
-		policy := `permit (principal, action == Action::"ssh.sign", resource == Signer::"shop/jump");
+		policy := `permit (principal, action == Action::"ssh.sign", resource == Signer::"shop/jump") when { context.ssh_principal like "*" };
 			permit (principal, action in [Action::"ssh.sign", Action::"ssh.forward"], resource) when { ["b", "d"].contains(context.ssh_principal) };
 			permit (principal, action == Action::"token.federate", resource) when { ["b", "d"].contains(context.audience) };
 			permit (principal, action in [Action::"token.issue", Action::"identity.create", Action::"identity.set-groups",

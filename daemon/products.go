@@ -47,6 +47,7 @@ import (
 	"warder/daemon/trading/rules"
 	"warder/hsm"
 	"warder/internal/version"
+	"warder/keystore/kv"
 )
 
 // restores returns each feature's part in a restore. It is a table, because a node restores before it has a database to construct features.
@@ -70,6 +71,7 @@ func (m *member) wire(self seal.NodeIdentity) error {
 	// What the access pipeline needs to decide about a request.
 	policies, authority := policy.New(db, m.logger), pki.NewAuthority(db, self.TrustDomain, clock)
 	policies.Clock = clock
+	policies.NarrowOnlyIf(upgrade.Prefix(), func(tx *kv.Tx) (bool, error) { return upgrade.Enabled(tx, version.Release0100) })
 	identities := registry.New(db, clock, policies.PreventAdminLockout, devices.FollowIdentities(m.holder.Derive, clock),
 		issuer.FollowIdentities, bot.FollowIdentities)
 	identities.SteadyClock = m.steady.Now
@@ -94,6 +96,7 @@ func (m *member) wire(self seal.NodeIdentity) error {
 	upgrades := upgrade.New(upgrade.Config{
 		DB: db, Cluster: m.raft, Build: version.Current(), CheckConverted: conversion.Check, Logger: m.logger,
 		CheckInterval: m.program.MaintenanceInterval, HasKeyring: func() bool { return m.keeper.Epoch() > 0 },
+		FindRefusals: (&narrowingSearch{member: m}).find,
 	})
 	observer := alerts.NewObserver(db, self.Node, m.cfg.Dev, clock)
 	n := &feature.Node{
@@ -148,7 +151,7 @@ func (m *member) wire(self seal.NodeIdentity) error {
 	}
 	m.shared, m.upgrades = trusted, upgrades
 	m.parts = slices.Concat( // in the order in which the status shows their warnings
-		[]feature.Parts{m.ownParts(n, upgrades.Run, conversion.Run), m.erasureParts()},
+		[]feature.Parts{m.ownParts(n, upgrades.Run, upgrades.WatchRefusals, conversion.Run), m.erasureParts()},
 		signin.New(n, certificates, sessions, issuers),
 		m.afterMigration(enrolled.Parts),
 		coreParts,

@@ -6652,6 +6652,18 @@ components:
           type: string
           title: hold
           description: The release at which the formats are held; empty if there is no hold.
+        refusedRequests:
+          type: array
+          items:
+            type: string
+          title: refused_requests
+          description: Describes requests of the last 30 days that the feature of release 0.10.0 would refuse. The feature waits while there are any.
+        searchingNodes:
+          type: array
+          items:
+            type: string
+          title: searching_nodes
+          description: The nodes that are still searching their audit logs for such requests. The feature waits for them too.
       title: GetUpgradeStatusResponse
       additionalProperties: false
     warder.v1.Grant:
@@ -14193,6 +14205,10 @@ components:
           maxLength: 32
           pattern: ^(0|[1-9][0-9]*)\.(0|[1-9][0-9]*)\.(0|[1-9][0-9]*)$
           description: A release number such as 0.1.0. Empty ends the hold.
+        stopPrograms:
+          type: boolean
+          title: stop_programs
+          description: 'With an empty release: switch the feature of release 0.10.0 on even if it would refuse recent requests.'
       title: SetUpgradeHoldRequest
       additionalProperties: false
     warder.v1.SetUpgradeHoldResponse:

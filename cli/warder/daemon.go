@@ -21,6 +21,7 @@ func withDaemon(env cli.Env) cli.Env {
 	env.HSMChild = pkcs11.ServeChild
 	env.HSM = tokens{child: program.HSMChild}
 	env.CheckBrokers, env.CheckProfile = daemon.CheckBrokerProfiles, daemon.CheckProfile
+	env.FindNarrowed = daemon.FindNarrowed
 	env.OfflineBackups = daemon.OfflineBackups{}
 	return env
 }

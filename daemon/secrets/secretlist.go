@@ -123,7 +123,9 @@ func (l secretList) describe(ctx context.Context, c credential.Credential, resto
 }
 
 func (l secretList) decide(ctx context.Context, action policy.Action, c *credential.Summary, path map[string]any) policy.Decision {
-	return l.rules.Decide(new(rpc.CallerOf(ctx)).PolicyRequest(action, c.Handle.Resource(), path))
+	asked := new(rpc.CallerOf(ctx)).PolicyRequest(action, c.Handle.Resource(), path)
+	asked.IsAboutKey, asked.IsLookedUp = c.Pin.Name != credential.Static, true
+	return l.rules.Decide(asked)
 }
 
 // visibility says how a list shows a credential.

@@ -17,7 +17,9 @@ var (
 	onSigner    = []policy.ResourceType{policy.Signer}
 	signerUsers = []identity.Kind{identity.Operator, identity.Workload, identity.Device}
 	ttlFact     = policy.ContextAttribute{Name: "ttl", Type: policy.TypeLong, Doc: "requested validity period, in seconds"}
-	accountFact = policy.ContextAttribute{Name: "ssh_principal", Type: policy.TypeString, Doc: "usually an account on the servers, such as deploy"}
+	accountFact = policy.ContextAttribute{
+		Name: policy.LoginAttribute, Type: policy.TypeString, Doc: "usually an account on the servers, such as deploy",
+	}
 
 	signerWrite = policy.Declare(policy.ActionSpec{
 		Name: "signer.write", Resources: onSigner, Principals: []identity.Kind{identity.Operator},
@@ -35,7 +37,7 @@ var (
 	})
 	tokenFederate = declareSigning("token.federate", "get an OIDC token about oneself for another system", ttlFact,
 		policy.ContextAttribute{Name: policy.AudienceAttribute, Type: policy.TypeString, Doc: "the token's audience, such as sts.amazonaws.com"})
-	sshSign    = declareSigning("ssh.sign", "get one principal into an SSH certificate", ttlFact, accountFact)
+	sshSign    = declareSigning(policy.SSHSign, "get one principal into an SSH certificate", ttlFact, accountFact)
 	sshForward = declareSigning("ssh.forward", "get an SSH certificate that also permits forwarding", accountFact,
 		policy.ContextAttribute{Name: "forwards_ports", Type: policy.TypeBool, Doc: "whether it permits ssh -L, -R and -J"},
 		policy.ContextAttribute{Name: "forwards_agent", Type: policy.TypeBool, Doc: "whether it permits ssh -A"},

@@ -107,6 +107,19 @@ func TestImportFromVault(t *testing.T) {
 		run("teams/kv/none", 1, "has no secret at")
 		run("other", 2, "shows no mount")
 
+		vault.others = map[string]string{
+			"/v1/sys/internal/ui/mounts":       `{"auth":{"approle/":{"type":"approle"}}}`,
+			"/v1/sys/policies/acl":             `{"keys":["root"]}`,
+			"/v1/auth/approle/role":            `{"keys":["ci"]}`,
+			"/v1/auth/approle/role/ci":         `{"bind_secret_id":true}`,
+			"/v1/auth/approle/role/ci/role-id": `{"role_id":"ci-at-vault"}`,
+		}
+		f.Warder("identity create workload:shop/ci")
+		run("teams/kv --drafts "+f.Dir+"/drafts", 2, "nothing was stored.*the workload ci", "--drafts-prefix")
+		run("teams/kv --drafts-prefix vault- --drafts "+f.Dir+"/drafts", 0, "Drafted AppRoles: 1")
+		f.Warder("apply $DIR/drafts --yes --accept-risks", "vault-ci")
+		run("teams/kv --drafts-prefix vault- --drafts "+f.Dir+"/again", 0)
+
 		f.set("update shop/a", "k", "mine")
 		vault.set("a", `{"k":"theirs"}`)
 		vault.set("app", `{"k":4}`)

@@ -65,7 +65,11 @@ func permitByName(principal string) string {
 	var text strings.Builder
 	for spec := range policy.Actions() {
 		if !slices.Contains(strings.Fields(reservedActions["is not for people"]), string(spec.Name)) {
-			fmt.Fprintf(&text, "permit (%s, action == Action::%q, resource);\n", principal, spec.Name)
+			condition := ""
+			if spec.Name == policy.SSHSign {
+				condition = ` when { context.ssh_principal like "*" }`
+			}
+			fmt.Fprintf(&text, "permit (%s, action == Action::%q, resource)%s;\n", principal, spec.Name, condition)
 		}
 	}
 	return text.String()

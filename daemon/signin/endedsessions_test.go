@@ -130,6 +130,7 @@ func TestAgentsKeepTheirFilesWhileAnIssuerIsDown(t *testing.T) {
 			"--require /kubernetes.io/namespace=trading --url "+f.issuer.URL)
 		isDown.Store(true)
 		f.warder(0, "identity revoke workload:trading/bot --yes $ADMIN")
+		f.write("token", f.issuer.Token(workloadAudience, stubissuer.Kubernetes("trading", "bot")))
 		for _, want := range []string{"cannot fetch the issuer's keys", "signed in again"} {
 			time.Sleep(90 * time.Second)
 			if _, err := os.Stat(f.env["DIR"] + "/own"); err != nil || !strings.Contains(log.String(), want) {

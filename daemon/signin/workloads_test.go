@@ -256,7 +256,8 @@ func TestSidecarSignsInAgainWithTheCurrentToken(t *testing.T) {
 		time.Sleep(105 * time.Second) // the agent pauses that long if a new certificate is due already
 		awaitLog("could not be renewed")
 		f.warder(0, reveal, "^"+testnode.CanarySecret+"$") // the command does not try to renew the certificate
-		f.warder(0, "identity revoke workload:trading/bot --yes $ADMIN", "can sign in again.*warder identity disable workload:trading/bot")
+		f.warder(0, "identity revoke workload:trading/bot --yes $ADMIN", "can sign in again.*warder identity disable workload:trading/bot",
+			"pods stay out until they have a new token")
 		f.warder(2, reveal, "SESSION_ENDED")
 		f.warder(0, "identity disable workload:trading/bot --yes $ADMIN")
 		f.warder(2, reveal, "IDENTITY_DISABLED")

@@ -94,7 +94,8 @@ func (s Exchanges) checkSignatureReuse(caller access.Caller, target access.Targe
 	if signed.ContainsSecret() {
 		if !caller.InScope(policy.CredentialReveal, credential) ||
 			!policies.Decide(caller.PolicyRequest(policy.CredentialReveal, credential, nil)).Allow {
-			return fmt.Errorf("%w: a signed %s request contains the secret itself, so the caller and its token need the action %s on %s",
+			return fmt.Errorf("%w: a signed %s request contains the secret itself, so the caller and its token need the action %s on %s, "+
+				"by a permit that names that credential",
 				errTooBroad, profile, policy.CredentialReveal, credential)
 		}
 		return nil

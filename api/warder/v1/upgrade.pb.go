@@ -242,9 +242,13 @@ type GetUpgradeStatusResponse struct {
 	Nodes    []*NodeBuild           `protobuf:"bytes,1,rep,name=nodes,proto3" json:"nodes,omitempty"`
 	Features []*ClusterFeature      `protobuf:"bytes,2,rep,name=features,proto3" json:"features,omitempty"`
 	// The release at which the formats are held; empty if there is no hold.
-	Hold          string `protobuf:"bytes,3,opt,name=hold,proto3" json:"hold,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Hold string `protobuf:"bytes,3,opt,name=hold,proto3" json:"hold,omitempty"`
+	// Describes requests of the last 30 days that the feature of release 0.10.0 would refuse. The feature waits while there are any.
+	RefusedRequests []string `protobuf:"bytes,4,rep,name=refused_requests,json=refusedRequests,proto3" json:"refused_requests,omitempty"`
+	// The nodes that are still searching their audit logs for such requests. The feature waits for them too.
+	SearchingNodes []string `protobuf:"bytes,5,rep,name=searching_nodes,json=searchingNodes,proto3" json:"searching_nodes,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *GetUpgradeStatusResponse) Reset() {
@@ -298,10 +302,26 @@ func (x *GetUpgradeStatusResponse) GetHold() string {
 	return ""
 }
 
+func (x *GetUpgradeStatusResponse) GetRefusedRequests() []string {
+	if x != nil {
+		return x.RefusedRequests
+	}
+	return nil
+}
+
+func (x *GetUpgradeStatusResponse) GetSearchingNodes() []string {
+	if x != nil {
+		return x.SearchingNodes
+	}
+	return nil
+}
+
 type SetUpgradeHoldRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// A release number such as 0.1.0. Empty ends the hold.
-	Release       string `protobuf:"bytes,1,opt,name=release,proto3" json:"release,omitempty"`
+	Release string `protobuf:"bytes,1,opt,name=release,proto3" json:"release,omitempty"`
+	// With an empty release: switch the feature of release 0.10.0 on even if it would refuse recent requests.
+	StopPrograms  bool `protobuf:"varint,2,opt,name=stop_programs,json=stopPrograms,proto3" json:"stop_programs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -341,6 +361,13 @@ func (x *SetUpgradeHoldRequest) GetRelease() string {
 		return x.Release
 	}
 	return ""
+}
+
+func (x *SetUpgradeHoldRequest) GetStopPrograms() bool {
+	if x != nil {
+		return x.StopPrograms
+	}
+	return false
 }
 
 type SetUpgradeHoldResponse struct {
@@ -400,13 +427,16 @@ const file_warder_v1_upgrade_proto_rawDesc = "" +
 	"\aversion\x18\x06 \x01(\tR\aversion\x12\x1a\n" +
 	"\bfeatures\x18\a \x03(\tR\bfeatures\x12\x1b\n" +
 	"\tseal_type\x18\b \x01(\tR\bsealType\"\x19\n" +
-	"\x17GetUpgradeStatusRequest\"\x91\x01\n" +
+	"\x17GetUpgradeStatusRequest\"\xe5\x01\n" +
 	"\x18GetUpgradeStatusResponse\x12*\n" +
 	"\x05nodes\x18\x01 \x03(\v2\x14.warder.v1.NodeBuildR\x05nodes\x125\n" +
 	"\bfeatures\x18\x02 \x03(\v2\x19.warder.v1.ClusterFeatureR\bfeatures\x12\x12\n" +
-	"\x04hold\x18\x03 \x01(\tR\x04hold\"r\n" +
+	"\x04hold\x18\x03 \x01(\tR\x04hold\x12)\n" +
+	"\x10refused_requests\x18\x04 \x03(\tR\x0frefusedRequests\x12'\n" +
+	"\x0fsearching_nodes\x18\x05 \x03(\tR\x0esearchingNodes\"\x97\x01\n" +
 	"\x15SetUpgradeHoldRequest\x12Y\n" +
-	"\arelease\x18\x01 \x01(\tB?\xbaH<\xd8\x01\x01r7\x18 23^(0|[1-9][0-9]*)\\.(0|[1-9][0-9]*)\\.(0|[1-9][0-9]*)$R\arelease\"\x18\n" +
+	"\arelease\x18\x01 \x01(\tB?\xbaH<\xd8\x01\x01r7\x18 23^(0|[1-9][0-9]*)\\.(0|[1-9][0-9]*)\\.(0|[1-9][0-9]*)$R\arelease\x12#\n" +
+	"\rstop_programs\x18\x02 \x01(\bR\fstopPrograms\"\x18\n" +
 	"\x16SetUpgradeHoldResponse2\xce\x01\n" +
 	"\x0eUpgradeService\x12`\n" +
 	"\x10GetUpgradeStatus\x12\".warder.v1.GetUpgradeStatusRequest\x1a#.warder.v1.GetUpgradeStatusResponse\"\x03\x90\x02\x02\x12Z\n" +

@@ -18,6 +18,7 @@ import (
 	"warder/cli/internal/review"
 	"warder/cli/internal/session"
 	"warder/cli/internal/settings"
+	"warder/internal/wait"
 )
 
 func newIdentityCmd(sess *session.Session) *cobra.Command {
@@ -210,8 +211,8 @@ func newIdentityRevokeCmd(sess *session.Session) *cobra.Command {
 		Use: "revoke IDENTITY", Short: "Revoke all tokens and certificates of an identity, without stopping new sign-ins",
 		Long: `Revoke all certificates, sessions, tokens, leases and second factors of an identity.
 
-This command does not stop new sign-ins, because it keeps the identity's issuers and linked accounts. A thief with an issuer's
-token or a linked account can sign in again at once.
+Tokens and SVIDs that an issuer has made before are refused too, so pods stay out until they have a new token.
+The identity keeps its issuers and linked accounts. A thief who can get a new token there can sign in again.
 
 To stop all sign-ins, run "warder identity disable". To stop those through one issuer, run "warder issuer remove" or
 "warder issuer unlink".`,
@@ -221,6 +222,11 @@ To stop all sign-ins, run "warder identity disable". To stop those through one i
 				c.Notice(session.ReadingsEnd(output.FullName(p.GetNamespace(), p.GetName())))
 			}
 			reply, err := c.Identities.RevokeIdentity(c.Context(), &warderv1.RevokeIdentityRequest{Principal: p})
+			if err == nil && p.GetKind() == warderv1.PrincipalKind_PRINCIPAL_KIND_WORKLOAD {
+				c.Notice("tokens from before now cannot sign in, so pods stay out until they have a new token; a new pod gets one at once")
+				// Tokens state whole seconds. One that is issued after this command must count as later than the revocation.
+				_ = wait.Sleep(c.Context(), wait.UntilTick(time.Second))
+			}
 			return showEnded(c, "revoked", reply, err)
 		}),
 		PostRun: func(_ *cobra.Command, args []string) {

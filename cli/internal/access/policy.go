@@ -65,9 +65,9 @@ The command refuses a text that would take a secret from a running program, exce
   @id("read")
   permit (
       principal in Group::"trading/bots",
-      action in [Action::"token.issue", Action::"credential.reveal"],
-      resource
-  );
+      action == Action::"credential.use",
+      resource == Credential::"trading/grid"
+  ) when { context.class == "read" };
   END`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			text, err := sess.ReadLongText("policy", strings.TrimPrefix(args[1], "@"), input.MaxPolicy)

@@ -42,7 +42,7 @@ The exit code is 2 if there is an obstacle.`,
 				return failure.New("run the check with the program that the nodes will get", "this build of warder has no server, so it supports no seal type")
 			}
 			return sess.WithClient(func(c *session.Client) error {
-				status, err := currentUpgradeStatus(c.Context(), c)
+				status, err := searchedUpgradeStatus(c)
 				if err != nil {
 					return err
 				}
@@ -85,22 +85,6 @@ Run it before you upgrade the last node. A feature that is on cannot be switched
 			})
 		},
 	}
-}
-
-func newUpgradeFinishCmd(sess *session.Session) *cobra.Command {
-	return sess.WithConfirmation(&cobra.Command{
-		Use:   "finish",
-		Short: "End the hold, so that the features of the new release switch on",
-		Long: `Each feature switches on as soon as every node supports it and is ready. Older programs cannot run afterwards,
-so going back then needs a backup from before the upgrade.`,
-		Example: "  warder upgrade finish --yes",
-		RunE: sess.Call(func(c *session.Client) error {
-			reply, err := c.Upgrades.SetUpgradeHold(c.Context(), &warderv1.SetUpgradeHoldRequest{})
-			return c.ShowResponse(reply, err, func(t *output.Table) {
-				t.Row("The hold has ended. New features switch on when every node supports them. See: warder upgrade check")
-			})
-		}),
-	}, "let the features of the new release switch on")
 }
 
 // currentUpgradeStatus reads linearizably, because an outdated list of features could make an unsafe downgrade look safe.

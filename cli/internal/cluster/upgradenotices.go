@@ -10,6 +10,7 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/failure"
+	"warder/cli/internal/pages"
 	"warder/cli/internal/session"
 	"warder/internal/version"
 )
@@ -43,6 +44,9 @@ func (p *upgradePlan) addNotices(ctx context.Context, c *session.Client) {
 	if c.Env.CheckProfile != nil {
 		p.addStoredProfiles(ctx, c)
 	}
+	if c.Env.FindNarrowed != nil && !p.isOn(version.Release0100) {
+		p.addUnchecked("which policies "+version.Release0100+" narrows", p.addNarrowed(c))
+	}
 	p.addDiagnosedRules(ctx, c)
 	if slices.ContainsFunc(p.Nodes, func(n plannedNode) bool { return version.Newer(p.Target, n.Version) }) {
 		p.Notices = append(p.Notices, upgradeNotice{
@@ -50,6 +54,38 @@ func (p *upgradePlan) addNotices(ctx context.Context, c *session.Client) {
 			"run this check again when all nodes are upgraded",
 		})
 	}
+}
+
+// addNarrowed names the stored statements that release 0.10.0 narrows. This program finds them, because the nodes may be older.
+func (p *upgradePlan) addNarrowed(c *session.Client) error {
+	policies, err := session.ListNamespaces(c, true, func(namespace string, namesOthers bool) (*warderv1.ListPoliciesResponse, error) {
+		return pages.FetchAll(c.Context(), c.Policies.ListPolicies,
+			&warderv1.ListPoliciesRequest{Namespace: namespace, WithOtherNamespaces: namesOthers})
+	})
+	if err != nil {
+		return err
+	}
+	for i, listed := range policies.GetPolicies() { // a list has no texts
+		reply, err := c.Policies.GetPolicy(c.Context(), &warderv1.GetPolicyRequest{Namespace: listed.GetNamespace(), Name: listed.GetName()})
+		if err != nil {
+			return err
+		}
+		policies.Policies[i] = reply.GetPolicy()
+	}
+	keys, err := session.ListNamespaces(c, true, func(namespace string, namesOthers bool) (*warderv1.ListCredentialsResponse, error) {
+		return pages.FetchAll(c.Context(), c.Credentials.ListCredentials,
+			&warderv1.ListCredentialsRequest{Namespace: namespace, WithOtherNamespaces: namesOthers, WithoutSecrets: true})
+	})
+	if err != nil {
+		return err
+	}
+	identities, err := pages.FetchAll(c.Context(), c.Identities.ListIdentities, &warderv1.ListIdentitiesRequest{Namespace: "system"})
+	if err != nil {
+		return err
+	}
+	findings, err := c.Env.FindNarrowed(policies.GetPolicies(), keys.GetCredentials(), identities.GetIdentities())
+	p.addFindings(findings)
+	return err
 }
 
 // addDiagnosedRules asks a node about the stored rules.

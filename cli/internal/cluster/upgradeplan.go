@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/output"
@@ -22,6 +23,10 @@ type upgradePlan struct {
 	Obstacles []string         `json:"obstacles"` // reasons not to begin
 
 	Notices []upgradeNotice `json:"notices"` // about stored limits, halts, policies and profiles
+
+	// The feature of release 0.10.0 waits while it would refuse recent requests, and while nodes search for those.
+	RefusedRequests []string `json:"refusedRequests,omitempty"`
+	SearchingNodes  []string `json:"searchingNodes,omitempty"`
 
 	needsMigration bool // the cluster lacks a feature that the program requires
 }
@@ -51,13 +56,15 @@ type plannedFeature struct {
 
 // The values of plannedFeature.Effect.
 const (
-	featureIsOn       = "is on"
-	featureSwitchesOn = "switches on when every node supports it and is ready"
-	featureHeldBack   = "stays off until: warder upgrade finish"
+	featureIsOn        = "is on"
+	featureSwitchesOn  = "switches on when every node supports it and is ready"
+	featureWouldRefuse = "waits until it would refuse no request of the last 30 days, or for: warder upgrade finish --stop-programs"
+	featureHeldBack    = "stays off until: warder upgrade finish"
 )
 
 func planUpgrade(target version.Build, cluster *warderv1.GetUpgradeStatusResponse) upgradePlan {
 	p := upgradePlan{Target: target.Release, Hold: cluster.GetHold(), Features: []plannedFeature{}, Obstacles: []string{}, Notices: []upgradeNotice{}}
+	p.RefusedRequests, p.SearchingNodes = cluster.GetRefusedRequests(), cluster.GetSearchingNodes()
 	p.planNodes(target, cluster.GetNodes())
 	p.planQuorum(cluster.GetNodes())
 	p.planFeatures(target, cluster.GetFeatures())
@@ -140,6 +147,8 @@ func (p *upgradePlan) planFeatures(target version.Build, used []*warderv1.Cluste
 		case p.isOn(f.Name):
 		case f.HeldBackBy(p.Hold):
 			p.Features = append(p.Features, plannedFeature{Feature: f, Effect: featureHeldBack})
+		case len(p.RefusedRequests) > 0:
+			p.Features = append(p.Features, plannedFeature{Feature: f, Effect: featureWouldRefuse})
 		default:
 			p.Features = append(p.Features, plannedFeature{Feature: f, Effect: featureSwitchesOn})
 		}
@@ -228,6 +237,10 @@ func (p *upgradePlan) addRows(t *output.Table) {
 		if version.Newer(f.Release, version.OldestSupported) { // the migration has the others, and an obstacle names it
 			t.Row("feature", fmt.Sprintf("%s (%s, NOT reversible) %s", f.Name, f.Release, f.Effect))
 		}
+	}
+	t.Rows("would refuse", p.RefusedRequests)
+	if len(p.SearchingNodes) > 0 {
+		t.Row("searching", "for requests that the feature would refuse: "+strings.Join(p.SearchingNodes, ", "))
 	}
 	t.Row("going back", p.GoingBack)
 	t.Rows("obstacle", p.Obstacles)

@@ -22,6 +22,7 @@ import (
 // vaultImportOptions are the flags of "credential import --from-vault".
 type vaultImportOptions struct {
 	path, existing, drafts     string
+	draftsPrefix               string
 	isDryRun, renameCollisions bool
 }
 
@@ -59,7 +60,7 @@ func importFromVault(sess *session.Session, o vaultImportOptions) error {
 		}
 		run := &vaultImport{DryRun: o.isDryRun, Source: source.String(), Differences: []string{}, options: o, cluster: c, tree: tree}
 		if o.drafts != "" {
-			if run.Drafts, err = makeDrafts(c, source, o.drafts); err != nil {
+			if run.Drafts, err = makeDrafts(c, source, o.drafts, o.draftsPrefix); err != nil {
 				return err
 			}
 		}

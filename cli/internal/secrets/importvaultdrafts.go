@@ -4,10 +4,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 
+	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/certfile"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/output"
+	"warder/cli/internal/pages"
 	"warder/cli/internal/session"
 	"warder/cli/internal/vaultdraft"
 	"warder/cli/internal/vaultsource"
@@ -20,7 +23,7 @@ type vaultDrafts struct {
 }
 
 // makeDrafts reads Vault's policies and AppRoles, and writes nothing. It refuses a folder with files, which the user may have edited.
-func makeDrafts(c *session.Client, source *vaultsource.Client, directory string) (*vaultDrafts, error) {
+func makeDrafts(c *session.Client, source *vaultsource.Client, directory, prefix string) (*vaultDrafts, error) {
 	if entries, err := os.ReadDir(directory); len(entries) > 0 || err != nil && !os.IsNotExist(err) {
 		return nil, failure.New("name a new or empty directory; nothing was stored", "--drafts: %s exists", directory)
 	}
@@ -28,7 +31,31 @@ func makeDrafts(c *session.Client, source *vaultsource.Client, directory string)
 	if err != nil {
 		return nil, err
 	}
-	return &vaultDrafts{directory, vaultdraft.Make(access, c.Settings.Namespace)}, nil
+	drafts := &vaultDrafts{directory, vaultdraft.MakeWithPrefix(access, c.Settings.Namespace, prefix)}
+	return drafts, drafts.checkNamesAreFree(c)
+}
+
+// checkNamesAreFree refuses drafts that would give an AppRole's rights to an unrelated workload, or replace its groups or its issuer.
+func (d *vaultDrafts) checkNamesAreFree(c *session.Client) error {
+	if d.Workloads == 0 {
+		return nil
+	}
+	namespace := c.Settings.Namespace
+	workloads, err := pages.FetchAll(c.Context(), c.Identities.ListIdentities,
+		&warderv1.ListIdentitiesRequest{Namespace: namespace, Kind: warderv1.PrincipalKind_PRINCIPAL_KIND_WORKLOAD})
+	if err != nil {
+		return fmt.Errorf("--drafts must compare the AppRoles with the namespace's workloads: %w", err)
+	}
+	issuers, err := c.Issuers.ListIssuers(c.Context(), &warderv1.ListIssuersRequest{Namespace: namespace})
+	if err != nil {
+		return fmt.Errorf("--drafts must compare the AppRoles with the namespace's issuers: %w", err)
+	}
+	if taken := d.Collisions(workloads.GetIdentities(), issuers.GetIssuers()); len(taken) > 0 {
+		return failure.Refusal("give the drafted workloads other names, for example with --drafts-prefix vault-",
+			"nothing was stored: the drafts of Vault's AppRoles would take over %s in the namespace %s",
+			strings.Join(taken, ", "), namespace)
+	}
+	return nil
 }
 
 func (d *vaultDrafts) write() error {

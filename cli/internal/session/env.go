@@ -97,6 +97,9 @@ type Env struct {
 	CheckBrokers func(vectors []byte) (total int, failures []error, err error)
 	// CheckProfile compiles a profile, and tries requests and test vectors. It is set together with CheckBrokers.
 	CheckProfile func(file []byte, requests []string, vectors []byte) (passed []string, failures []error, err error)
+	// FindNarrowed names the stored statements that release 0.10.0 narrows. keys are the exchanges' keys, and identities those of the
+	// namespace system. It is set together with CheckBrokers.
+	FindNarrowed func(policies []*warderv1.Policy, keys []*warderv1.Credential, identities []*warderv1.Identity) ([]*warderv1.Finding, error)
 	// OfflineBackups reads backups with the recovery shares. It is nil in a build without the daemon.
 	OfflineBackups OfflineBackups
 	// ServerHelp is the help text of "warder server".

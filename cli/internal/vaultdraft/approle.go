@@ -39,11 +39,13 @@ func (d *Drafts) addAppRole(role vaultsource.Role, namespace, name string, notef
 		notef("its tokens of %.0f hours, because sessions last at most 24; "+hint, lifetime.Hours())
 	}
 	ttl := min(max(lifetime, minTTL), maxTTL)
-	d.Files[path.Join(namespace, "issuers", name+".yaml")] = fmt.Sprintf("preset: approle\nidentity: workload:%s/%s\nrole_id: %q\nttl: %s\n",
+	d.Files[issuerFile(namespace, name)] = fmt.Sprintf("preset: approle\nidentity: workload:%s/%s\nrole_id: %q\nttl: %s\n",
 		namespace, name, role.RoleID, durationtext.Format(ttl))
 	d.AppRoles++
 	d.AuthMounts = slicesx.AppendNew(d.AuthMounts, strings.TrimPrefix(role.Mount, "auth/"))
 }
+
+func issuerFile(namespace, name string) string { return path.Join(namespace, "issuers", name+".yaml") }
 
 // whyNoLogin returns an empty string if an issuer would admit nobody whom Vault refuses.
 func (d *Drafts) whyNoLogin(role vaultsource.Role) string {

@@ -30,6 +30,8 @@ type Drafts struct {
 	AuthMounts []string `json:"authMounts"`
 	// LeftOut names what Vault permits and the drafts do not, and what Vault demands of a sign-in.
 	LeftOut []string `json:"leftOut"`
+
+	workloads []workload
 }
 
 const leftOutIntroduction = `# What the drafts leave out
@@ -52,6 +54,11 @@ func (d *drafter) groupOf(p *policy) string { return fmt.Sprintf("Group::%q", d.
 
 // Make returns the drafts for a namespace of Warder.
 func Make(access vaultsource.Access, namespace string) Drafts {
+	return MakeWithPrefix(access, namespace, "")
+}
+
+// MakeWithPrefix is like [Make], and begins the names of the workloads and issuers with a prefix.
+func MakeWithPrefix(access vaultsource.Access, namespace, prefix string) Drafts {
 	d, drafts := newDrafter(access, namespace), Drafts{Files: map[string]string{}, AuthMounts: []string{}, LeftOut: []string{}}
 	var allTexts strings.Builder
 	for _, p := range d.policies {
@@ -70,7 +77,7 @@ func Make(access vaultsource.Access, namespace string) Drafts {
 			drafts.LeftOut = append(drafts.LeftOut, fmt.Sprintf("policy %q: %s", p.name, note))
 		}
 	}
-	names := chooseNames(access.Roles, func(r vaultsource.Role) (string, string) { return r.Mount, r.Name })
+	names := chooseNames(access.Roles, func(r vaultsource.Role) (string, string) { return r.Mount, prefix + r.Name })
 	for i, role := range access.Roles {
 		notef := func(format string, args ...any) {
 			drafts.LeftOut = append(drafts.LeftOut, role.Mount+"/role/"+role.Name+": "+fmt.Sprintf(format, args...))
@@ -88,6 +95,8 @@ func Make(access vaultsource.Access, namespace string) Drafts {
 		drafts.Files[path.Join(namespace, "workloads", names[i]+".yaml")] = "groups: [" + strings.Join(groups, ", ") + "]\n"
 		drafts.Workloads++
 		drafts.addAppRole(role, namespace, names[i], notef)
+		_, hasIssuer := drafts.Files[issuerFile(namespace, names[i])]
+		drafts.workloads = append(drafts.workloads, workload{names[i], role.RoleID, groups, hasIssuer})
 	}
 	drafts.LeftOut = append(drafts.LeftOut, access.Unread...)
 	drafts.Files["LEFT-OUT.md"] = leftOutIntroduction + "    " + strings.Join(drafts.LeftOut, "\n    ") + "\n"
@@ -105,7 +114,7 @@ func newDrafter(access vaultsource.Access, namespace string) *drafter {
 		d.mounts, d.reads, d.lists = append(d.mounts, tree.Mount), append(d.reads, endpoint{tree.Mount, data, "read"}), append(d.lists, endpoint{tree.Mount, metadata, "list"})
 	}
 	// With the prefix, a workload joins no existing group such as "admins", and no existing policy is replaced.
-	groups := chooseNames(access.Policies, func(p vaultsource.Policy) (string, string) { return "policy", "vault-" + p.Name })
+	groups := chooseNames(access.Policies, func(p vaultsource.Policy) (string, string) { return "policy", groupPrefix + p.Name })
 	ruleCount := 0
 	for i, source := range access.Policies {
 		p := &policy{name: source.Name, group: groups[i], expires: source.Expires, kept: map[string][]string{}, isNoted: map[string]bool{}}

@@ -106,6 +106,16 @@ func (c claims) checkAudience(issuer *Issuer) error {
 	return nil
 }
 
+// issued returns when a proof was issued. A token that does not say so counts as having the longest lifetime.
+func (c claims) issued() time.Time {
+	for _, name := range []string{"iat", "nbf"} {
+		if at := c.time(name); !at.IsZero() {
+			return at
+		}
+	}
+	return c.time("exp").Add(-maxTokenLife)
+}
+
 func (c claims) checkTimes(now time.Time, leeway time.Duration) error {
 	switch expires := c.time("exp"); {
 	case expires.IsZero() || expires.Sub(now) > maxTokenLife:

@@ -5,15 +5,18 @@ import (
 	"context"
 	"crypto/x509"
 	"path"
+	"strconv"
 	"strings"
 
 	"github.com/go-jose/go-jose/v4"
+	"github.com/go-jose/go-jose/v4/json"
 )
 
 // maxChain is the largest number of certificates in an X.509-SVID.
 const maxChain = 5
 
-// verifySVID checks an X.509-SVID (SPIFFE X.509-SVID, section 5), and returns its SPIFFE ID as the claim "sub".
+// verifySVID checks an X.509-SVID (SPIFFE X.509-SVID, section 5), and returns its SPIFFE ID as the claim "sub",
+// and the start of its validity as "nbf".
 //
 // An SVID is public, so the certificate request must be for the SVID's key.
 // An attacker who replays the SVID and the request lacks that private key, and cannot use the certificate.
@@ -43,7 +46,7 @@ func (s *Store) verifySVID(ctx context.Context, issuer *Issuer, presented attemp
 		return nil, refusef("the SVID's key has not signed the certificate request")
 	}
 	id := leaf.URIs[0].String()
-	return claims{"sub": id}, checkSPIFFEID(id, issuer)
+	return claims{"sub": id, "nbf": json.Number(strconv.FormatInt(leaf.NotBefore.Unix(), 10))}, checkSPIFFEID(id, issuer)
 }
 
 // checkSPIFFEID refuses an ID that is malformed or belongs to another trust domain (SPIFFE-ID, section 2.2).

@@ -92,6 +92,9 @@ func (s *Store) verify(ctx context.Context, id ID, presented attempt) (*Verified
 			if err := v.findIdentity(tx); err != nil {
 				return err
 			}
+			if err := v.checkIssuedAfterRevocation(); err != nil {
+				return err
+			}
 			return v.Redeem(tx) // a dry run: View discards the changes
 		})
 	}
@@ -179,6 +182,16 @@ func (v *Verified) findEnabled(tx *kv.Tx, principal identity.Principal) (err err
 		return refusef("the identity %s is disabled or not registered", principal)
 	}
 	return err
+}
+
+// checkIssuedAfterRevocation refuses a proof that a thief can have had when the identity was revoked. Proofs state whole seconds, so
+// one from the second of the revocation counts as earlier.
+func (v *Verified) checkIssuedAfterRevocation() error {
+	revoked := v.Identity.ProofsAfter
+	if revoked.IsZero() || v.claims.issued().After(revoked) {
+		return nil
+	}
+	return refusef("the proof is from before %s was revoked at %s; it needs a new one", v.Identity.Principal, revoked.Format(time.RFC3339))
 }
 
 // usedToken is the record of a single-use token.

@@ -25,7 +25,7 @@ func TestSSHDAdmitsOnlyTheRightCertificate(t *testing.T) {
 	sshd := programs.StartSSHD(t, strings.Replace(s.guideBlock("TrustedUserCAKeys"), "/etc/ssh", s.dir, 1))
 	permit := s.guideBlock("ssh.sign")
 	s.write("shop.cedar", permit+strings.Replace(permit, "deploy", programs.SSHUser, 1))
-	s.write("lab.cedar", `permit (principal, action == Action::"ssh.sign", resource);`)
+	s.write("lab.cedar", `permit (principal, action == Action::"ssh.sign", resource) when { context.ssh_principal like "*" };`)
 	s.run(`warder policy put shop/ssh shop.cedar; warder policy put lab/ssh lab.cedar
 		warder identity create operator:shop/ann --group developers; warder identity create workload:lab/job --out job
 		ssh-keygen -q -t ed25519 -N '' -f id`)
@@ -73,7 +73,7 @@ func TestSSHBesideOtherKeysAgentsAndCAs(t *testing.T) {
 		return strings.NewReplacer("/etc/ssh", s.dir, "~", s.dir, "deploy", programs.SSHUser, "example.com", testcluster.TrustDomain).
 			Replace(s.guideBlock(text))
 	}
-	s.write("all.cedar", `permit (principal, action == Action::"ssh.sign", resource);`)
+	s.write("all.cedar", `permit (principal, action == Action::"ssh.sign", resource) when { context.ssh_principal like "*" };`)
 	s.run(guide("--ssh") + `warder policy put system/ssh all.cedar
 		for key in vault old gpg; do ssh-keygen -q -t ed25519 -N '' -f $key; done
 		tr -d '\n' <vault.pub >trusted-user-ca-keys.pem

@@ -98,7 +98,8 @@ func (f *Fixture) Try(command, stdin string) (stdout, stderr string, code int) {
 		Network: memnet.Of(f.T),
 		Args:    strings.Fields(os.Expand(command, getenv)), Stdin: strings.NewReader(stdin), Stdout: &out, Stderr: &errs, Getenv: getenv,
 		OfflineBackups: daemon.OfflineBackups{}, CheckBrokers: daemon.CheckBrokerProfiles, CheckProfile: daemon.CheckProfile,
-		Server: func(context.Context, []string) int { return 1 }, // upgrade check only asks whether there is one
+		FindNarrowed: daemon.FindNarrowed,
+		Server:       func(context.Context, []string) int { return 1 }, // upgrade check only asks whether there is one
 	})
 	return out.String(), errs.String(), code
 }

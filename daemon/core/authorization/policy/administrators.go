@@ -30,7 +30,7 @@ func (s *Store) PreventAdminLockout(tx *kv.Tx, p identity.Principal, change func
 // transaction commits only if nothing that it read has changed, so two administrators cannot remove each other at the same
 // time. If the cluster already has no administrator, every change is allowed, because the change may repair the cluster.
 func (s *Store) preventAdminLockout(tx *kv.Tx, namespace identity.Name, change func() error) error {
-	if namespace.String() != System { // no other namespace decides about the operators of System
+	if namespace.String() != System { // no other namespace binds an administrator
 		return change()
 	}
 	// A sign-in depends on an issuer or a device that can disappear.

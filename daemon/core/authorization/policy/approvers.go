@@ -21,8 +21,8 @@ func decidesBreakGlass(p *cedar.Policy) bool {
 
 // RequirementsToControl returns the approvals for a request that lets caller act as target. If target could approve for
 // a policy, the request needs that policy's approvals. Otherwise a requester could create its own approvers, or impersonate them.
-func (s *Set) RequirementsToControl(caller identity.Principal, target Subject) (required Requirements) {
-	for _, p := range s.partitionsOf(caller.Namespace) {
+func (s *Set) RequirementsToControl(caller, target Subject) (required Requirements) {
+	for _, p := range s.partitionsBinding(caller) {
 		for _, demand := range p.strictest.Approvals {
 			if s.CouldPermit(Request{Principal: target.Principal, Groups: target.Groups, Action: ApprovalApprove, Resource: demand.Policy()}) {
 				required = required.And(Requirements{Approvals: []Demand{demand}})

@@ -61,9 +61,9 @@ func (r Requirements) lacksStepOf(other Requirements) bool {
 		len(r.Approvals) == 0 && len(other.Approvals) > 0
 }
 
-// StrictestSecondFactor returns the lowest maximum age of a second factor that any policy of [System] or of the namespace demands.
-func (s *Set) StrictestSecondFactor(namespace identity.Name) (required Requirements) {
-	for _, p := range s.partitionsOf(namespace) {
+// StrictestSecondFactor returns the lowest maximum age of a second factor in the namespaces whose policies bind a caller.
+func (s *Set) StrictestSecondFactor(caller Subject) (required Requirements) {
+	for _, p := range s.partitionsBinding(caller) {
 		required = required.And(p.strictest.OnlyFactor())
 	}
 	return required
@@ -75,8 +75,8 @@ func (s *Set) RequirementsAvoidedAs(caller, target Subject) (avoided Requirement
 	if caller.Principal.Kind == target.Principal.Kind && caller.Principal.Namespace == target.Principal.Namespace {
 		return avoided
 	}
-	ofTarget := s.statementsAbout(target)
-	for _, forbid := range s.statementsAbout(caller) {
+	ofTarget := statementsAbout(target, s.partitionsAbout(target))
+	for _, forbid := range statementsAbout(caller, append(s.partitionsAbout(caller), s.forbidsAvoidableAs(caller, target)...)) {
 		if forbid.requirements.IsZero() || forbid.coversPrincipal(target) && !forbid.mentions.principal {
 			continue
 		}
@@ -87,9 +87,9 @@ func (s *Set) RequirementsAvoidedAs(caller, target Subject) (avoided Requirement
 	return avoided
 }
 
-// statementsAbout returns the statements that can decide requests of the subject.
-func (s *Set) statementsAbout(subject Subject) (found []statement) {
-	for _, p := range s.partitionsAbout(subject) {
+// statementsAbout returns the statements of some partitions that cover the subject.
+func statementsAbout(subject Subject, partitions []*partition) (found []statement) {
+	for _, p := range partitions {
 		for _, statement := range p.all {
 			if statement.coversPrincipal(subject) {
 				found = append(found, statement)

@@ -44,6 +44,10 @@ func (s *Set) evaluate(r Request) Decision {
 	if !s.Reaches(r) {
 		return Decision{}
 	}
+	return s.decideQuery(q)
+}
+
+func (s *Set) decideQuery(q *cedarQuery) Decision {
 	for _, p := range q.partitions {
 		if p.broken != nil {
 			return deny("a stored policy is invalid, so every request that its namespace's policies decide is denied: " + p.broken.Error())
@@ -53,7 +57,7 @@ func (s *Set) evaluate(r Request) Decision {
 	if !decision.Allow {
 		decision = s.findRequirements(q, decision)
 	}
-	return s.demandApproval(&r, decision)
+	return s.demandApproval(&q.source, decision)
 }
 
 // candidates yields the statements whose scope can match the principal, in the form that form returns. It skips those whose form is nil.
@@ -62,7 +66,7 @@ func (q *cedarQuery) candidates(form func(statement) *cedar.Policy) statements {
 		for _, p := range q.partitions {
 			for _, scope := range q.scopes {
 				for _, s := range p.index[scope] {
-					if q.source.ignores(s) {
+					if q.ignores(s) {
 						continue
 					}
 					if policy := form(s); policy != nil && !yield(s.id, policy) {
@@ -79,7 +83,7 @@ func (q *cedarQuery) counted(s statement) *cedar.Policy {
 	switch r := &q.source; {
 	case r.mustNameAction() && !decidesBreakGlass(s.policy),
 		r.Action == IdentityIssueCertificate && r.Principal.Kind == identity.Workload && !decidesIssuingByWorkload(s.policy),
-		r.breaksWorkloadRules(s), r.ignores(s):
+		r.breaksWorkloadRules(s), q.ignores(s):
 		return nil
 	}
 	return s.policy
@@ -91,12 +95,15 @@ func (r *Request) mustNameAction() bool {
 }
 
 // applicablePartitions returns the partitions whose policies decide a request: always that of [System], and also that of the resource's
-// namespace if the principal is in the same namespace. So no other namespace can forbid anything to the operators of System.
+// namespace if the principal is in the same namespace. For a principal of System, only that namespace's forbids count.
 // A request between two other namespaces has the partitions of both, also if a mapped group joins them.
 func (s *Set) applicablePartitions(r Request) []*partition {
 	if areSeparate(r.Principal.Namespace.String(), r.Resource.Namespace.String()) {
 		all := append(s.partitionsOf(r.Resource.Namespace), s.namespaces[r.Principal.Namespace])
 		return slices.DeleteFunc(all, func(p *partition) bool { return p == nil })
+	}
+	if forbids := s.forbidsBinding(&r); forbids != nil {
+		return append(s.partitionsOf(systemNamespace), forbids)
 	}
 	if !r.isFromResourceNamespace() {
 		return s.partitionsOf(systemNamespace)
@@ -113,6 +120,8 @@ type cedarQuery struct {
 	scopes     []scopeKey        // index keys of the statements that can match the principal
 	signIn     bool              // whether any policy reads the sign-in
 	partitions []*partition      // see applicablePartitions
+
+	needsNamedKey, needsNamedRoot bool // see narrowing.go
 }
 
 // newQuery checks a request against the action table and converts it to the form that Cedar evaluates.
@@ -144,6 +153,7 @@ func (s *Set) newQuery(r Request) (*cedarQuery, error) {
 		partitions: s.applicablePartitions(r),
 		scopes:     []scopeKey{{}, {kind: principal.Type}, {entity: principal}},
 	}
+	q.needsNamedKey, q.needsNamedRoot = r.IsAboutKey && s.guardsKey(&r), s.guardsRoot(&r)
 	for i, parent := range parents {
 		if !slices.Contains(parents[:i], parent) { // a group can be given twice
 			q.scopes = append(q.scopes, scopeKey{entity: parent})

@@ -4,8 +4,8 @@
 // and the policies that led to it. Three rules are built in, and no policy can change them:
 //
 //   - Policies of the namespace [System] apply to every principal and resource. All other policies apply only if principal and resource
-//     are both in the policy's namespace. So no namespace can lock out the operators of [System]. Requests between two other
-//     namespaces need a special permit: see sharing.go.
+//     are both in the policy's namespace. Their forbids also bind most callers of [System]: see foreignforbids.go. Requests
+//     between two other namespaces need a special permit: see sharing.go.
 //   - A policy that fails to evaluate denies the request. Cedar itself would ignore the policy, and a forbid that reads a missing
 //     attribute would then have no effect.
 //   - An invalid stored policy denies every request that its namespace's policies decide, until it is replaced or deleted.
@@ -21,6 +21,7 @@
 // Every action has context.loosens and context.reveals, so one forbid can demand such a step for all that raises risk.
 //
 // Workloads that write have further built-in rules: see workloads.go. So have groups and people from an identity provider: see provider.go.
+// A permit must name an exchange's key to reveal it, and the login root to give a certificate for it: see narrowing.go.
 //
 // # Entities
 //

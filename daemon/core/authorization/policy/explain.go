@@ -43,6 +43,9 @@ func (s *Set) Explain(r Request) (Decision, []Finding, error) {
 	if !s.Reaches(r) {
 		decision = deny("the principal and the resource are in different namespaces, and no permit with @share joins them; " + shareHint)
 	}
+	if rule := s.DenyingRule(r); decision.Denied() && rule != "" {
+		decision.Errors = append(slices.Clip(decision.Errors), string(rule)+"; to allow it, "+rule.Remedy(r))
+	}
 	var deciding, near []Finding
 	examined, permitted := 0, false
 	for _, p := range q.partitions {

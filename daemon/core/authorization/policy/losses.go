@@ -96,7 +96,7 @@ func (f *LossFinder) rulesOf(s Standing) map[rule][]documentKey {
 		return found
 	}
 	entities, scopes := s.Workload.entities(), s.Workload.scopes()
-	for _, p := range s.Policies.partitionsOf(s.Workload.Principal.Namespace) {
+	for _, p := range s.Policies.partitionsBinding(s.Workload) {
 		for _, scope := range scopes {
 			for _, one := range p.index[scope] {
 				if !one.coversPrincipal(s.Workload) {

@@ -64,6 +64,11 @@ func (s *Set) RightsBeyondCaller(caller, target Subject) (missing []string, requ
 			}
 		}
 	}
+	for _, forbid := range statementsAbout(caller, s.forbidsAvoidableAs(caller, target)) {
+		if forbid.givesMoreRights(targetEntities, callerEntities) || (otherSignIn && forbid.mentions.signIn) {
+			policies[forbid.document] = true
+		}
+	}
 	for _, group := range targetEntities[1:] {
 		if !named[group] && !slices.Contains(callerEntities, group) {
 			policies[newPolicy] = true

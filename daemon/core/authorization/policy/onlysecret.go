@@ -52,7 +52,7 @@ func (s statement) isForNamespacesSecrets() bool {
 	return s.isOnlyForSecret && coversCredentialsOfNamespace(s.tree())
 }
 
-// namesKey looks up, once for each request, whether a permit for a secret names the resource although it is a key.
+// namesKey looks up, once for each request, whether the resource is an exchange's key. It does so only if a decision can depend on that.
 func (s *Set) namesKey(r *Request) bool {
 	if r.IsAboutKey || r.IsLookedUp {
 		return r.IsAboutKey
@@ -61,13 +61,14 @@ func (s *Set) namesKey(r *Request) bool {
 	if r.Resource.Type != Credential || s.isKey == nil {
 		return false
 	}
-	if len(s.secrets) == 0 {
-		return false
-	}
-	if s.secrets[r.Resource.Namespace.String()] || s.secrets[r.Resource.id()] {
+	if s.guardsKey(r) || s.hasPermitForSecret(r.Resource) {
 		r.IsAboutKey = s.isKey(r.Resource.Namespace, r.Resource.Name)
 	}
 	return r.IsAboutKey
+}
+
+func (s *Set) hasPermitForSecret(credential Resource) bool {
+	return len(s.secrets) > 0 && (s.secrets[credential.Namespace.String()] || s.secrets[credential.id()])
 }
 
 // AreOnlyForSecrets reports whether all permits among the statements that have allowed a request have @only or @share.

@@ -58,9 +58,13 @@ func namespaceOf(uid types.EntityUID) string {
 	return namespace
 }
 
-// isJoinedWith reports whether a mapped group or a shared secret leads from the statement's namespace to an entity of another.
+// isJoinedWith reports whether a request can involve both the statement's namespace and an entity of another. Callers of [System],
+// mapped groups and shared secrets join namespaces.
 func (r statementReviewer) isJoinedWith(foreign types.EntityUID) bool {
 	own := r.statement.document.namespace.String()
+	if r.isNarrowed() && isSystemPrincipal(foreign) {
+		return true
+	}
 	if r.createsPeopleIn(own) { // their groups can be in any namespace
 		return true
 	}

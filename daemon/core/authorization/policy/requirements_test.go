@@ -84,7 +84,7 @@ func TestDemandsMustBePossibleToMeet(t *testing.T) {
 func TestNamespaceCannotBindOperatorsOfSystem(t *testing.T) {
 	set := compile(t, doc(t, "trading/p", permitEverything+`@approvals("2")`+forbidEverything))
 	for caller, want := range map[string]int{"trading/ann": 1, "system/root": 0} {
-		got := set.RequirementsToControl(principal(t, identity.Operator, caller), subject(t, identity.Operator, "trading/bob"))
+		got := set.RequirementsToControl(subject(t, identity.Operator, caller), subject(t, identity.Operator, "trading/bob"))
 		if len(got.Approvals) != want {
 			t.Errorf("%s needs %v to control an approver", caller, got)
 		}

@@ -116,6 +116,7 @@ func (r *Reviewer) review(d *compiledDocument, excused *Set, withoutToken map[ce
 		tree, earlierErrors := s.tree(), len(review.Errors)
 		one.checkReaches(tree)
 		one.checkMappedGroups()
+		one.checkNamesLogins()
 		if who, lacksToken := withoutToken[s.id]; lacksToken {
 			one.warn("permit", who.String()+" cannot use this permit, because it gets tokens only for the secrets of warder secret allow",
 				"permit token.issue too, or run warder secret allow for each secret")

@@ -23,6 +23,7 @@ type Set struct {
 	readsHost  bool
 	broken     error // if not nil, the set denies every request for this reason
 	period     period
+	isWide     bool // it decides as release 0.9.0 did: see narrowing.go
 
 	readsSignIn    bool
 	readsVaultPath bool
@@ -79,6 +80,17 @@ type partition struct {
 
 	strictest    Requirements // the requirements of all statements together
 	namesRenewal bool         // a statement names DeviceRenew
+
+	forbids *partition // the same without permits; nil if nothing is left
+}
+
+func newPartition() *partition { return &partition{index: map[scopeKey][]statement{}} }
+
+func (p *partition) add(s statement) {
+	p.all, p.index[s.scope] = append(p.all, s), append(p.index[s.scope], s)
+	if !s.requirements.IsZero() {
+		p.strictest = p.strictest.And(s.requirements)
+	}
 }
 
 // Compile compiles stored policies. An invalid policy denies every request that depends on its namespace's policies; see [Set.InvalidPolicies]. Other
@@ -94,11 +106,11 @@ func Compile(old *Set, stored []Stored) *Set {
 func compileAt(old *Set, stored []Stored, now time.Time) *Set {
 	set := &Set{stored: stored, namespaces: map[identity.Name]*partition{}, documents: map[documentKey]*compiledDocument{}, requirements: map[types.PolicyID]Requirements{}}
 	set.secretPermits, set.secrets = map[types.PolicyID]*compiledDocument{}, map[string]bool{}
-	set.isKey, set.period.asOf = old.isKey, now
+	set.isKey, set.isWide, set.period.asOf = old.isKey, old.isWide, now
 	for _, one := range stored {
 		p := set.namespaces[one.Namespace]
 		if p == nil {
-			p = &partition{index: map[scopeKey][]statement{}}
+			p = newPartition()
 			set.namespaces[one.Namespace] = p
 		}
 		key := documentKey{one.Namespace, one.ID}
@@ -124,19 +136,21 @@ func compileAt(old *Set, stored []Stored, now time.Time) *Set {
 				s.policy, err = s.withoutPathInChanges()
 				s.readsHost, p.broken = hasHostCondition(s.policy), errors.Join(p.broken, err)
 			}
-			p.all = append(p.all, s)
+			p.add(s)
 			set.readsHost = set.readsHost || s.readsHost
 			set.readsSignIn = set.readsSignIn || s.mentions.signIn
 			set.readsChange = set.readsChange || s.mentions.change
 			set.readsVaultPath = set.readsVaultPath || s.mentions.vaultPath
-			p.index[s.scope] = append(p.index[s.scope], s)
 			if s.isOnlyForSecret {
 				set.secretPermits[s.id], set.secrets[string(scopeEntity(s.tree().Resource).ID)] = document, true
 			}
 			if !s.requirements.IsZero() {
-				set.requirements[s.id], p.strictest = s.requirements, p.strictest.And(s.requirements)
+				set.requirements[s.id] = s.requirements
 			}
 		}
+	}
+	for _, p := range set.namespaces {
+		p.forbids = p.withoutPermits()
 	}
 	return set
 }

@@ -47,7 +47,7 @@ func (r *Request) ignores(s statement) bool {
 }
 
 // partitionsAbout returns the partitions that can decide a subject's requests. Those of the namespaces that share a secret with the
-// subject have only the list of their forbids.
+// subject have only their forbids.
 func (s *Set) partitionsAbout(subject Subject) []*partition {
 	all, seen := s.partitionsOf(subject.Principal.Namespace), map[string]bool{}
 	for _, system := range s.partitionsOf(systemNamespace) {
@@ -57,9 +57,8 @@ func (s *Set) partitionsAbout(subject Subject) []*partition {
 				continue
 			}
 			seen[owner] = true
-			if p := s.namespaces[identity.MustName(owner)]; p != nil {
-				isPermit := func(other statement) bool { return other.policy.Effect() == cedar.Permit }
-				all = append(all, &partition{all: slices.DeleteFunc(slices.Clone(p.all), isPermit), broken: p.broken})
+			if p := s.namespaces[identity.MustName(owner)]; p != nil && p.forbids != nil {
+				all = append(all, p.forbids)
 			}
 		}
 	}

@@ -67,6 +67,9 @@ type Store struct {
 
 	byRecord   map[kv.Target]Stored // guarded by mu
 	isCompiled bool                 // last has what byRecord has; guarded by mu
+
+	narrows func(*kv.Tx) (bool, error) // see [Store.NarrowOnlyIf]; may be nil
+	isWide  bool                       // narrows has reported false; guarded by mu
 }
 
 // New returns a store of the policies in db. Call [Store.Run]: until it has loaded the policies, every request is denied. log can be
@@ -141,7 +144,7 @@ func (s *Store) reload(ctx context.Context) error {
 		return nil
 	}
 	s.last, s.isCompiled = Compile(s.last, slices.SortedFunc(maps.Values(s.byRecord), compareNames)), true
-	s.last.isKey = s.isKey
+	s.last.isKey, s.last.isWide = s.isKey, s.isWide
 	for namespace, err := range s.last.InvalidPolicies() {
 		s.log.ErrorContext(ctx, "a stored policy is invalid: every request that this namespace's policies decide is denied until you replace or delete the policy",
 			"namespace", namespace.String(), "error", err)
@@ -153,8 +156,11 @@ func (s *Store) reload(ctx context.Context) error {
 
 // readChanged brings s.byRecord up to date. The caller holds s.mu.
 func (s *Store) readChanged(ctx context.Context) error {
-	reset := func() { s.byRecord, s.isCompiled = map[kv.Target]Stored{}, false }
-	return s.watcher.CatchUp(ctx, reset, func(_ *kv.Tx, change kv.Change) (err error) {
+	reset := func() { s.byRecord, s.isCompiled, s.isWide = map[kv.Target]Stored{}, false, s.narrows != nil }
+	return s.watcher.CatchUp(ctx, reset, func(tx *kv.Tx, change kv.Change) (err error) {
+		if change.Item != nil && change.Item.Key.Parts()[0] != keyPrefix {
+			return s.readFeature(tx)
+		}
 		delete(s.byRecord, change.Target)
 		if change.Item != nil {
 			s.byRecord[change.Target], err = decode(*change.Item)

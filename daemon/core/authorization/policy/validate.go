@@ -198,7 +198,7 @@ func (v *statementValidator) id() types.PolicyID {
 }
 
 // checkEntities checks the type and id of every entity in the statement. The scope of a policy outside System must not name entities of
-// other namespaces, except to forbid the use of a shared secret.
+// other namespaces, except to forbid the use of a shared secret, or to forbid something to callers of System.
 func (v *statementValidator) checkEntities(p *ast.Policy) {
 	for _, scope := range []ast.IsScopeNode{p.Principal, p.Action, p.Resource} {
 		switch sc := scope.(type) {
@@ -218,7 +218,9 @@ func (v *statementValidator) checkEntities(p *ast.Policy) {
 		}
 	}
 	if !forbidsAcrossNamespaces(v.doc.Namespace, p) {
-		v.checkScopeNamespace(p.Principal, "store the policy in namespace "+System)
+		if !forbidsSystemPrincipal(p) {
+			v.checkScopeNamespace(p.Principal, "store the policy in namespace "+System)
+		}
 		v.checkScopeNamespace(p.Resource, "store the policy in that resource's namespace or in "+System)
 	}
 	for term := range terms(p.Conditions) {

@@ -95,6 +95,9 @@ func (s *Store) writeAll(tx *kv.Tx, writes []Write, compiled []*compiledDocument
 		if document == nil {
 			continue
 		}
+		if err := s.checkOlderNodesAccept(tx, document); err != nil {
+			return writes[i].failed(err, i)
+		}
 		if err := s.checkApproversExist(tx, document); err != nil {
 			return writes[i].failed(err, i)
 		}

@@ -90,6 +90,9 @@ type Identity struct {
 	PrunedEpoch uint64 `json:"pruned_epoch,omitempty"`
 	// Revoked is when a new epoch has last left the identity without keys; zero if that is unknown.
 	Revoked time.Time `json:"revoked,omitzero"`
+	// ProofsAfter is the time of the last [Registry.Revoke]. An issuer's proof signs in only if it was issued later. Disabling does not set
+	// it, so that an enabled pod can sign in with the token that it has.
+	ProofsAfter time.Time `json:"proofs_after,omitzero"`
 	// EndedBy says who has revoked or disabled the identity last; zero if that is unknown.
 	EndedBy Ending `json:"ended_by,omitzero"`
 	// Revision is the revision of the stored record.
@@ -287,10 +290,13 @@ func (i *Identity) SetState(state State) {
 
 // Revoke invalidates all tokens and certificates of an identity: it starts a new epoch and removes all bound keys.
 func (r *Registry) Revoke(ctx context.Context, p identity.Principal) (Identity, error) {
-	return r.change(ctx, p, (*Identity).Revoke)
+	return r.change(ctx, p, func(i *Identity) {
+		i.Revoke()
+		i.ProofsAfter = r.clock().UTC()
+	})
 }
 
-// Revoke is [Registry.Revoke] for [Registry.ChangeTx].
+// Revoke is [Registry.Revoke] for [Registry.ChangeTx], except that earlier proofs stay valid.
 func (i *Identity) Revoke() { i.Epoch, i.Keys, i.LastSignIn = i.Epoch+1, nil, nil }
 
 func (r *Registry) change(ctx context.Context, p identity.Principal, change func(*Identity)) (Identity, error) {

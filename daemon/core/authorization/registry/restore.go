@@ -81,7 +81,7 @@ func keepDisabledNewcomer(tx *kv.Tx, m backup.Merge, other Identity) error {
 	m.Report("identity "+other.Principal.String(), "was created, and then disabled")
 	return put(tx, Identity{
 		Principal: other.Principal, State: Disabled, Created: m.Now.UTC(), CreatedBy: other.CreatedBy,
-		Epoch: other.Epoch, PrunedEpoch: other.PrunedEpoch, Revoked: other.Revoked, EndedBy: other.EndedBy,
+		Epoch: other.Epoch, PrunedEpoch: other.PrunedEpoch, Revoked: other.Revoked, EndedBy: other.EndedBy, ProofsAfter: other.ProofsAfter,
 	})
 }
 
@@ -104,6 +104,9 @@ func (i Identity) withRevocationsOf(other Identity, m backup.Merge) Identity {
 	merged.CatchUp(other)
 	if other.Revoked.After(i.Revoked) {
 		merged.Revoked = other.Revoked
+	}
+	if other.ProofsAfter.After(i.ProofsAfter) {
+		merged.ProofsAfter = other.ProofsAfter
 	}
 	if i.State == Enabled && other.IsPruned() {
 		merged.PrunedEpoch = merged.Epoch

@@ -27,7 +27,7 @@ type Cluster interface {
 	Descriptions(ctx context.Context) map[string][]byte
 }
 
-// Config configures a Manager. Every field except CheckInterval and CheckConverted is required.
+// Config configures a Manager. Every field except CheckInterval, CheckConverted and FindRefusals is required.
 type Config struct {
 	DB      *kv.DB
 	Cluster Cluster
@@ -38,7 +38,9 @@ type Config struct {
 	CheckInterval time.Duration
 	// CheckConverted returns an error while records may have a format from before release 0.1.0.
 	CheckConverted func() error
-	Logger         *slog.Logger
+	// FindRefusals describes the recent requests to this node that the feature of release 0.10.0 would refuse.
+	FindRefusals func(context.Context) ([]string, error)
+	Logger       *slog.Logger
 }
 
 // Manager switches features on. Every unsealed node does this work, so a sealed leader does not delay it. Manager is safe
@@ -50,6 +52,7 @@ type Manager struct {
 	isMigrated   atomic.Bool
 	migrated     chan struct{}                       // closed when isMigrated is set
 	obstacle     atomic.Pointer[attention.Condition] // what Run last found in the way of the migration
+	refusals     atomic.Pointer[Refusals]            // see [Manager.OwnRefusals]
 }
 
 // New returns a manager. Nothing runs yet.
@@ -76,7 +79,19 @@ func (m *Manager) SetHold(ctx context.Context, release string) error {
 					ErrIrreversible, used.Name, used.Release)
 			}
 		}
-		state.Hold = release
+		state.Hold, state.StopsProgramsFor = release, ""
+		return state.put(tx)
+	})
+}
+
+// FinishDespiteRefusals ends the hold, and lets the feature of release 0.10.0 switch on even if it refuses recent requests.
+func (m *Manager) FinishDespiteRefusals(ctx context.Context) error {
+	return m.cfg.DB.Update(ctx, func(tx *kv.Tx) error {
+		state, err := readState(tx)
+		if err != nil {
+			return err
+		}
+		state.Hold, state.StopsProgramsFor = "", version.Release0100
 		return state.put(tx)
 	})
 }
@@ -97,7 +112,8 @@ func (m *Manager) Warnings() []attention.Condition {
 				"the feature %s is off, because the formats are held at %s", feature.Name, state.Hold))
 		} else {
 			found = append(found, attention.New("run warder upgrade check",
-				"the feature %s is off until all nodes run %s and are ready", feature.Name, feature.Release))
+				"the feature %s is off until all nodes run %s and are ready, and it would refuse no recent request",
+				feature.Name, feature.Release))
 		}
 	}
 	return found
@@ -182,8 +198,11 @@ func (m *Manager) findObstacle(ctx context.Context, nodes []Node, feature versio
 		return worst.explainDelay(feature, m.cfg.Build.Release), nil
 	}
 	state, err := m.State(ctx)
-	if err != nil || !feature.HeldBackBy(state.Hold) {
+	if err != nil {
 		return none, err
+	}
+	if !feature.HeldBackBy(state.Hold) {
+		return m.refusalObstacle(state, nodes, feature), nil
 	}
 	remedy := "run warder upgrade finish; or run warder upgrade hold " + feature.Release + ", which keeps the way back to that release"
 	return attention.New(remedy, "the formats are held at %s", state.Hold), nil

@@ -28,6 +28,8 @@ type Description struct {
 	// Fit means that the node would run the cluster's jobs as the leader. Otherwise WhyUnfit says why not.
 	Fit      bool   `json:"fit,omitempty"`
 	WhyUnfit string `json:"why_unfit,omitempty"`
+	// Refusals is nil until the node has searched its audit log, and once the feature of release 0.10.0 is on.
+	Refusals *Refusals `json:"refusals,omitempty"`
 }
 
 // ParseDescription decodes the result of [Description.Encode], and reports whether it is valid.

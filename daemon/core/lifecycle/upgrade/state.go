@@ -30,12 +30,17 @@ const stateFormat = 1
 // StateKey is the key of the [State]. Watch it to learn when a feature is switched on.
 func StateKey() kv.Key { return kv.K("upgrade", "state") }
 
+// Prefix is the prefix of [StateKey], for a [kv.Follower].
+func Prefix() kv.Key { return kv.K("upgrade") }
+
 // State is the replicated record of the features in use. A cluster without this record uses the formats of release 0.1.0.
 type State struct {
 	Format   int               `json:"format"`
 	Features []version.Feature `json:"features,omitempty"`
 	// Hold is a release that must stay able to read the data, or "".
 	Hold string `json:"hold,omitempty"`
+	// StopsProgramsFor is the feature that need not wait for [Refusals], or "". A node of release 0.9.0 drops it when it sets a hold.
+	StopsProgramsFor string `json:"stops_programs_for,omitempty"`
 }
 
 // Enabled reports whether tx may write the format of a feature.

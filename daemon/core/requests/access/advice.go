@@ -39,7 +39,16 @@ func (g *Grant) denial(policies *policy.Set, asked policy.Request) error {
 			return fmt.Errorf("%w: you may make no change that cannot be undone, and this one %s", ErrDenied, e.Text)
 		}
 	}
+	if rule := policies.DenyingRule(asked); rule != "" {
+		return narrowingDenial(rule, asked)
+	}
 	return workloadDenial(policies, asked)
+}
+
+// narrowingDenial is [ErrDenied] for a request that a permit covers, and that a built-in rule denies. Only a caller with such a permit
+// learns from it that a credential is an exchange's key.
+func narrowingDenial(rule policy.Narrowing, asked policy.Request) error {
+	return fmt.Errorf("%w: %s; to allow it, %s", ErrDenied, rule, rule.Remedy(asked))
 }
 
 // explainDenial adds the missing permit to a refusal that names no cause.

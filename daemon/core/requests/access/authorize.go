@@ -252,8 +252,12 @@ func (g *Grant) checkPermission(policies *policy.Set, needed Permission) (refusi
 	}
 	needed.Context = g.withStoredContext(context.Background(), needed)
 	g.noteCheck(needed)
-	decision := policies.Decide(g.policyRequest(needed))
+	asked := g.policyRequest(needed)
+	decision := policies.Decide(asked)
 	if decision.Denied() {
+		if rule := policies.DenyingRule(asked); rule != "" {
+			return decision.Policies, narrowingDenial(rule, asked)
+		}
 		return decision.Policies, ErrDenied
 	}
 	return decision.Policies, g.require(decision.Requirements)
@@ -262,9 +266,9 @@ func (g *Grant) checkPermission(policies *policy.Set, needed Permission) (refusi
 // requirementsToActAs returns the requirements for a request that lets caller act as target.
 // They are the requirements that caller could avoid by acting as target.
 func requirementsToActAs(policies *policy.Set, action policy.Action, caller, target policy.Subject) policy.Requirements {
-	required := policies.RequirementsToControl(caller.Principal, target).And(policies.RequirementsAvoidedAs(caller, target))
+	required := policies.RequirementsToControl(caller, target).And(policies.RequirementsAvoidedAs(caller, target))
 	if action == policy.IssuerAdd && target.Principal.Kind == identity.Operator { // the caller's issuer could report a false second factor
-		required = required.And(policies.StrictestSecondFactor(caller.Principal.Namespace))
+		required = required.And(policies.StrictestSecondFactor(caller))
 	}
 	return required
 }

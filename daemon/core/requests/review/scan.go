@@ -95,6 +95,8 @@ type scan struct {
 	add func(*request)
 	// matters is false for an identity whose requests need only be counted, unless they control another. If it is nil, all matter.
 	matters func(identity.Principal) bool
+	// rewrite returns the record to count in place of a recorded one. It may be nil.
+	rewrite func(*audit.Record) *audit.Record
 
 	onlyCounted map[[2]string]bool // by identity and method
 
@@ -140,6 +142,9 @@ func (s *scan) run(ctx context.Context) error {
 }
 
 func (s *scan) count(ctx context.Context, record *audit.Record) error {
+	if s.rewrite != nil {
+		record = s.rewrite(record)
+	}
 	if record.Method == renewLease { // it asks no policy, so it counts only as a holding
 		s.noteHolding(record)
 	}

@@ -53,7 +53,7 @@ func (w *lossWatch) note(to *losers, who identity.Principal, loss policy.Loss) {
 	// The owner of a namespace cannot narrow a broad permit of system. It makes a bot of a workload only where there is something to trade.
 	if loss.StopsBot && loss.IsPermittedBySystem && !w.caller.Sees(policy.SystemNamespace()) {
 		reviewer, err := w.reviewer()
-		loss.StopsBot = err != nil || reviewer.Trades(who.Namespace)
+		loss.StopsBot = err != nil || reviewer.Trades(who.Namespace) || reviewer.Trades(w.caller.Principal.Namespace)
 	}
 	if loss.StopsBot {
 		to.bots = append(to.bots, name)
@@ -103,7 +103,8 @@ func (w *lossWatch) writePolicies(changes []*access.Change) {
 			continue
 		}
 		var losses []policy.Loss
-		if who.Kind == identity.Workload && (namespaces[who.Namespace] || namespaces[policy.SystemNamespace()]) {
+		isReached := namespaces[who.Namespace] || namespaces[policy.SystemNamespace()] || who.Namespace == policy.SystemNamespace()
+		if who.Kind == identity.Workload && isReached {
 			losses = w.finder.Find(standing(w.original, one), standing(before, now), standing(w.now, now))
 		}
 		for _, loss := range losses {

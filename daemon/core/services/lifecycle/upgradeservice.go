@@ -2,6 +2,7 @@ package lifecycle
 
 import (
 	"context"
+	"fmt"
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
@@ -23,11 +24,11 @@ func NewUpgradeService(upgrades *upgrade.Manager) *rpc.Service {
 	return rpc.NewService[warderv1connect.UpgradeServiceHandler](warderv1connect.RegisterUpgradeServiceHandler, s, rpc.Rows{
 		"GetUpgradeStatus": {
 			Action: policy.ClusterRead, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget,
-			BeforeMigration: true,
+			BeforeMigration: true, Asks: access.Asks{access.Shows: {policy.ClusterUpgrade}},
 		},
 		"SetUpgradeHold": {
 			Action: policy.ClusterUpgrade, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: rpc.ClusterTarget,
-			Judge: judgeHold, JudgedFields: 1,
+			Judge: judgeHold, JudgedFields: 2,
 			BeforeMigration: true,
 		},
 	})
@@ -51,10 +52,20 @@ func (s upgradeService) GetUpgradeStatus(ctx context.Context, _ *warderv1.GetUpg
 	for _, f := range state.Features {
 		status.Features = append(status.Features, &warderv1.ClusterFeature{Name: f.Name, Release: f.Release})
 	}
+	status.RefusedRequests, status.SearchingNodes = s.upgrades.Refusals(state, nodes)
+	if len(status.GetRefusedRequests()) > 0 && !rpc.Permits(ctx, policy.ClusterUpgrade, rpc.AuthorizedResource(ctx)) {
+		status.RefusedRequests = []string{"requests that only a caller with the right cluster.upgrade may see"}
+	}
 	return status, nil
 }
 
 func (s upgradeService) SetUpgradeHold(ctx context.Context, request *warderv1.SetUpgradeHoldRequest) (*warderv1.SetUpgradeHoldResponse, error) {
+	if request.GetStopPrograms() && request.GetRelease() != "" {
+		return nil, fmt.Errorf("%w: stop_programs is only for the end of a hold", rpc.ErrField)
+	}
+	if request.GetStopPrograms() {
+		return &warderv1.SetUpgradeHoldResponse{}, s.upgrades.FinishDespiteRefusals(ctx)
+	}
 	return &warderv1.SetUpgradeHoldResponse{}, s.upgrades.SetHold(ctx, request.GetRelease())
 }
 
