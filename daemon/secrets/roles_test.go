@@ -208,6 +208,9 @@ func TestAGrantWithoutEffectIsRefused(t *testing.T) {
 		} {
 			f.Fails("policy grant "+arguments, refusal)
 		}
+		f.Pipe(`forbid (principal, action == Action::"credential.reveal", resource in Namespace::"shop");`, "policy put shop/closed -")
+		f.Fails("policy grant group:system/developers reader --namespace shop", "a forbid keeps .* shop/closed")
+		f.Warder("policy delete shop/closed --yes")
 		f.Warder("policy grants -A", "!shop")
 		f.Warder("policy grant workload:shop/ci reader") // that forbid has a condition
 	})
