@@ -113,7 +113,7 @@ func TestWorkloadStoresAndRotatesSecrets(t *testing.T) {
 			stdout, stderr, _ := f.Try(rotate, "")
 			f.Match(rotate, stdout+stderr, []string{want})
 		}
-		f.Warder("credential delete shop/chat --yes")
+		f.Warder("credential delete shop/chat --yes --stop-programs")
 		expectExit(f.Fixture, 2, "credential put shop/chat --profile static"+password+asJob, "credential of a receiver")
 	})
 }
