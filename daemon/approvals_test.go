@@ -71,7 +71,7 @@ func TestEveryRPCCanNeedApproval(t *testing.T) {
 						t.Fatalf("with the approval: %s", got.Body)
 					}
 				}
-				if procedure != "SystemService/Seal" {
+				if procedure != "SystemService/Seal" && procedure != "GrantService/EndGrant" { // these cannot be repeated
 					_, err = bob.Approvals.Reject(ctx, &warderv1.RejectRequest{Hash: testnode.PendingHash(t, string(call(procedure).Body))})
 					testnode.FailOn(t, err)
 				}

@@ -110,6 +110,9 @@ var secretName = regexp.MustCompile(`^(token|password|secret|private_key|renewal
 func secretIn(message protoreflect.MessageDescriptor) protoreflect.FullName {
 	for i := range message.Fields().Len() {
 		field := message.Fields().Get(i)
+		if field.Kind() == protoreflect.BoolKind { // such as shares_credential
+			continue
+		}
 		if field.Options().(*descriptorpb.FieldOptions).GetDebugRedact() || secretName.MatchString(string(field.Name())) {
 			return field.FullName()
 		}

@@ -6,12 +6,12 @@ import (
 
 	"warder/daemon/alerts/watch/botstate"
 	"warder/daemon/alerts/watch/detect"
-	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/authorization/registry"
 	"warder/daemon/core/base/identity"
 	"warder/daemon/exchange/money"
 	"warder/daemon/exchange/trade"
 	"warder/daemon/secrets/credential"
+	"warder/daemon/trading/bot"
 	"warder/daemon/trading/risk"
 	"warder/daemon/trading/risk/book"
 	"warder/internal/testkit/ruletest"
@@ -43,7 +43,7 @@ func TestWhichCredentialsABotIsListedWith(t *testing.T) {
 			credentialsOf(
 				&registry.Identity{
 					Principal: ruletest.Must(identity.ParsePrincipal("workload:desk/bot")), State: state, Keys: keys,
-				}, facts, policy.Compile(nil, nil),
+				}, facts, &bot.Directory{},
 			),
 		) > 0
 	}

@@ -164,8 +164,8 @@ func TestARoleForSecretsNeverCoversAKey(t *testing.T) {
 			f.Warder("credential list --namespace shop"+as, "shop/db", "!shop/main")
 		}
 		// Another permit for the key gets no token from the role.
-		f.Pipe(`permit (principal is Workload, action == Action::"credential.reveal", resource);`+testnode.WithoutToken,
-			"policy put shop/all -")
+		const namesKey = `permit (principal is Workload, action == Action::"credential.reveal", resource == Credential::"shop/main");`
+		f.Pipe(namesKey+testnode.WithoutToken, "policy put shop/all -")
 		f.Fails("secret get shop/main --context $DIR/workload-shop-job/context.yaml", "needs a permit for token.issue")
 	})
 }

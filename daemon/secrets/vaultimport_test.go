@@ -303,6 +303,8 @@ func TestImportDraftsPoliciesAndWorkloadsForApply(t *testing.T) {
 			"/v1/auth/approle/role/api/role-id": `{"role_id":"0: #ü"}`,
 		}})
 		flags := "teams/kv --drafts " + filepath.Join(f.Dir, "drafts")
+		run(flags+" --dry-run", 2, "would take over the workload web")
+		f.Warder("identity groups workload:shop/web vault-earlier") // as if from an earlier import
 		run(flags+" --dry-run", 0, "policies: 1. Drafted workloads: 2. Drafted AppRoles: 1", "!warder apply")
 		run(flags, 0, `left out: policy "prod": path "teams/kv/\+/prod/\*": update`, "role/web: its login.*192.0.2.0/24", "auth/k8s/",
 			"role/api: its periodic tokens", "warder apply", "agent vault: --vault-auth approle=shop --vault-mount")

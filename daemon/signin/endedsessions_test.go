@@ -143,7 +143,7 @@ func TestAgentsKeepTheirFilesWhileAnIssuerIsDown(t *testing.T) {
 			}
 			isDown.Store(false)
 		}
-		f.warder(0, "credential delete trading/db --yes $ADMIN")
+		f.warder(0, "credential delete trading/db --yes --stop-programs $ADMIN")
 		time.Sleep(2 * time.Minute)
 		if _, err := os.Stat(f.env["DIR"] + "/pod.txt"); err == nil || !strings.Contains(users["pod"].String(), "no new one yet") {
 			t.Errorf("want that the agent reports the outage, and then follows the cluster again; got\n%s", users["pod"])

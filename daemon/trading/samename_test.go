@@ -39,7 +39,8 @@ func TestSameKeyUnderASecondNameGivesAWarning(t *testing.T) {
 func TestLeasesAndTokensEndWithTheirCredential(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		n, exchange := testnode.StartTrading(t)
-		n.Permit(t, "default", "all", `permit (principal, action, resource);`)
+		n.Permit(t, "default", "all", `permit (principal, action, resource);
+			permit (principal, action == Action::"credential.reveal", resource == Credential::"default/binance");`)
 		const grant = `{"ttl":"300s","grants":[{"actions":["credential.reveal"],"resource":{"type":"credential","namespace":"default","name":"binance"}}]}`
 		const reveal, name = "/warder.v1.CredentialService/RevealCredential", `{"namespace":"default","name":"binance"}`
 		deleteCredential := func(name string) {

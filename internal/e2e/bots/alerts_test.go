@@ -160,7 +160,7 @@ func TestIndirectUseOfADecoyRaisesAnAlert(t *testing.T) {
 		u.run("alert decoy bait")
 
 		u.run("identity create workload:trading/job --out DIR/job")
-		u.refuse("credential show trading/bait --reveal --context DIR/job/context.yaml", "cannot get a token")
+		u.refuse("credential show trading/bait --reveal --context DIR/job/context.yaml", "it needs token.issue")
 		u.run("alert ack " + awaitAlert(t, f.operator, "decoy").GetId())
 		u.refuse("notify add bait --type slack", "it would get nothing")
 		u.run("alert ack " + awaitAlert(t, f.operator, "decoy").GetId())
@@ -191,7 +191,8 @@ func TestAReceiverNeedsTheRightToRevealItsCredential(t *testing.T) {
 		u.refuse("notify test desk", "was not delivered")
 		u.run("notify list", "trading/desk", "!"+f.proxy)
 		u.env["url"] += "/another-channel"
-		u.run("credential update desk --field url=env:url --context DIR/clerk/context.yaml")
+		u.refuse("credential update desk --field url=env:url --context DIR/clerk/context.yaml", "--stop-programs")
+		u.run("credential update desk --field url=env:url --context DIR/clerk/context.yaml --stop-programs")
 		u.run("status", "another server, recipient, bot or authority")
 		u.run("credential update desk --field pasword=env:url")
 		u.refuse("notify add desk --type slack --events halt,alert", `has no field "pasword"`)

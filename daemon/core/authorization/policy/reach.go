@@ -6,6 +6,8 @@ import (
 
 	"github.com/cedar-policy/cedar-go"
 	"github.com/cedar-policy/cedar-go/types"
+
+	"warder/daemon/core/base/identity"
 )
 
 // A forbid protects nothing if what it names does not exist, or is beyond the namespace in which the forbid is stored.
@@ -63,7 +65,7 @@ func namespaceOf(uid types.EntityUID) string {
 func (r statementReviewer) isJoinedWith(foreign types.EntityUID) bool {
 	own := r.statement.document.namespace.String()
 	if r.isNarrowed() && isSystemPrincipal(foreign) {
-		return true
+		return foreign != groupEntity(identity.Group{Namespace: systemNamespace, Name: identity.MustName(AdminGroup)}) // they are exempt
 	}
 	if r.createsPeopleIn(own) { // their groups can be in any namespace
 		return true

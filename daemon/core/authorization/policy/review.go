@@ -218,7 +218,7 @@ func (r *Reviewer) describe(s statement) string {
 		candidates = slices.Values([]Subject{named})
 	}
 	for subject := range candidates {
-		if s.coversNamespace(subject.Principal.Namespace) && s.coversPrincipal(subject) {
+		if r.appliesTo(s, subject) && s.coversPrincipal(subject) {
 			identities = append(identities, subject.Principal.String())
 		}
 	}
@@ -246,6 +246,17 @@ func (r *Reviewer) describe(s statement) string {
 		conditions = ", under its conditions"
 	}
 	return fmt.Sprintf("%s %s %s by %s on %s%s", s.id, verb, what, shortList(identities, "nobody yet"), r.describeResources(s, onlyCredentials), conditions)
+}
+
+// appliesTo reports whether a statement counts for an identity. A namespace's forbid also binds those of System, except administrators.
+func (r *Reviewer) appliesTo(s statement, who Subject) bool {
+	if s.coversNamespace(who.Principal.Namespace) {
+		return true
+	}
+	if s.policy.Effect() != cedar.Forbid || r.Stored == nil {
+		return false
+	}
+	return who.Principal.Namespace == systemNamespace && r.isNarrowed() && !slices.Contains(who.Groups, identity.MustName(AdminGroup))
 }
 
 func (r *Reviewer) describeResources(s statement, onlyCredentials bool) string {
