@@ -87,7 +87,8 @@ func TestApprovedRequestRunsOnceInTheCluster(t *testing.T) {
 		bob, bodies := n.CreateOperator(t, n.Admin(), "system", "bob", "admins"), testnode.SampleRequests(t, "default")
 		n.CallJSON(t, "CredentialService/PutCredential", bodies["CredentialService/PutCredential"])
 		root := testnode.Operator{Client: n.SocketClient(t)}
-		testnode.FailOn(t, root.Put(t.Context(), "system", "reveal", `@approvals("1") forbid (principal, action == Action::"credential.reveal", resource);`))
+		testnode.FailOn(t, root.Put(t.Context(), "system", "reveal",
+			`@approvals("1") forbid (principal, action == Action::"credential.reveal", resource);`))
 		nodes := []*testnode.Node{n, testnode.NewMember(t, "two"), testnode.NewMember(t, "three")}
 		for _, other := range nodes[1:] {
 			other.Launch(t)

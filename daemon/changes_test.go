@@ -151,7 +151,7 @@ func TestNoRPCLoosensWithoutTheFactor(t *testing.T) {
 				"RotateDatabasePassword CreateBackup StartDrill "+
 				"FinishDrill PutCredential CreateKey CreateEncryptionKey TakeTurn PrepareSignerKey"), // they give nobody a right
 			strings.Fields("RevokeEnrolmentTokens RevokeSecretID EndGrant"), // they stop something
-			strings.Fields("CheckSession SignInThroughEndpoint"),   // they only check a session or a proof
+			strings.Fields("CheckSession SignInThroughEndpoint"),            // they only check a session or a proof
 			// These only say who uses which version.
 			strings.Fields("WaitForSecrets ReportUse ReportMember ReportTrial ForgetConsumers ForgetMissingReads"),
 			strings.Fields("OfferProbe ReportProbe"), // they only say whether the caller's program works

@@ -46,7 +46,8 @@ func TestAPolicyWarnsOfEachKindOfMissingResource(t *testing.T) {
 		f.Check(os.MkdirAll(f.Dir+"/config/shop/signers", 0o700))
 		f.Check(os.MkdirAll(f.Dir+"/config/shop/policies", 0o700))
 		f.WriteFile("config/shop/signers/new.yaml", []byte("ssh: true\n"))
-		f.WriteFile("config/shop/policies/new.cedar", []byte(`permit (principal, action == Action::"ssh.forward", resource == Signer::"shop/new");`))
+		f.WriteFile("config/shop/policies/new.cedar",
+			[]byte(`permit (principal, action == Action::"ssh.forward", resource == Signer::"shop/new");`))
 		f.Says("apply $DIR/config --yes", "!not exist")
 		f.Warder("policy show shop/new")
 	})

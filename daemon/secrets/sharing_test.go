@@ -261,7 +261,7 @@ func TestAForbidNamesTheOtherSideOfASharedSecret(t *testing.T) {
 			`principal in Group::"system/admins", action, resource`, `principal in Group::"shop/apps", action, resource in Namespace::"shop"`,
 		} {
 			f.WriteFile("never.cedar", []byte("forbid ("+scope+");"))
-			f.Fails("policy put vendor/never $DIR/never.cedar", "never applies")
+			f.Fails("policy put vendor/never $DIR/never.cedar", "never applies|protects nothing")
 		}
 	})
 }

@@ -36,7 +36,7 @@ func ReplacementJudges(
 		h := credential.Handle{Namespace: change.Target.Resource.Namespace, Name: change.Target.Resource.Name}
 		before, _, err := credential.Find(tx, h).Reveal(tx, 0, clock())
 		if err != nil {
-			return nil //nolint:nilerr // no program can read a missing or damaged secret, and it must stay deletable
+			return nil // no program can read a missing or damaged secret, and it must stay deletable
 		}
 		defer before.Wipe()
 		after, isChecked := valuesAfter(tx, h, change.Message, clock())

@@ -188,7 +188,8 @@ func TestPutPolicySaysWhatItCovers(t *testing.T) {
 		@id("trade") permit (principal in Group::"trading/bots", action == Action::"credential.use", resource) when { context.class == "trade" };
 		forbid (principal is Device, action in [Action::"key.sign", Action::"key.read"], resource is Key);
 		permit (principal is Workload, action, resource == Credential::"trading/htx");`)
-	want := `trading/rule/trade permits credential.use by workload:trading/bot on every credential of the namespace trading, under its conditions
+	want := `trading/rule/trade permits credential.use by workload:trading/bot ` +
+		`on every credential of the namespace trading, under its conditions
 trading/rule#1 forbids key.read, key.sign by nobody yet on every key of the namespace trading
 trading/rule#2 permits every action by workload:trading/bot on credential:trading/htx`
 	if strings.Join(got.Coverage, "\n") != want {

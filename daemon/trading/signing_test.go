@@ -284,7 +284,8 @@ func TestSignatureCannotBeUsedForAnotherRequest(t *testing.T) {
 			testnode.Case(t, name, func() {
 				putCredential(t, n, credential, r.profile)
 				n.Permit(t, "default", bot, fmt.Sprintf(`permit (principal == Workload::"default/%s", action == Action::"credential.sign", resource) when { %s };`, bot, r.permit))
-				n.Permit(t, "default", desk, fmt.Sprintf(`permit (principal == Workload::"default/%s", action in [Action::"credential.sign", Action::"credential.reveal"],
+				n.Permit(t, "default", desk, fmt.Sprintf(`permit (principal == Workload::"default/%s",
+					action in [Action::"credential.sign", Action::"credential.reveal"],
 					resource == Credential::"default/%s");`, desk, credential))
 
 				got := signRequest(t, n, newSigner(t, n, bot, credential, `"credential.sign"`), credential, r.request)

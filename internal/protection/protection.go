@@ -44,7 +44,8 @@ func IsCondition(c ast.ConditionType) bool {
 // Exemption returns the condition that lets some workloads go on reading secrets.
 func Exemption(who types.EntityUID) ast.ConditionType {
 	onlyReveals := ast.Context().Access("reveals").And(ast.Not(ast.Context().Access("loosens")))
-	return ast.ConditionType{Condition: ast.ConditionUnless, Body: onlyReveals.And(ast.Principal().IsIn("Workload", ast.Value(who))).AsIsNode()}
+	isExempt := onlyReveals.And(ast.Principal().IsIn("Workload", ast.Value(who)))
+	return ast.ConditionType{Condition: ast.ConditionUnless, Body: isExempt.AsIsNode()}
 }
 
 // Exempts reports whether a statement has the [Exemption] for a workload, a group or a namespace.

@@ -32,7 +32,8 @@ func TestOnlyTheSameDemandIsRecognised(t *testing.T) {
 
 func TestExtendKeepsWhatTheOwnerHasWritten(t *testing.T) {
 	apps := []types.EntityUID{types.NewEntityUID("Group", "shop/apps")}
-	const before, after = "// für später\npermit (principal,action,resource);\n// ours\n", "forbid (principal is Device,action,resource); // no\n"
+	const before = "// für später\npermit (principal,action,resource);\n// ours\n"
+	const after = "forbid (principal is Device,action,resource); // no\n"
 	text, ok := protection.Parse(before + older + " unless { principal is Workload };\n" + after).Extend(apps)
 	const conditions = "when { context.loosens || context.reveals || context.destroys }\nunless { principal is Workload }\n" +
 		`unless { context.reveals && !context.loosens && principal is Workload in Group::"shop/apps" };` + "\n"

@@ -129,7 +129,8 @@ func (b tradingBot) lookUp(ctx context.Context, c *session.Client) (*warderv1.Bo
 
 // readBot returns a bot that the node has listed, and its objects.
 func readBot(ctx context.Context, c *session.Client, namespace string, listed *warderv1.Bot) (tradingBot, botObjects, error) {
-	b := tradingBot{namespace: namespace, name: listed.GetName(), credential: listed.GetCredential(), sharesCredential: listed.GetSharesCredential()}
+	b := tradingBot{namespace: namespace, name: listed.GetName(), credential: listed.GetCredential()}
+	b.sharesCredential = listed.GetSharesCredential()
 	o, err := b.readObjects(ctx, c)
 	if listed.GetPolicy() == "" { // a policy with its name is for something else
 		o.policy = nil

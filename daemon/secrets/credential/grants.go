@@ -60,7 +60,7 @@ func (h *History) RestoredPath(tx *kv.Tx, which Selector) string {
 
 // HasKeptVersions reports whether a restore could bring anything back under a name.
 func HasKeptVersions(tx *kv.Tx, h Handle) bool {
-	for range keystore.List(tx, keptKind, h.String()) {
+	for range keystore.List(tx, keptKind, h.String()) { //nolint:errcheck // in doubt, something is kept
 		return true
 	}
 	return false

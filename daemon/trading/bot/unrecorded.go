@@ -41,5 +41,5 @@ func (u unrecorded) find(who *registry.Identity) (Added, bool) {
 			return Added{Record{Principal: p, Credential: used.Name, SharesCredential: used.Name != p.Name}, policyName(p)}, true
 		}
 	}
-	return Added{Record: Record{Principal: p, Credential: p.Name}}, slices.Contains(who.Groups, Group)
+	return Added{Principal: p, Credential: p.Name}, slices.Contains(who.Groups, Group)
 }

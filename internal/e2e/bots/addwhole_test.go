@@ -110,11 +110,12 @@ func TestTheNodeOwnsBots(t *testing.T) {
 			const add = "bot add part --out DIR/a --adopt BTC/USDT=0.006 --close-on-loss --context DIR/ann/context.yaml" + atBinance
 			u.run("identity create operator:system/ann --group admins --out DIR/ann")
 			for _, action := range []string{
-				"credential.write", "identity.create", "identity.set-groups", "limit.write", "trading.close", "policy.write", "identity.issue-certificate",
+				"credential.write", "identity.create", "identity.set-groups", "limit.write", "trading.close", "policy.write",
+				"identity.issue-certificate",
 			} {
 				u.write("p.cedar", fmt.Sprintf(`forbid (principal == Operator::"system/ann", action == Action::%q, resource);`, action))
 				u.run("policy put system/ann DIR/p.cedar")
-				u.refuse(add+" --namespace trading")
+				u.refuse(add + " --namespace trading")
 				if parts := u.storedParts("part"); parts != 0 {
 					t.Fatalf("without %s, %d parts are stored", action, parts)
 				}
@@ -141,7 +142,8 @@ func TestTheNodeOwnsBots(t *testing.T) {
 			u := f.newUserAt(t, "binance")
 			u.run("credential put old --profile binance" + keyFlags)
 			u.run("identity enable workload:known") // its record names another credential
-			u.write("p.cedar", `permit (principal == Workload::"trading/known", action == Action::"credential.use", resource == Credential::"trading/old");`)
+			u.write("p.cedar", `permit (principal == Workload::"trading/known", action == Action::"credential.use",
+				resource == Credential::"trading/old");`)
 			u.run("policy put bot-known DIR/p.cedar")
 			u.run("bot remove known --yes", "trading/old is kept")
 		})

@@ -47,7 +47,8 @@ func TestMoveInCommands(t *testing.T) {
 			u.run("bot add mine --out DIR/a --adopt-orders none"+adopt, "other orders", "!the bot's orders", "!--orders all")
 			u.run("limit show mine", "!open orders sell")
 			f.newUserWithOrders(t).run("bot add its --out DIR/a --adopt-orders all"+adopt, "the bot's orders", "!other orders", "!--orders all")
-			f.newUserWithOrders(t).run("bot add alone --out DIR/a --dedicated-account"+atBinance, "the bot's orders", "!other orders", "!--orders all")
+			f.newUserWithOrders(t).run("bot add alone --out DIR/a --dedicated-account"+atBinance,
+				"the bot's orders", "!other orders", "!--orders all")
 		})
 
 		step(t, "a terminal asks", func() {

@@ -21,7 +21,9 @@ var neededActions = map[Action]bool{
 
 // exempts reports whether the statement has an exemption of "warder policy protect" for one of a workload's scopes.
 func (s statement) exempts(scopes []scopeKey) bool {
-	return slices.ContainsFunc(scopes, func(scope scopeKey) bool { return !scope.entity.IsZero() && protection.Exempts(s.tree(), scope.entity) })
+	return slices.ContainsFunc(scopes, func(scope scopeKey) bool {
+		return !scope.entity.IsZero() && protection.Exempts(s.tree(), scope.entity)
+	})
 }
 
 // Standing is a workload with the policies that decide about it at one moment. The zero value is a workload that cannot send requests.

@@ -22,8 +22,8 @@ import (
 // What the rule for SSH certificates reads. Package secrets declares the action.
 const (
 	SSHSign        Action = "ssh.sign"
-	LoginAttribute        = "ssh_principal"
-	RootLogin             = "root"
+	LoginAttribute string = "ssh_principal"
+	RootLogin      string = "root"
 )
 
 // NarrowOnlyIf makes the store decide as release 0.9.0 did until isOn reports true. isOn must read only records below prefix. The store

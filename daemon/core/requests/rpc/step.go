@@ -39,7 +39,8 @@ func (s *Server) registerSteps(steps []Step) {
 	}
 }
 
-// proceduresByRequest has the path of each RPC, by the name of its request. Any RPC can be authorized as a step, but [RunStep] needs a [Step].
+// proceduresByRequest has the path of each RPC, by the name of its request.
+// Any RPC can be authorized as a step, but [RunStep] needs a [Step].
 var proceduresByRequest = sync.OnceValue(func() map[protoreflect.FullName]string {
 	procedures := map[protoreflect.FullName]string{}
 	for procedure, method := range methodsInSchema() {

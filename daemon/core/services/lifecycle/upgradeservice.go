@@ -34,7 +34,9 @@ func NewUpgradeService(upgrades *upgrade.Manager) *rpc.Service {
 	})
 }
 
-func (s upgradeService) GetUpgradeStatus(ctx context.Context, _ *warderv1.GetUpgradeStatusRequest) (*warderv1.GetUpgradeStatusResponse, error) {
+func (s upgradeService) GetUpgradeStatus(
+	ctx context.Context, _ *warderv1.GetUpgradeStatusRequest,
+) (*warderv1.GetUpgradeStatusResponse, error) {
 	nodes, err := s.upgrades.Nodes(ctx)
 	if err != nil {
 		return nil, err
@@ -46,7 +48,8 @@ func (s upgradeService) GetUpgradeStatus(ctx context.Context, _ *warderv1.GetUpg
 	status := &warderv1.GetUpgradeStatusResponse{Hold: state.Hold}
 	for _, n := range nodes {
 		status.Nodes = append(status.Nodes, &warderv1.NodeBuild{
-			NodeId: n.ID, Voter: n.Voter, Leader: n.Leader, Answers: n.Answers, Ready: n.Ready, Version: n.Version, Features: n.Features, SealType: n.SealType,
+			NodeId: n.ID, Voter: n.Voter, Leader: n.Leader, Answers: n.Answers, Ready: n.Ready,
+			Version: n.Version, Features: n.Features, SealType: n.SealType,
 		})
 	}
 	for _, f := range state.Features {
@@ -59,7 +62,9 @@ func (s upgradeService) GetUpgradeStatus(ctx context.Context, _ *warderv1.GetUpg
 	return status, nil
 }
 
-func (s upgradeService) SetUpgradeHold(ctx context.Context, request *warderv1.SetUpgradeHoldRequest) (*warderv1.SetUpgradeHoldResponse, error) {
+func (s upgradeService) SetUpgradeHold(
+	ctx context.Context, request *warderv1.SetUpgradeHoldRequest,
+) (*warderv1.SetUpgradeHoldResponse, error) {
 	if request.GetStopPrograms() && request.GetRelease() != "" {
 		return nil, fmt.Errorf("%w: stop_programs is only for the end of a hold", rpc.ErrField)
 	}
