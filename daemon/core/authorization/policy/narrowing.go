@@ -21,9 +21,9 @@ import (
 
 // What the rule for SSH certificates reads. Package secrets declares the action.
 const (
-	SSHSign        Action = "ssh.sign"
-	LoginAttribute string = "ssh_principal"
-	RootLogin      string = "root"
+	SSHSign        = Action("ssh.sign")
+	LoginAttribute = "ssh_principal"
+	RootLogin      = "root"
 )
 
 // NarrowOnlyIf makes the store decide as release 0.9.0 did until isOn reports true. isOn must read only records below prefix. The store
