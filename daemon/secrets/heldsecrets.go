@@ -44,7 +44,10 @@ func (r runningPrograms) holding(ctx context.Context, only credential.Handle) (a
 		return r.consumers.Unreported.Of(tx, only.Resource())
 	})
 	for _, u := range served {
-		add(feature.HeldSecret{Holder: u.Identity, SignIn: u.SignIn, Program: "at an endpoint", Secret: u.Resource()}, nil, u.VaultPath)
+		add(feature.HeldSecret{
+			Holder: u.Identity, SignIn: u.SignIn, Program: "at an endpoint", Secret: u.Resource(),
+			Endpoint: u.Endpoint, EndpointSignIn: u.EndpointSignIn,
+		}, nil, u.VaultPath)
 	}
 	return all, errors.Join(reportsErr, servedErr)
 }
@@ -85,7 +88,10 @@ func (r runningPrograms) pathOf(ctx context.Context, h credential.Handle) string
 // recentUse describes a caller's request for [recentuse.Log.Note].
 func recentUse(caller access.Caller, of policy.Resource) recentuse.Use {
 	signIn := caller.SignIn.Source(caller.NotAfter())
-	return recentuse.Use{Identity: caller.Principal, SignIn: signIn, Type: of.Type, Namespace: of.Namespace, Name: of.Name}
+	return recentuse.Use{
+		Identity: caller.Principal, SignIn: signIn, Type: of.Type, Namespace: of.Namespace, Name: of.Name,
+		Endpoint: caller.SignIn.Endpoint, EndpointSignIn: caller.EndpointSignIn,
+	}
 }
 
 // heldRoles returns [feature.Parts].HeldSecrets for databases. Each active user counts, because it ends with its holder's permit.

@@ -105,17 +105,35 @@ func (s issuerService) judgeReplacement(_ context.Context, tx *kv.Tx, change *ac
 		for _, dropped := range stored.ConditionsLostIn(next) {
 			change.Add(effect.Loosens("no longer requires %s=%s", dropped.Claim, strings.Join(dropped.Values, ",")).GiveAccess())
 		}
-		if s.issuers.MayEndSessions(*stored, next) {
-			change.Add(effect.Interrupts("ends the issuer's sessions that the new settings may not admit").ToAccept())
+		if s.issuers.MayEndSessions(*stored, next, "") {
+			s.addEndedSessions(tx, change, *stored, next)
 		}
 	}
 	return nil
+}
+
+func (s issuerService) addEndedSessions(tx *kv.Tx, change *access.Change, stored, next issuer.Issuer) {
+	change.Add(effect.Interrupts("ends the issuer's sessions that the new settings may not admit").ToAccept())
+	change.EndsSignIn = func(source identity.SignInSource) bool {
+		return source.Issuer == stored.ID.String() && s.issuers.MayEndSessions(stored, next, source.Subject)
+	}
+	if s.issuers.HasValidSecretIDTx(tx, stored.ID) { // they count without a recent login, because nothing brings them back
+		const text = "deletes the secret IDs of %s for good, because they are for the role ID %q and for %s"
+		change.Add(effect.Interrupts(text, stored.ID, stored.ClientRoleID(), stored.Identity).StopPrograms())
+	}
+}
+
+// endAllSignIns notes that a request ends each session that the identities of CutsOff have from its issuer.
+func endAllSignIns(change *access.Change) {
+	id := issuer.ID{Namespace: change.Target.Resource.Namespace, Name: change.Target.Resource.Name}
+	change.EndsSignIn = func(source identity.SignInSource) bool { return source.Issuer == id.String() }
 }
 
 func judgeRemoveIssuer(_ context.Context, tx *kv.Tx, change *access.Change) error {
 	change.Add(effect.Interrupts("ends the issuer's sessions"))
 	addIfProviderOnly(tx, change, "revokes the linked operators, so that their factors do not become a way to sign in")
 	noteStoredIssuer(tx, change)
+	endAllSignIns(change)
 	return nil
 }
 
@@ -143,6 +161,7 @@ func judgeUnlink(_ context.Context, tx *kv.Tx, change *access.Change) error {
 	change.AddQuoting("", effect.Interrupts("ends the %s's sessions from this issuer", who.Kind))
 	addIfProviderOnly(tx, change, "revokes the operator, so that its factors do not become a way to sign in")
 	change.CutsOff = []identity.Principal{who}
+	endAllSignIns(change)
 	stored, err := issuer.GetTx(tx, issuer.ID{Namespace: change.Target.Resource.Namespace, Name: change.Target.Resource.Name})
 	createsPeople := err == nil && !stored.People.Namespace.IsZero()
 	if _, err := registry.EnabledTx(tx, who); err == nil && createsPeople {

@@ -85,9 +85,10 @@ func TestAgentsOutlastChangesOfTheirIssuer(t *testing.T) {
 			t.Errorf("want an agent that is ready for bots; got\n%s", log)
 		}
 
-		f.warder(0, replace+" --require /kubernetes.io/namespace=trading --require iss="+f.issuer.URL)
+		f.warder(0, replace+" --stop-programs --require /kubernetes.io/namespace=trading --require iss="+f.issuer.URL)
 		expect(true, true)
-		f.warder(0, replace+" --require /kubernetes.io/namespace=other")
+		f.warder(2, replace+" --require /kubernetes.io/namespace=other", "takes trading/db from trading/bot")
+		f.warder(0, replace+" --require /kubernetes.io/namespace=other --stop-programs")
 		time.Sleep(10 * time.Second)
 		expect(false, true)
 		f.warder(0, replace+" --require /kubernetes.io/namespace=trading")

@@ -92,8 +92,8 @@ func TestEachRevocationEndsTheSessionsOfItsSecretIDs(t *testing.T) {
 		}{
 			{"issuer secret-id revoke shop/web ACCESSOR --yes", false},
 			{"identity revoke workload:shop/web --yes", true},
-			{"issuer add web --preset approle --identity workload:shop/web --role-id other --replace", true},
-			{"issuer remove shop/web --yes", true},
+			{"issuer add web --preset approle --identity workload:shop/web --role-id other --replace --stop-programs", true},
+			{"issuer remove shop/web --yes --stop-programs", true},
 		} {
 			sibling := f.addSecretID("web", "")
 			token, siblings := r.logIn(first), r.logIn(sibling)

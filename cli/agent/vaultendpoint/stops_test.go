@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -16,6 +17,7 @@ import (
 	"warder/api/client"
 	"warder/internal/testkit/memnet"
 	"warder/internal/testkit/seedtest"
+	"warder/internal/testkit/stubissuer"
 	"warder/internal/testkit/testnode"
 	"warder/internal/vaultorigin"
 )
@@ -268,13 +270,53 @@ func TestClientCountsAsRunningForADayAfterItsRead(t *testing.T) {
 		f.WriteFile("slip", []byte(permitText("web", "reveal", "secret/wbe/*")))
 		const slip, names = "policy put shop/web $DIR/slip", `takes shop/web-db from shop/web \(at an endpoint\)`
 		f.WantExit(2, slip, names)
+		const replace = "issuer add shop/web --preset approle --replace --identity "
+		f.WantExit(2, replace+"workload:shop/web --role-id other", names, "deletes the secret IDs")
+		f.addRole("idle")
+		f.WantExit(2, replace+"workload:shop/idle", names)
+		f.WantExit(2, "issuer add shop/idle --preset approle --replace --identity workload:shop/web", "deletes the secret IDs", "!takes")
+		f.WantExit(2, "issuer remove shop/web --yes", names)
+		f.Warder(replace + "workload:shop/web --ttl 30m")
+		f.Warder("issuer add shop/spare --preset approle --identity workload:shop/web")
+		f.Warder("issuer add shop/spare --preset approle --identity workload:shop/web --role-id other --replace")
+		f.Warder("issuer remove shop/spare --yes")
+		f.Warder("identity create workload:edge/other")
+		f.Warder("export $DIR/files edge")
+		f.Check(os.Remove(filepath.Join(f.Dir, "files/edge/workloads/vault.yaml")))
+		const prune = "apply $DIR/files --prune --yes"
+		f.WantExit(2, prune, names)
+		f.Warder("identity groups workload:edge/vault any") // an endpoint needs no permit
+		f.Pipe(`forbid (principal == Workload::"edge/vault", action, resource);`, "policy put system/edge -")
+		r.expect(r.logIn(web), "GET secret/data/web/db", "^200")
 		r.expect(token, `POST secret/data/web/db {"data":{"a":"1"}}`, "^200") // Vault's API cannot confirm the loss of b
 		r.stop()
+		wantLinkOfEndpointKept(f, web, names)
 
 		time.Sleep(10 * time.Second)
 		testnode.NotifiedFixture{Fixture: f.Fixture}.Restart(23 * time.Hour)
 		f.WantExit(2, "secret delete shop/web-db --yes", names)
+		f.WantExit(2, prune, names)
 		testnode.NotifiedFixture{Fixture: f.Fixture}.Restart(80 * time.Minute)
 		f.Warder(slip)
 	})
+}
+
+// wantLinkOfEndpointKept lets a client read at an endpoint that signs in by a link, and tries to end that sign-in.
+func wantLinkOfEndpointKept(f fixture, reader role, names string) {
+	stub := stubissuer.New(f.T)
+	f.WriteFile("keys", []byte(stub.JWKS()))
+	add := "issuer add pods/k8s --preset kubernetes --keys-file $DIR/keys --url " + stub.URL
+	f.Warder(add)
+	f.Warder("identity create workload:pods/vault")
+	f.Warder("issuer link k8s workload:pods/vault system:serviceaccount:pods:vault")
+	f.WriteFile("token", []byte(stub.Token("https://"+testnode.TrustDomain, stubissuer.Kubernetes("pods", "vault"))))
+	f.Warder("agent --once --out $DIR/pod --sign-in pods/k8s --proof @$DIR/token")
+	r := f.launch("pod", mounts)
+	defer r.stop()
+	r.url = "http://" + r.awaitLog(`listens on ([^;]+);`)
+	r.expect(r.logIn(reader), "GET secret/data/web/db", "^200")
+	f.WantExit(2, add+" --replace --require /kubernetes.io/namespace=pdos", names)
+	f.Warder(add + " --replace --require /kubernetes.io/namespace=pods")
+	f.WantExit(2, "issuer unlink k8s workload:pods/vault --yes", names)
+	f.Warder("issuer unlink k8s workload:pods/vault --yes --stop-programs")
 }

@@ -114,14 +114,20 @@ func addRefusalsOfAllNodes(ctx context.Context, first *session.Client, request *
 }
 
 func newIssuerRemoveCmd(sess *session.Session) *cobra.Command {
-	return &cobra.Command{
+	cmd := &cobra.Command{
 		Use: "remove NAME", Short: "Remove an issuer and its links, and end its sessions", Example: "  warder issuer remove shop/deploy",
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
-			reply, err := c.Issuers.RemoveIssuer(c.Context(), &warderv1.RemoveIssuerRequest{Namespace: namespace, Name: name})
+			request := &warderv1.RemoveIssuerRequest{Namespace: namespace, Name: name}
+			if err := c.CheckProgramsGoOn(request, c.AcceptsStops(), session.StopProgramsHint); err != nil {
+				return err
+			}
+			reply, err := c.Issuers.RemoveIssuer(c.Context(), request)
 			err = failure.WithHint(err, client.ErrNotFound, "see warder issuer list; name an issuer for people as system/"+name)
 			return c.ShowResponse(reply, err, func(t *output.Table) { t.Row("removed " + output.FullName(namespace, name)) })
 		}),
 	}
+	session.AddStopProgramsFlag(cmd, new(bool))
+	return cmd
 }
 
 func newIssuerLinkCmd(sess *session.Session) *cobra.Command {
@@ -147,15 +153,21 @@ capital letters. After the person's first attempt, "warder issuer show" prints t
 }
 
 func newIssuerUnlinkCmd(sess *session.Session) *cobra.Command {
-	return &cobra.Command{
+	cmd := &cobra.Command{
 		Use: "unlink NAME IDENTITY", Short: "Remove an identity's link, and end the sessions that began with it",
 		Example: "  warder issuer unlink sso operator:system/alice",
 		RunE: sess.CallWithIdentity(1, func(c *session.Client, who *warderv1.Principal) error {
 			namespace, name := issuerOfLink(c.Args[0], who)
-			reply, err := c.Issuers.UnlinkAccount(c.Context(), &warderv1.UnlinkAccountRequest{Namespace: namespace, Name: name, Principal: who})
+			request := &warderv1.UnlinkAccountRequest{Namespace: namespace, Name: name, Principal: who}
+			if err := c.CheckProgramsGoOn(request, c.AcceptsStops(), session.StopProgramsHint); err != nil {
+				return err
+			}
+			reply, err := c.Issuers.UnlinkAccount(c.Context(), request)
 			return c.ShowResponse(reply, err, func(t *output.Table) { t.Row("unlinked " + output.Principal(who)) })
 		}),
 	}
+	session.AddStopProgramsFlag(cmd, new(bool))
+	return cmd
 }
 
 // issuerOfLink splits an issuer's name. The default namespace is the one that can have a link for the identity.

@@ -100,6 +100,7 @@ func newIssuerAddCmd(sess *session.Session) *cobra.Command {
 	f.BoolVar(&o.settings.ProviderOnly, "provider-only", false,
 		"linked operators sign in only here, and lose their certificates (default true for a new oidc issuer)")
 	f.BoolVar(&o.replace, "replace", false, "if the issuer exists, replace all its settings")
+	session.AddStopProgramsFlag(cmd, new(bool))
 	command.GroupFlags(cmd, "people",
 		"client-id account-claim public-client-secret map-group groups-claim scope people-namespace provider-only")
 	command.GroupFlags(cmd, "the issuer's keys", "keys-file keys-url issuer-ca")
@@ -141,6 +142,12 @@ func addIssuer(sess *session.Session, name string, o *issuerAddOptions) (err err
 		request.Namespace, request.Name = input.SplitName(name, home)
 		if o.settings.GetPreset() == "oidc" && !sess.Cmd.Flags().Changed("provider-only") {
 			if o.settings.ProviderOnly, err = defaultProviderOnly(c, request); err != nil {
+				return err
+			}
+		}
+		if o.replace && !c.AcceptsStops() {
+			const hint = "--replace resets each setting that you omit, so compare with warder issuer show; if you mean it, add --stop-programs"
+			if err := c.CheckUsersGoOnWith(c.Context(), request, hint); err != nil {
 				return err
 			}
 		}

@@ -49,7 +49,8 @@ A cluster has no list of its namespaces, so name each one. The default is those 
 context's namespace and that of your identity. If neither the cluster nor the folder has a namespace that you name, the command fails and writes nothing.
 
 A file that already matches the cluster stays as it is, with its comments. The command asks before it replaces other files, and before it
-deletes those whose objects are gone. Devices that enrol get no file, and neither does access that was given with --for.
+deletes those whose objects are gone. Devices that enrol get no file, and neither does access that was given with --for,
+or to a person whom single sign-on has created.
 NAMESPACE/.exported lists the policies of "warder secret allow" and "warder policy grant",
 so that "warder apply --prune" can tell when their files are deleted. The command touches nothing else in the folder.`,
 		Example: "  warder export config system trading",
@@ -94,11 +95,14 @@ func (c *cluster) export(ctx context.Context, dir string, namespaces []string, o
 	for _, namespace := range result.Namespaces {
 		switch {
 		case slices.Contains(stored.namespaces(), namespace):
-		case areNamed && !slices.Contains(existing.namespaces(), namespace):
+		case areNamed && !slices.Contains(existing.namespaces(), namespace) && !c.hasSecrets(ctx, namespace):
 			return failure.New("check the spelling and the context; no file was changed", "the namespace %s has nothing to export", namespace)
 		default:
 			c.Noticef("the namespace %s has nothing to export", namespace)
 		}
+	}
+	if err := c.omitGrantsToCreatedPeople(ctx, stored, existing); err != nil {
+		return err
 	}
 	stored.joinLinks()
 	texts := map[string]string{}
@@ -141,6 +145,12 @@ func (c *cluster) export(ctx context.Context, dir string, namespaces []string, o
 		t.Rows("deleted", result.Deleted)
 		t.Row("unchanged", output.Count(result.Unchanged, "file"))
 	})
+}
+
+// hasSecrets reports whether the user sees a secret in a namespace. Its name is then no typo.
+func (c *cluster) hasSecrets(ctx context.Context, namespace string) bool {
+	reply, _ := c.Credentials.ListCredentials(ctx, &warderv1.ListCredentialsRequest{Namespace: namespace}) // empty after an error
+	return len(reply.GetCredentials()) > 0
 }
 
 // readNamespace adds a namespace's objects to all. A device that enrols counts only if it has a file, because its enrolment sets its groups.

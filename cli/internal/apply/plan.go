@@ -260,7 +260,7 @@ func (c *cluster) planFile(ctx context.Context, p *plan, r ref, prune bool) erro
 		}
 	}
 	p.Changes = append(p.Changes, ch)
-	return nil
+	return c.refusePermitsForNobody(ctx, p, ch)
 }
 
 func withoutKeys(o *object) proto.Message {

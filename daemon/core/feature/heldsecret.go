@@ -14,12 +14,26 @@ import (
 type HeldSecret struct {
 	Holder identity.Principal
 	SignIn identity.SignInSource // of the program
+	// Endpoint is the workload of the endpoint through which the program reads, or zero. It needs no permit, but must be signed in.
+	Endpoint       identity.Principal
+	EndpointSignIn identity.SignInSource
 	// Program describes it for people, such as "web on host-1". It may be empty.
 	Program string
 	Secret  policy.Resource
 	Action  policy.Action // that the program needs to keep the secret
 	// Facts reads what policies see of the secret. It is nil if they see only the name.
 	Facts func() access.Facts
+}
+
+// SignInsOf returns the sign-ins of an identity on which the program depends.
+func (h HeldSecret) SignInsOf(who identity.Principal) (all []identity.SignInSource) {
+	if who == h.Holder {
+		all = append(all, h.SignIn)
+	}
+	if who == h.Endpoint {
+		all = append(all, h.EndpointSignIn)
+	}
+	return all
 }
 
 // Request returns what the program would send if its holder were like known.

@@ -43,6 +43,9 @@ type Use struct {
 	Name      identity.Name         `json:"name"`
 	// VaultPath is set if the program has asked for a secret by its path.
 	VaultPath string `json:"vault_path,omitempty"`
+	// Endpoint is the workload that has made the request for the program, or zero.
+	Endpoint       identity.Principal    `json:"endpoint,omitzero"`
+	EndpointSignIn identity.SignInSource `json:"endpoint_sign_in,omitzero"`
 }
 
 // Resource returns what the program has used.
@@ -64,8 +67,9 @@ type record struct {
 }
 
 func (r record) key() kv.Key {
-	in := r.SignIn
-	rest := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q %q", r.Identity, in.Method, in.Issuer, in.Subject, r.VaultPath))
+	in, via := r.SignIn, r.EndpointSignIn
+	rest := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q %q %q %q %q",
+		r.Identity, in.Method, in.Issuer, in.Subject, r.VaultPath, r.Endpoint, via.Issuer, via.Subject))
 	return kv.K(prefix, string(r.Type), r.Namespace.String(), r.Name.String(), hex.EncodeToString(rest[:16]))
 }
 

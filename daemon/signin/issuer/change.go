@@ -53,10 +53,11 @@ func (i *Issuer) ConditionsLostIn(next Issuer) []Condition {
 	return slices.DeleteFunc(slices.Clone(i.Conditions), func(c Condition) bool { return slices.ContainsFunc(next.Conditions, c.followsFrom) })
 }
 
-// MayEndSessions reports whether [Store.Replace] could end a session of a stored issuer.
-func (s *Store) MayEndSessions(stored, next Issuer) bool {
+// MayEndSessions reports whether [Store.Replace] could end a session of a stored issuer with this subject.
+// The empty subject stands for all.
+func (s *Store) MayEndSessions(stored, next Issuer, subject string) bool {
 	next.setDefaults(s.cfg.Audience)
-	return !change{stored, next}.keeps("")
+	return !change{stored, next}.keeps(subject)
 }
 
 // Replace is like [Store.Add], but replaces all settings of an issuer that exists. It then ends the sessions that they may not admit.

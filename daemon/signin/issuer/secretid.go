@@ -191,6 +191,12 @@ func (s *Store) SecretIDs(ctx context.Context, id ID) ([]SecretID, error) {
 	return kvread.View(ctx, s.cfg.DB, func(tx *kv.Tx) ([]SecretID, error) { return secretIDsOf(tx, id) })
 }
 
+// HasValidSecretIDTx reports whether a program could log in with one of an issuer's secret IDs.
+func (s *Store) HasValidSecretIDTx(tx *kv.Tx, id ID) bool {
+	all, _ := secretIDsOf(tx, id) // other presets have none, and a damaged one lets nobody in
+	return slices.ContainsFunc(all, func(one SecretID) bool { return !one.Revoking && !one.HasExpired(s.cfg.Clock()) })
+}
+
 func secretIDsOf(tx *kv.Tx, id ID) ([]SecretID, error) {
 	if _, err := AppRoleTx(tx, id); err != nil {
 		return nil, err

@@ -71,6 +71,8 @@ type Caller struct {
 	Proof any
 	// SignIn says how and when the caller proved its identity. Its Factors must not be modified.
 	SignIn identity.SignIn
+	// EndpointSignIn says how the endpoint has signed in that forwards the caller's session. It has no MaxAge.
+	EndpointSignIn identity.SignInSource
 
 	kind          CallerKind
 	operation     *Operation // set only in the copies that [Grant.Caller] returns

@@ -43,6 +43,8 @@ type Change struct {
 	IsDryRun bool
 	// CutsOff has the identities that may be unable to sign in afterwards.
 	CutsOff []identity.Principal
+	// EndsSignIn reports whether the request ends the sessions that those identities have begun in some way. It is nil if all go on.
+	EndsSignIn func(identity.SignInSource) bool
 	// SamePerson has the further identities of the person whom the request disables or revokes.
 	SamePerson []identity.Principal
 	// IsRestricted means that the resource is restricted, or becomes so: see [Facts].

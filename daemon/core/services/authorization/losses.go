@@ -81,6 +81,7 @@ func (s policyService) lossJudges() map[string]access.Judge {
 		warderv1connect.PolicyServicePutPolicyProcedure: judge, warderv1connect.PolicyServiceDeletePolicyProcedure: judge,
 		warderv1connect.IdentityServiceSetIdentityGroupsProcedure: judge, warderv1connect.IdentityServiceDisableIdentityProcedure: judge,
 		warderv1connect.IssuerServiceAddIssuerProcedure: judge, warderv1connect.IssuerServiceRemoveIssuerProcedure: judge,
+		warderv1connect.IssuerServiceUnlinkAccountProcedure: judge,
 	}
 }
 
@@ -153,22 +154,23 @@ func (w *lossWatch) findLosses(found *losers, change *access.Change, who identit
 		return
 	}
 	before := w.current(original)
-	after, maySurprise := before, change.Target.Resource.Type == policy.Identity
+	after := before
 	switch change.Message.(type) {
 	case *warderv1.SetIdentityGroupsRequest:
 		after.Groups = change.Target.Control.Groups
-		maySurprise = !w.isSingle || !onlyLeavesGroups(before, after) // a file can lose a group by accident
+		if !w.isSingle || !onlyLeavesGroups(before, after) { // a file can lose a group by accident
+			found.taken = append(found.taken, w.findStopped(holder{before, w.now}, holder{after, w.now})...)
+		}
 		w.changed[who] = after
 	case *warderv1.DisableIdentityRequest:
+		found.taken = append(found.taken, w.findCutOff(before, func(identity.SignInSource) bool { return true })...)
 		after.State = registry.Disabled
 		w.changed[who] = after
 	case *warderv1.EnableIdentityRequest:
 		return
 	default: // it may be unable to sign in
+		found.taken = append(found.taken, w.findCutOff(before, change.EndsSignIn)...)
 		after.State = registry.Disabled
-	}
-	if maySurprise {
-		found.taken = append(found.taken, w.findStopped(holder{before, w.now}, holder{after, w.now})...)
 	}
 	if who.Kind != identity.Workload {
 		return

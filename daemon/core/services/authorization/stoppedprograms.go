@@ -15,7 +15,7 @@ import (
 // This file finds the running programs that a change of policies or identities would stop. Unlike a [policy.LossFinder], it decides
 // their real requests: commands refuse such a change, and after false alarms people would accept every one.
 
-// HeldSecretsFunc returns the secrets that the running programs of each workload and device hold.
+// HeldSecretsFunc returns the secrets that the running programs of each workload and device hold, or that it serves as an endpoint.
 type HeldSecretsFunc func(context.Context) map[identity.Principal][]feature.HeldSecret
 
 func heldSecretsOf(features func() []feature.Parts) HeldSecretsFunc {
@@ -29,6 +29,9 @@ func heldSecretsOf(features func() []feature.Parts) HeldSecretsFunc {
 			for _, held := range all {
 				if held.Holder.Kind != identity.Operator { // a leaver must not delay the end of her access by running a program
 					byHolder[held.Holder] = append(byHolder[held.Holder], held)
+				}
+				if held.Endpoint != (identity.Principal{}) {
+					byHolder[held.Endpoint] = append(byHolder[held.Endpoint], held)
 				}
 			}
 		}
@@ -46,7 +49,25 @@ type holder struct {
 func (w *lossWatch) findStopped(before, after holder) (taken []string) {
 	for _, held := range w.held()[before.Principal] {
 		isTaken := func(request access.ProgramRequest) bool { return isSideEffect(request, before.policies, after) }
-		if slices.ContainsFunc(held.Request(before.Identity).Ages(), isTaken) {
+		if held.Holder == before.Principal && slices.ContainsFunc(held.Request(before.Identity).Ages(), isTaken) {
+			taken = append(taken, held.Loss(w.caller, ""))
+		}
+	}
+	return taken
+}
+
+// findCutOff describes the secrets that programs lose if some of an identity's sign-ins end. An endpoint takes its clients with it.
+func (w *lossWatch) findCutOff(who registry.Identity, isEnded func(identity.SignInSource) bool) (taken []string) {
+	if isEnded == nil || who.State != registry.Enabled {
+		return nil
+	}
+	isAllowed := func(request access.ProgramRequest) bool { return request.IsAllowedBy(w.now) }
+	for _, held := range w.held()[who.Principal] {
+		if !slices.ContainsFunc(held.SignInsOf(who.Principal), isEnded) {
+			continue
+		}
+		reader, _ := w.identities.Lookup(held.Holder) // a missing identity is allowed nothing
+		if slices.ContainsFunc(held.Request(w.current(reader)).Ages(), isAllowed) {
 			taken = append(taken, held.Loss(w.caller, ""))
 		}
 	}

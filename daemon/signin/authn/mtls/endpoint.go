@@ -88,6 +88,7 @@ func (a *Authenticator) authenticateForwarded(ctx context.Context, presented for
 	case err != nil, caller.SignIn.Endpoint != endpoint.Principal, caller.SignIn.EndpointEpoch != endpoint.Epoch:
 		return access.Caller{}, access.ErrSessionOfEndpoint
 	}
+	caller.EndpointSignIn = endpoint.SignIn.Source(endpoint.SignIn.Time)
 	return caller, nil
 }
 
