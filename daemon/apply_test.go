@@ -276,8 +276,32 @@ func TestApplyNamesEachBotThatItCouldStop(t *testing.T) {
 		const asOwner = applyConfig + " --context $DIR/owner/context.yaml"
 		editConfig(f, "system", "", "web", "", "shop/workloads/dca.yaml", "{}")
 		f.Warder(asOwner+" --dry-run", "!RISK")
+		f.Pipe(strings.Replace(grid, "main", "other", 1), "policy put shop/bot-grid -") // nothing can be traded yet
+		f.Pipe(grid, "policy put shop/bot-grid -")
 		f.Warder(storeKey)
 		expectExit(f, 1, asOwner, "RISK: .*shop/dca", "--accept-risks", noneDone)
+
+		// Single commands refuse a slip too, but no deliberate ending.
+		put := func(code int, name, text string, patterns ...string) {
+			t.Helper()
+			f.WriteFile("text", []byte(text))
+			f.WantExit(code, "policy put shop/"+name+" $DIR/text", patterns...)
+		}
+		const stopsGrid, noWithdrawal = "nothing was changed: .*can stop the exits.* shop/grid", `forbid (principal, ` + use + `, resource)
+			when { context.class == "withdraw" };`
+		onlyReads := strings.Replace(grid, `, "trade"`, "", 1)
+		put(2, "added", strings.Replace(anybody, ";", ` unless { principal in Group::"shop/bots" };`, 1), stopsGrid, "--stop-programs")
+		put(2, "bot-grid", onlyReads, stopsGrid)
+		put(2, "bot-grid", onlyReads+noWithdrawal, stopsGrid)
+		f.WriteFile("text", []byte(strings.Replace(grid, "credential.use", "credential.sue", 1)))
+		f.Fails("policy put shop/bot-grid $DIR/text", "credential.sue")
+		f.WantExit(2, "identity groups workload:shop/dca bost", "nothing was changed: .*can stop the exits.* shop/dca")
+		f.Warder("identity groups workload:shop/dca blue")
+		f.Warder("identity groups workload:shop/old signers paused")
+		put(0, "added", noWithdrawal)
+		f.WriteFile("text", []byte(onlyReads))
+		f.Warder("policy put shop/bot-grid $DIR/text --stop-programs")
+		put(0, "bot-grid", anybody)
 	})
 }
 

@@ -36,7 +36,7 @@ func TestWorkloadAppliesItsFolderWithOneApproval(t *testing.T) {
 		// A permit for everything gives a workload no such right, as in release 0.3.0.
 		f.Pipe(`permit (principal == Workload::"shop/ci", action, resource);`, "policy put system/ci -")
 		expectExit(f, 2, "export $DIR/config shop"+asJob, "names Workload and the action")
-		f.Pipe(writerPermit, "policy put system/ci -")
+		f.Pipe(writerPermit, "policy put system/ci - --stop-programs")
 		f.Warder("identity create operator:shop/a")
 		f.Warder("export $DIR/config shop" + asJob)
 

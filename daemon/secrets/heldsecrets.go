@@ -26,19 +26,22 @@ type runningPrograms struct {
 // program is one reader of a secret.
 type program struct {
 	feature.HeldSecret
-	fields    []string // that it uses; none means all
-	vaultPath string   // by which it asks for the secret, or empty
+	fields    []string       // that it uses; none means all
+	vaultPath string         // by which it asks for the secret, or empty
+	uses      []consumer.Use // all that it reports
 }
 
 // holding returns the programs that hold a secret, or any secret if only is zero. It does not fill in their Facts.
 func (r runningPrograms) holding(ctx context.Context, only credential.Handle) (all []program, _ error) {
-	add := func(held feature.HeldSecret, fields []string, vaultPath string) {
-		held.Action = policy.CredentialReveal
-		all = append(all, program{held, fields, vaultPath})
+	add := func(held feature.HeldSecret, p program) {
+		p.HeldSecret = held
+		p.Action = policy.CredentialReveal
+		all = append(all, p)
 	}
 	reported, reportsErr := r.consumers.Running(ctx, only)
 	for _, h := range reported {
-		add(feature.HeldSecret{Holder: h.Identity, SignIn: h.SignIn, Program: h.Program, Secret: h.Secret.Resource()}, h.Fields, "")
+		held := feature.HeldSecret{Holder: h.Identity, SignIn: h.SignIn, Program: h.Program, Secret: h.Secret.Resource()}
+		add(held, program{fields: h.Fields, uses: h.Uses})
 	}
 	served, servedErr := kvread.View(ctx, r.node.DB, func(tx *kv.Tx) ([]recentuse.Use, error) {
 		return r.consumers.Unreported.Of(tx, only.Resource())
@@ -47,7 +50,7 @@ func (r runningPrograms) holding(ctx context.Context, only credential.Handle) (a
 		add(feature.HeldSecret{
 			Holder: u.Identity, SignIn: u.SignIn, Program: "at an endpoint", Secret: u.Resource(),
 			Endpoint: u.Endpoint, EndpointSignIn: u.EndpointSignIn,
-		}, nil, u.VaultPath)
+		}, program{vaultPath: u.VaultPath})
 	}
 	return all, errors.Join(reportsErr, servedErr)
 }

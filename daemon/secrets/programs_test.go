@@ -349,7 +349,7 @@ func TestFieldThatCollidesStopsNoProgram(t *testing.T) {
 		server := f.start(command, `echo "$DB_USER"; exec sleep 600`)
 		server.await(&server.stdout, "ann\n")
 
-		f.set("update shop/shared", "DB_USER", "everybody")
+		f.set("update shop/shared --stop-programs", "DB_USER", "everybody")
 		const cause = "shop/shared:DB_USER and shop/app:DB_USER would both set the variable DB_USER"
 		f.Await("rotation status shop/shared", cause)
 		stdout, stderr, _ := f.Try("status", "")

@@ -16,9 +16,12 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/base/identity"
+	"warder/daemon/core/feature"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/rpc"
+	"warder/daemon/core/storage/kvread"
 	"warder/daemon/secrets/signer"
+	"warder/keystore/kv"
 )
 
 // issuance is an authorized request for a token or an SSH certificate.
@@ -59,8 +62,34 @@ func (s signerService) tokenTarget(ctx context.Context, _ access.Caller, message
 	request := message.(*warderv1.FederateTokenRequest)
 	i := &issuance{seconds: cmp.Or(request.GetTtl().GetSeconds(), 15*60)}
 	target, err := s.issuanceTarget(ctx, message, i, request.GetAudience())
-	target.Context = map[string]any{policy.AudienceAttribute: request.GetAudience(), "ttl": i.seconds}
+	target.Context = tokenContext(request.GetAudience(), i.seconds)
 	return target, err
+}
+
+// tokenContext returns what policies see of a request for a token.
+func tokenContext(audience string, seconds int64) map[string]any {
+	return map[string]any{policy.AudienceAttribute: audience, "ttl": seconds}
+}
+
+// heldTokens is [feature.Parts].HeldSecrets. A program that has got a token within a day will ask for the same again.
+func (s signerService) heldTokens(ctx context.Context) ([]feature.HeldSecret, error) {
+	return kvread.View(ctx, s.store.DB, func(tx *kv.Tx) (held []feature.HeldSecret, _ error) {
+		uses, err := s.uses.Of(tx, policy.Resource{Type: policy.Signer})
+		exists := map[policy.Resource]bool{}
+		for _, u := range uses {
+			if _, isKnown := exists[u.Resource()]; !isKnown {
+				_, readErr := signer.Read(tx, signerID(u.Resource()))
+				exists[u.Resource()] = readErr == nil
+			}
+			if exists[u.Resource()] {
+				held = append(held, feature.HeldSecret{
+					Holder: u.Identity, SignIn: u.SignIn, Program: "tokens for " + u.Audience, Secret: u.Resource(), Action: tokenFederate,
+					Facts: func() access.Facts { return access.Facts{Context: tokenContext(u.Audience, u.TTL)} },
+				})
+			}
+		}
+		return held, err
+	})
 }
 
 func (s signerService) FederateToken(ctx context.Context, request *warderv1.FederateTokenRequest) (*warderv1.FederateTokenResponse, error) {
@@ -68,7 +97,9 @@ func (s signerService) FederateToken(ctx context.Context, request *warderv1.Fede
 	subject := caller.Principal.SPIFFE(s.trustDomain).String()
 	token, expires, err := i.signer.SignToken(subject, request.GetAudience(), i.lifetime(caller, now))
 	if err == nil {
-		s.uses.Note(recentUse(caller, rpc.AuthorizedResource(ctx)))
+		use := recentUse(caller, rpc.AuthorizedResource(ctx))
+		use.Audience, use.TTL = request.GetAudience(), i.seconds
+		s.uses.Note(use)
 	}
 	return &warderv1.FederateTokenResponse{
 		Token: token, ExpiresAt: rpc.Timestamp(expires), ExpiresIn: durationpb.New(expires.Sub(now)),

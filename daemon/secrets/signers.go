@@ -55,11 +55,12 @@ func declareSigning(name policy.Action, doc string, facts ...policy.ContextAttri
 func signerParts(n *feature.Node, uses *recentuse.Log) feature.Parts {
 	s := signerService{signer.Store{DB: n.DB, Clock: n.Clock}, n.Self.TrustDomain, n.Withhold, uses}
 	return feature.Parts{
-		Name:      "signers",
-		Services:  []*rpc.Service{newSignerService(s)},
-		Attention: attention.Sources{{For: attention.Status | attention.Diagnosis | attention.Messages, Most: 10, Find: s.findStopped}},
-		Resources: feature.Resources{policy.Signer: signer.IDs},
-		Review:    review.Source{List: s.listForReview},
+		Name:        "signers",
+		Services:    []*rpc.Service{newSignerService(s)},
+		Attention:   attention.Sources{{For: attention.Status | attention.Diagnosis | attention.Messages, Most: 10, Find: s.findStopped}},
+		Resources:   feature.Resources{policy.Signer: signer.IDs},
+		Review:      review.Source{List: s.listForReview},
+		HeldSecrets: s.heldTokens,
 	}
 }
 

@@ -10,9 +10,11 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
+	"warder/daemon/core/base/effect"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/secrets/credential"
+	"warder/internal/envfields"
 	"warder/internal/vaultorigin"
 	"warder/keystore"
 	"warder/keystore/kv"
@@ -76,7 +78,7 @@ func valuesAfter(tx *kv.Tx, h credential.Handle, message any, now time.Time) (_ 
 	return nil, true
 }
 
-// judgeReplacement names the programs that can read a secret now, and would lose it or one of their fields.
+// judgeReplacement names the programs that can read a secret now, and would lose it or one of their fields, or fail at their next start.
 func (r runningPrograms) judgeReplacement(ctx context.Context, tx *kv.Tx, change *access.Change, values Replacement) error {
 	h := credential.Handle{Namespace: change.Target.Resource.Namespace, Name: change.Target.Resource.Name}
 	pathBefore, pathAfter := values.Before.Origin().FullPath(), values.After.Origin().FullPath()
@@ -86,7 +88,7 @@ func (r runningPrograms) judgeReplacement(ctx context.Context, tx *kv.Tx, change
 		return (p.vaultPath == "" || p.vaultPath == path) && request.IsAllowedBy(policies)
 	}
 	programs, _ := r.holding(ctx, h) // a damaged report must not stop a write
-	var losses []string
+	var losses, harmful, harmed []string
 	for _, p := range programs {
 		known, _ := r.node.Identities.Lookup(p.Holder)
 		for _, request := range p.Request(known).Ages() {
@@ -96,17 +98,26 @@ func (r runningPrograms) judgeReplacement(ctx context.Context, tx *kv.Tx, change
 				losses = append(losses, p.Loss(change.Caller, ""))
 			case len(lost) > 0:
 				losses = append(losses, p.Loss(change.Caller, "the field "+strings.Join(lost, " and ")))
+			default:
+				if fields := r.harmfulFields(tx, p, values); len(fields) > 0 {
+					harmful, harmed = append(harmful, fields...), append(harmed, p.Loss(change.Caller, ""))
+				}
 			}
 		}
 	}
 	if len(losses) > 0 {
 		change.Add(feature.StopsPrograms(losses))
 	}
+	if len(harmed) > 0 {
+		const text = "takes %s at the next start, because the field %s would set a variable twice, set one such as PATH, or not fit into one"
+		change.Add(effect.Interrupts(text, effect.NameSome(harmed), effect.NameSome(harmful)).StopPrograms())
+	}
 	return nil
 }
 
 // lostFields returns those of a program's fields that the change removes. A program that names none uses all.
-func (r Replacement) lostFields(used []string) []string {
+func (r Replacement) lostFields(declared []string) []string {
+	used := slices.DeleteFunc(slices.Clone(declared), envfields.IsMark)
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(r.Before)), func(name string) bool {
 		_, isKept := r.After[name]
 		isUsed := len(used) == 0 || slices.Contains(used, name)

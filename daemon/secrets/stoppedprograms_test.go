@@ -1,6 +1,7 @@
 package secrets_test
 
 import (
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -14,7 +15,7 @@ func TestEachCommandKeepsWhatProgramsAndReceiversUse(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)
 		f.Warder("secret update shop/app --generate PORT --generate SPARE")
-		f.Warder("secret put shop/other --generate DB_USER")
+		f.Warder("secret put shop/other --generate OTHER")
 		f.WriteFile("app.env", []byte("DB_USER=ann\n"))
 		f.WriteFile("large", []byte(strings.Repeat("x", 600_000)))
 		p := f.start("agent secrets --file $DIR/port=app:PORT")
@@ -32,8 +33,27 @@ func TestEachCommandKeepsWhatProgramsAndReceiversUse(t *testing.T) {
 			f.WantExit(2, command, `takes the field PORT of shop/app from shop/web \(agent secrets on `, "--stop-programs")
 		}
 		f.WantExit(2, "credential delete shop/app --yes", `takes shop/app from shop/web \(agent secrets on `)
-		f.WantExit(2, "secret delete shop/app --yes --destroy", "--stop-programs")
+		f.WantExit(2, "secret delete shop/app --yes --destroy", "leaked value at once.*--stop-programs")
 		f.Warder("secret update shop/app --remove SPARE")
+
+		f.Warder("secret put shop/shared --generate LEVEL")
+		f.WriteFile("binary", []byte("a\x00b"))
+		const exec = "exec --env-defaults shared --env-from other --env-from app --env OWN=app:PORT -- sh -c"
+		whole := f.start(exec, `echo up; while [ -e "$0" ]; do sleep 0.02; done`, f.Dir+"/binary")
+		defer os.Remove(f.Dir + "/binary")
+		whole.await(&whole.stdout, "up\n")
+		time.Sleep(5 * time.Second)
+		f.Warder("secret update shop/app --generate late.one --generate OWN")
+		for _, field := range []string{"--generate PORT", "--generate late-one", "--generate LD_PRELOAD", "--field BINARY=@$DIR/binary"} {
+			f.WantExit(2, "secret update shop/other "+field, `takes shop/other from shop/web \(sh on .* at the next start`, "--stop-programs")
+		}
+		f.Warder("secret update shop/other --generate LEVEL --generate OWN") // other flags say which field wins
+		f.Warder("secret update shop/other --generate PATH --stop-programs")
+		f.Warder("secret update shop/other --generate MORE") // it harms no further
+		f.Warder("secret update shop/other --remove PATH")
+		f.WantExit(2, "secret update shop/other --remove OTHER", "takes the field OTHER")
+		f.Check(os.Remove(f.Dir + "/binary"))
+		whole.expectEnd(0, "")
 		f.Warder("secret delete shop/other --yes")
 
 		p.stop()

@@ -131,6 +131,7 @@ func TestAgentsKeepTheirFilesWhileAnIssuerIsDown(t *testing.T) {
 			"--require /kubernetes.io/namespace=trading --url "+f.issuer.URL)
 		isDown.Store(true)
 		f.warder(0, "identity revoke workload:trading/bot --yes $ADMIN")
+		time.Sleep(31 * time.Second) // the issuer's clock may be ahead
 		f.write("token", f.issuer.Token(workloadAudience, stubissuer.Kubernetes("trading", "bot")))
 		for _, want := range []string{"cannot fetch the issuer's keys", "signed in again"} {
 			time.Sleep(90 * time.Second)

@@ -263,6 +263,7 @@ func TestSidecarSignsInAgainWithTheCurrentToken(t *testing.T) {
 		f.warder(2, reveal, "IDENTITY_DISABLED")
 		f.warder(0, "identity enable workload:trading/bot $ADMIN")
 
+		time.Sleep(31 * time.Second) // the issuer's clock may be ahead
 		writeToken("trading")
 		awaitLog("(?s)could not be renewed.*renewed the certificate")
 		f.warder(0, reveal, testnode.CanarySecret)

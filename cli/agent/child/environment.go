@@ -11,6 +11,7 @@ import (
 	"warder/cli/agent/delivery"
 	"warder/cli/internal/failure"
 	"warder/internal/dblogin"
+	"warder/internal/envfields"
 	"warder/internal/lazy"
 	"warder/internal/slicesx"
 )
@@ -27,17 +28,10 @@ type Environment struct {
 	kept     []string          // the variables whose inherited values win over whole
 }
 
-var (
-	variableName = lazy.Regexp(`^[A-Za-z_][A-Za-z0-9_]*$`)
-	// choosesCode matches the variables with which the author of a credential could run code in nearly every program.
-	choosesCode = lazy.Regexp(`^(PATH|BASH_ENV|LD_(PRELOAD|AUDIT|LIBRARY_PATH)|DYLD_.*)$`)
-)
+var variableName = lazy.Regexp(`^[A-Za-z_][A-Za-z0-9_]*$`)
 
 // IsVariableName reports whether a shell can use a name for a variable.
 func IsVariableName(name string) bool { return variableName().MatchString(name) }
-
-// maxVariable is Linux's limit for NAME=VALUE with its final NUL, in bytes (execve(2), MAX_ARG_STRLEN).
-const maxVariable = 128 << 10
 
 // ParseEnvironment parses the flags --env-defaults, --env-from, --env and --keep-env.
 func ParseEnvironment(envDefaults, envFrom, env, keepEnv []string, namespace string) (e Environment, err error) {
@@ -95,11 +89,17 @@ func (e Environment) Secrets() map[string][]string {
 }
 
 // neededFields is [Environment.Secrets] with the first fields of each whole secret. A restart does not need those that come later.
+// It has the marks of [envfields], so that a node can tell which new fields would stop the next start.
 func (e Environment) neededFields(first delivery.Values) map[string][]string {
 	needed := e.Secrets()
+	chosen := slicesx.Map(slices.Concat(slices.Sorted(maps.Keys(e.single)), e.kept), envfields.Chosen)
 	for _, name := range e.Whole() {
 		fields, _ := first.Fields(name) // without them, it counts as using all
-		needed[name] = slices.Sorted(maps.Keys(fields))
+		layer := envfields.Defaults
+		if slices.Contains(e.whole, name) {
+			layer = envfields.All
+		}
+		needed[name] = slices.Concat([]string{layer}, chosen, slices.Sorted(maps.Keys(fields)))
 	}
 	return needed
 }
@@ -129,7 +129,7 @@ func (e Environment) Variables(values delivery.Values) (variables []string, err 
 		} else if err != nil {
 			return nil, err
 		}
-		if strings.Contains(value, "\x00") || len(name)+len(value)+2 > maxVariable {
+		if !envfields.Fits(name, value) {
 			const hint = "write it to a file with: warder agent secrets"
 			return nil, failure.New(hint, "%s cannot be a variable: it has a NUL byte, or more than 128 KiB", name)
 		}
@@ -150,14 +150,14 @@ func (e Environment) addFields(sources map[string]delivery.Field, credentials []
 			return err
 		}
 		for _, field := range slices.Sorted(maps.Keys(fields)) {
-			name, from := strings.NewReplacer(".", "_", "-", "_").Replace(field), delivery.Field{Credential: credential, Name: field}
+			name, from := envfields.Variable(field), delivery.Field{Credential: credential, Name: field}
 			hint := "choose the field for this variable with --env " + name + "=CREDENTIAL:FIELD"
 			switch other, isTaken := sources[name]; {
 			case earlier[name] != (delivery.Field{}), other == from, slices.Contains(e.kept, name):
 			case isTaken:
 				return failure.New(hint, "%s:%s and %s:%s would both set the variable %s",
 					other.Credential, other.Name, credential, field, name)
-			case choosesCode().MatchString(name):
+			case envfields.ChoosesCode(name):
 				return failure.New("if you mean it, "+hint,
 					"%s would set the variable %s, which chooses the program's code", credential, name)
 			default:

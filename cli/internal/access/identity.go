@@ -18,7 +18,6 @@ import (
 	"warder/cli/internal/review"
 	"warder/cli/internal/session"
 	"warder/cli/internal/settings"
-	"warder/internal/wait"
 )
 
 func newIdentityCmd(sess *session.Session) *cobra.Command {
@@ -211,7 +210,8 @@ func newIdentityRevokeCmd(sess *session.Session) *cobra.Command {
 		Use: "revoke IDENTITY", Short: "Revoke all tokens and certificates of an identity, without stopping new sign-ins",
 		Long: `Revoke all certificates, sessions, tokens, leases and second factors of an identity.
 
-Tokens and SVIDs that an issuer has made before are refused too, so pods stay out until they have a new token.
+Tokens and SVIDs that an issuer has made before are refused too, so pods stay out until they have a new token. An issuer's clock may be
+ahead, so this includes those of the next 30 seconds (clock_skew_bound). Nodes of 0.9.0 accept them all, and can erase this refusal.
 The identity keeps its issuers and linked accounts. A thief who can get a new token there can sign in again.
 
 To stop all sign-ins, run "warder identity disable". To stop those through one issuer, run "warder issuer remove" or
@@ -223,9 +223,7 @@ To stop all sign-ins, run "warder identity disable". To stop those through one i
 			}
 			reply, err := c.Identities.RevokeIdentity(c.Context(), &warderv1.RevokeIdentityRequest{Principal: p})
 			if err == nil && p.GetKind() == warderv1.PrincipalKind_PRINCIPAL_KIND_WORKLOAD {
-				c.Notice("tokens from before now cannot sign in, so pods stay out until they have a new token; a new pod gets one at once")
-				// Tokens state whole seconds. One that is issued after this command must count as later than the revocation.
-				_ = wait.Sleep(c.Context(), wait.UntilTick(time.Second))
+				c.Notice("tokens issued until 30 seconds from now cannot sign in, so pods stay out until they have a new token; replace them after that")
 			}
 			return showEnded(c, "revoked", reply, err)
 		}),

@@ -25,8 +25,11 @@ has one of the values, unless you add --keep-copies.
 		Example: "  warder " + string(of) + " delete shop/db",
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
 			request.Namespace, request.Name = namespace, name
-			if err := c.CheckUsersGoOn(request); err != nil {
-				return err
+			if !c.AcceptsStops() {
+				const hint = "move or stop its users first; to end a leaked value at once, or to stop them, add --stop-programs"
+				if err := c.CheckUsersGoOnWith(c.Context(), request, hint); err != nil {
+					return err
+				}
 			}
 			if err := confirmDeletion(c, of, request, yes); err != nil {
 				return err

@@ -11,6 +11,7 @@ import (
 	"warder/daemon/core/lifecycle/upgrade"
 	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/core/storage/kvwrite"
+	"warder/internal/envfields"
 	"warder/internal/version"
 	"warder/keystore/kv"
 )
@@ -149,7 +150,7 @@ func (t *Tracker) storeReports(ctx context.Context, batch []queuedReport) error 
 }
 
 // withStorableFields leaves out the names of fields while nodes of release 0.9.0 may run, and those beyond maxReportedFields.
-// The program then counts as using all fields of that secret.
+// The program then counts as using all fields of that secret. Beyond the bound, it keeps its [envfields.Layer].
 func withStorableFields(tx *kv.Tx, report Report) (Report, error) {
 	isOn, err := upgrade.Enabled(tx, version.Release0100)
 	report.Uses = slices.Clone(report.Uses)
@@ -157,6 +158,9 @@ func withStorableFields(tx *kv.Tx, report Report) (Report, error) {
 	for i, use := range report.Uses {
 		if count += len(use.Fields); !isOn || count > maxReportedFields {
 			report.Uses[i].Fields = nil
+			if layer := envfields.Layer(use.Fields); isOn && layer != "" {
+				report.Uses[i].Fields = []string{layer}
+			}
 		}
 	}
 	return report, err

@@ -105,7 +105,8 @@ type Holding struct {
 	SignIn   identity.SignInSource
 	Program  string // with its host; empty before the consumer's first report
 	Secret   credential.Handle
-	Fields   []string // none means all
+	Fields   []string // none means all; it can have the marks of package envfields
+	Uses     []Use    // all of the consumer
 }
 
 // Running returns who has a secret and is not silent. If only is zero, it returns that for all secrets. Some may be deleted.
@@ -116,7 +117,7 @@ func (t *Tracker) Running(ctx context.Context, only credential.Handle) (holdings
 		}
 		for _, use := range c.Uses {
 			if only == (credential.Handle{}) || use.Secret == only {
-				holdings = append(holdings, Holding{c.Identity, c.SignIn, c.describe(), use.Secret, use.Fields})
+				holdings = append(holdings, Holding{c.Identity, c.SignIn, c.describe(), use.Secret, use.Fields, c.Uses})
 			}
 		}
 	})

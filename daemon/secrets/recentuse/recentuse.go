@@ -46,6 +46,9 @@ type Use struct {
 	// Endpoint is the workload that has made the request for the program, or zero.
 	Endpoint       identity.Principal    `json:"endpoint,omitzero"`
 	EndpointSignIn identity.SignInSource `json:"endpoint_sign_in,omitzero"`
+	// Audience and TTL, in seconds, are those of a signer's token.
+	Audience string `json:"audience,omitempty"`
+	TTL      int64  `json:"ttl,omitempty"`
 }
 
 // Resource returns what the program has used.
@@ -68,8 +71,8 @@ type record struct {
 
 func (r record) key() kv.Key {
 	in, via := r.SignIn, r.EndpointSignIn
-	rest := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q %q %q %q %q",
-		r.Identity, in.Method, in.Issuer, in.Subject, r.VaultPath, r.Endpoint, via.Issuer, via.Subject))
+	rest := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q %q %q %q %q %q %d",
+		r.Identity, in.Method, in.Issuer, in.Subject, r.VaultPath, r.Endpoint, via.Issuer, via.Subject, r.Audience, r.TTL))
 	return kv.K(prefix, string(r.Type), r.Namespace.String(), r.Name.String(), hex.EncodeToString(rest[:16]))
 }
 

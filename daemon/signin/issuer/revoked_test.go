@@ -32,9 +32,12 @@ func TestAProofFromBeforeARevocationIsRefused(t *testing.T) {
 		}
 		f.accepts(tokens, oldToken)
 
+		ahead := token(claims{"iat": f.at(leeway)})
+		f.accepts(tokens, ahead)
 		_, err := f.registry.Revoke(t.Context(), bot)
 		wantError(t, err, nil)
-		f.advance(time.Second)
+		f.advance(leeway + time.Second)
+		f.refuses(tokens, ahead, cause)
 		f.refuses(tokens, oldToken, cause)
 		f.refuses(certificates, oldSVID, cause)
 		_, err = f.VerifyToken(t.Context(), tokens, oldToken, registry.KeyHash{})

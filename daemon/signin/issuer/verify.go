@@ -92,7 +92,7 @@ func (s *Store) verify(ctx context.Context, id ID, presented attempt) (*Verified
 			if err := v.findIdentity(tx); err != nil {
 				return err
 			}
-			if err := v.checkIssuedAfterRevocation(); err != nil {
+			if err := v.checkIssuedAfterRevocation(s.cfg.Leeway); err != nil {
 				return err
 			}
 			return v.Redeem(tx) // a dry run: View discards the changes
@@ -184,14 +184,15 @@ func (v *Verified) findEnabled(tx *kv.Tx, principal identity.Principal) (err err
 	return err
 }
 
-// checkIssuedAfterRevocation refuses a proof that a thief can have had when the identity was revoked. Proofs state whole seconds, so
-// one from the second of the revocation counts as earlier.
-func (v *Verified) checkIssuedAfterRevocation() error {
+// checkIssuedAfterRevocation refuses a proof that a thief can have had when the identity was revoked. The issuer's clock may be
+// ahead by leeway, so a proof that states a time within it counts as earlier.
+func (v *Verified) checkIssuedAfterRevocation(leeway time.Duration) error {
 	revoked := v.Identity.ProofsAfter
-	if revoked.IsZero() || v.claims.issued().After(revoked) {
+	if revoked.IsZero() || v.claims.issued().After(revoked.Add(leeway)) {
 		return nil
 	}
-	return refusef("the proof is from before %s was revoked at %s; it needs a new one", v.Identity.Principal, revoked.Format(time.RFC3339))
+	const text = "the proof may be from before %s was revoked; it needs one that is issued after %s"
+	return refusef(text, v.Identity.Principal, revoked.Add(leeway).Format(time.RFC3339))
 }
 
 // usedToken is the record of a single-use token.

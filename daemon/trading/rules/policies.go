@@ -53,6 +53,9 @@ func PolicyReviewer(profiles *catalog.Registry, credentials credential.Catalog, 
 		Brokers: profiles.AllNames(), Hosts: profiles.Hosts, Identities: identities, Credentials: listerOf(credentials),
 		Trades: func(namespace identity.Name) bool {
 			isKey := func(c *credential.Summary) bool { return c.Pin.Name != credential.Static }
+			if namespace.IsZero() {
+				return slices.ContainsFunc(credentials, isKey)
+			}
 			return slices.ContainsFunc(credentials.In(namespace), isKey)
 		},
 	}

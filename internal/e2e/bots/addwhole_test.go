@@ -132,7 +132,7 @@ func TestTheNodeOwnsBots(t *testing.T) {
 			u.run("apply DIR/folder --check --prune")
 			u.run("identity groups workload:known other")
 			u.write("p.cedar", `permit (principal in Group::"trading/other", action == Action::"credential.use", resource);`)
-			u.run("policy put bot-known DIR/p.cedar")
+			u.run("policy put bot-known DIR/p.cedar --stop-programs")
 			u.run("bot show known", "trading/host")
 			u.run("bot remove known --yes", "trading/host is kept")
 			u.refuse("bot show known", "there is no bot")
@@ -144,7 +144,7 @@ func TestTheNodeOwnsBots(t *testing.T) {
 			u.run("identity enable workload:known") // its record names another credential
 			u.write("p.cedar", `permit (principal == Workload::"trading/known", action == Action::"credential.use",
 				resource == Credential::"trading/old");`)
-			u.run("policy put bot-known DIR/p.cedar")
+			u.run("policy put bot-known DIR/p.cedar --stop-programs")
 			u.run("bot remove known --yes", "trading/old is kept")
 		})
 	})

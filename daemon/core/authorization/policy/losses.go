@@ -40,6 +40,8 @@ type Loss struct {
 	StopsBot bool
 	// IsPermittedBySystem means that only [System] had the permit.
 	IsPermittedBySystem bool
+	// IsSingledOut means that a plain forbid shows the loss to be meant: see [Set.SinglesOut].
+	IsSingledOut bool
 }
 
 // rule is a statement for one action of one workload. Two rules are equal only if they decide the workload's requests alike.
@@ -48,6 +50,16 @@ type rule struct {
 	isPermit bool
 	resource cedar.EntityUID // only if the scope names exactly one
 	text     string          // the requirements, the resource's scope and the conditions
+
+	isPlainForbid, hasConditions bool
+}
+
+// overlaps reports whether two rules can apply to the same request.
+func (r rule) overlaps(other rule) bool {
+	if r.action != other.action {
+		return false
+	}
+	return r.resource.IsZero() || other.resource.IsZero() || r.resource == other.resource
 }
 
 // LossFinder finds what changes take from workloads. It compares conditions, and never evaluates them. So it errs towards a loss: a workload
@@ -61,17 +73,18 @@ func (f *LossFinder) Find(original, before, after Standing) (losses []Loss) {
 	newForbids := slices.DeleteFunc(slices.Collect(maps.Keys(is)), func(r rule) bool { return r.isPermit || was[r] != nil || needed[r] != nil })
 	check := func(permit rule, stopsBot bool) {
 		isOwn := slices.ContainsFunc(needed[permit], func(in documentKey) bool { return in.namespace != systemNamespace })
-		add := func(in documentKey) {
-			losses = append(losses, Loss{Resource{Type: Policy, Namespace: in.namespace, Name: in.name}, stopsBot, !isOwn})
+		isEnded := slices.ContainsFunc(newForbids, func(r rule) bool { return r.isPlainForbid && !r.hasConditions && r.overlaps(permit) })
+		add := func(in documentKey, isPlain bool) {
+			losses = append(losses, Loss{Resource{Type: Policy, Namespace: in.namespace, Name: in.name}, stopsBot, !isOwn, isPlain || isEnded})
 		}
 		if is[permit] == nil {
 			for _, document := range was[permit] {
-				add(document)
+				add(document, false)
 			}
 		}
 		for _, forbid := range newForbids {
-			if forbid.action == permit.action && (forbid.resource.IsZero() || permit.resource.IsZero() || forbid.resource == permit.resource) {
-				add(is[forbid][0])
+			if forbid.overlaps(permit) {
+				add(is[forbid][0], forbid.isPlainForbid)
 			}
 		}
 	}
@@ -142,6 +155,7 @@ func (f *LossFinder) rulesIn(s statement) []rule {
 	rest := &ast.Policy{Principal: ast.ScopeTypeAll{}, Action: ast.ScopeTypeAll{}, Resource: tree.Resource, Conditions: tree.Conditions}
 	rest.Annotations = slices.DeleteFunc(slices.Clone(tree.Annotations), func(a ast.AnnotationType) bool { return a.Key == "id" })
 	r := rule{isPermit: s.policy.Effect() == cedar.Permit, text: string((*publicast.Policy)(rest).MarshalCedar())}
+	r.isPlainForbid, r.hasConditions = s.isPlainForbid(), len(tree.Conditions) > 0
 	only := scopeType(tree.Resource)
 	if entity := scopeEntity(tree.Resource); ResourceType(entity.Type) == only {
 		r.resource = entity

@@ -39,7 +39,7 @@ type Inventory struct {
 	IsIncomplete bool
 	// Stored has the cluster's present policies. It can be nil.
 	Stored *Set
-	// Trades reports whether a namespace has a key of an exchange.
+	// Trades reports whether a namespace has a key of an exchange. The zero name asks about all namespaces.
 	Trades func(namespace identity.Name) bool
 	// Misspelling returns how the brokers of some credentials write a symbol, or "" if one of them may write it as it is. It ignores
 	// a broker whose spelling is among the alternatives, which the same comparison lists.

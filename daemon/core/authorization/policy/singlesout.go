@@ -15,12 +15,16 @@ func (s *Set) SinglesOut(r Request) bool {
 		return false
 	}
 	plainForbids := q.candidates(func(one statement) *cedar.Policy {
-		if one.policy.Effect() == cedar.Forbid && one.requirements.IsZero() && !one.hasUnless() {
+		if one.isPlainForbid() {
 			return q.counted(one)
 		}
 		return nil
 	})
 	return len(q.evaluate(plainForbids).Policies) > 0
+}
+
+func (s statement) isPlainForbid() bool {
+	return s.policy.Effect() == cedar.Forbid && s.requirements.IsZero() && !s.hasUnless()
 }
 
 func (s statement) hasUnless() bool {

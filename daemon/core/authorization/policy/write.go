@@ -186,6 +186,15 @@ func (u usage) addToQuota(tx *kv.Tx, namespace identity.Name, checksNow bool) er
 	return errors.Join(add("documents", int64(u.documents), MaxDocuments), add("bytes", int64(u.bytes), MaxBytes))
 }
 
+// IsInvalid reports whether a write has a text that no store accepts.
+func (w Write) IsInvalid() bool {
+	if w.Deletes {
+		return false
+	}
+	_, err := compileDocument(w.Document)
+	return err != nil
+}
+
 // After returns the set as it would be after some writes.
 func (s *Set) After(writes ...Write) *Set {
 	stored := slices.Clone(s.stored)

@@ -25,6 +25,7 @@ type lossWatch struct {
 	held          func() map[identity.Principal][]feature.HeldSecret
 	original, now *policy.Set
 	changed       map[identity.Principal]registry.Identity
+	trades        map[identity.Name]bool // see [policy.Inventory].Trades
 	finder        policy.LossFinder
 	isSingle      bool // it follows one request, and no plan
 }
@@ -34,7 +35,7 @@ func (s policyService) newLossWatch(ctx context.Context, caller access.Caller) *
 	return &lossWatch{
 		identities: s.identities, caller: caller, reviewer: sync.OnceValues(func() (*policy.Reviewer, error) { return s.reviewer(ctx) }),
 		held:     sync.OnceValue(func() map[identity.Principal][]feature.HeldSecret { return s.held(ctx) }),
-		original: policies, now: policies, changed: map[identity.Principal]registry.Identity{},
+		original: policies, now: policies, changed: map[identity.Principal]registry.Identity{}, trades: map[identity.Name]bool{},
 	}
 }
 
@@ -42,6 +43,7 @@ func (s policyService) newLossWatch(ctx context.Context, caller access.Caller) *
 type losers struct {
 	bots, programs []string
 	taken          []string // see [lossWatch.findStopped]
+	surprisesBot   bool     // see [lossWatch.surprisesBot]
 }
 
 // note adds a workload with one of its losses.
@@ -57,6 +59,7 @@ func (w *lossWatch) note(to *losers, who identity.Principal, loss policy.Loss) {
 	}
 	if loss.StopsBot {
 		to.bots = append(to.bots, name)
+		to.surprisesBot = to.surprisesBot || w.surprisesBot(who, loss)
 	} else {
 		to.programs = append(to.programs, name)
 	}
@@ -93,7 +96,7 @@ func (w *lossWatch) writePolicies(changes []*access.Change) {
 		writes = append(writes, policyWriteOf(change.Target.Resource, change.Message))
 		namespaces[change.Target.Resource.Namespace] = true
 	}
-	if w.isSingle && before.OnlyAddsPermits(writes) {
+	if w.isSingle && (before.OnlyAddsPermits(writes) || writes[0].IsInvalid()) { // the request reports its own error
 		return
 	}
 	w.now = before.After(writes...)
@@ -154,11 +157,12 @@ func (w *lossWatch) findLosses(found *losers, change *access.Change, who identit
 		return
 	}
 	before := w.current(original)
-	after := before
+	after, maySurprise := before, false
 	switch change.Message.(type) {
 	case *warderv1.SetIdentityGroupsRequest:
 		after.Groups = change.Target.Control.Groups
-		if !w.isSingle || !onlyLeavesGroups(before, after) { // a file can lose a group by accident
+		maySurprise = !w.isSingle || !onlyLeavesGroups(before, after) // a file can lose a group by accident
+		if maySurprise {
 			found.taken = append(found.taken, w.findStopped(holder{before, w.now}, holder{after, w.now})...)
 		}
 		w.changed[who] = after
@@ -176,6 +180,7 @@ func (w *lossWatch) findLosses(found *losers, change *access.Change, who identit
 		return
 	}
 	for _, loss := range w.finder.Find(standing(w.original, original), standing(w.now, before), standing(w.now, after)) {
+		loss.IsSingledOut = loss.IsSingledOut || !maySurprise
 		w.note(found, who, loss)
 	}
 }
@@ -199,7 +204,9 @@ func (l losers) addTo(change *access.Change) {
 	addStopped(change, l.taken)
 	if len(l.bots) > 0 {
 		const text = "can stop the exits, cancellations and reads of %s"
-		change.AddQuoting(policy.IdentityRead, effect.Interrupts(text, effect.NameSome(l.bots)).ToAccept())
+		stop := effect.Interrupts(text, effect.NameSome(l.bots)).ToAccept()
+		stop.StopsPrograms = l.surprisesBot
+		change.AddQuoting(policy.IdentityRead, stop)
 	}
 	if programs := slices.DeleteFunc(l.programs, func(name string) bool { return slices.Contains(l.bots, name) }); len(programs) > 0 {
 		const text = "can take a secret or a key from the running programs of %s"

@@ -86,6 +86,23 @@ func isSideEffect(request access.ProgramRequest, before *policy.Set, after holde
 	return !next.IsSingledOutBy(after.policies)
 }
 
+// surprisesBot reports whether a bot's loss needs --stop-programs; a plan has --accept-risks for it. Nobody knows the request of a
+// bot's next exit, so each possible loss counts, unless the bot has no key to use.
+func (w *lossWatch) surprisesBot(who identity.Principal, loss policy.Loss) bool {
+	if !w.isSingle || loss.IsSingledOut {
+		return false
+	}
+	namespace := who.Namespace
+	if loss.IsPermittedBySystem || namespace == policy.SystemNamespace() {
+		namespace = identity.Name{} // its key can be in any
+	}
+	if _, isKnown := w.trades[namespace]; !isKnown {
+		reviewer, err := w.reviewer()
+		w.trades[namespace] = err != nil || reviewer.Trades(namespace)
+	}
+	return w.trades[namespace]
+}
+
 // onlyLeavesGroups reports whether a workload gets no new group.
 func onlyLeavesGroups(before, after registry.Identity) bool {
 	return !slices.ContainsFunc(after.Groups, func(group identity.Name) bool { return !slices.Contains(before.Groups, group) })
