@@ -124,6 +124,7 @@ func receiverTroubles(ctx context.Context, notifier *notify.Notifier) (troubles 
 		}
 		if problem := notifier.Problem(ctx, &r); problem != "" {
 			t := attention.Condition{Problem: fmt.Sprintf("the receiver %s misses notifications (%s)", name, problem), Remedy: "repair it, and run warder notify test " + name}
+			t.IsFault = notifier.IsUnusable(ctx, &r)
 			if r.Type == channel.Heartbeat && r.Failure != "" {
 				t.Kind, t.Title, t.Patience = attention.HeartbeatFailing, "the heartbeat "+name+" fails", receiverPatience
 			}

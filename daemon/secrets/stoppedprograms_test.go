@@ -71,7 +71,9 @@ func TestEachCommandKeepsWhatProgramsAndReceiversUse(t *testing.T) {
 		f.WantExit(2, "secret delete shop/team --yes", moves)
 		f.Warder("secret update shop/team --generate token")
 		f.Warder("secret update shop/team --field url=@$DIR/url --stop-programs")
-		f.Warder("diagnose", "receiver shop/team")
+		if out, _, code := f.Try("diagnose", ""); code == 0 || !strings.Contains(out, "receiver shop/team") {
+			t.Errorf("want a failure that names the receiver; got the exit code %d and\n%s", code, out)
+		}
 		f.Warder("secret delete shop/team --yes") // it gets nothing anyway
 	})
 }

@@ -270,6 +270,9 @@ func TestClientCountsAsRunningForADayAfterItsRead(t *testing.T) {
 		f.WriteFile("slip", []byte(permitText("web", "reveal", "secret/wbe/*")))
 		const slip, names = "policy put shop/web $DIR/slip", `takes shop/web-db from shop/web \(at an endpoint\)`
 		f.WantExit(2, slip, names)
+		f.Warder("identity create operator:shop/lea --out $DIR/lea")
+		f.Warder("policy grant operator:shop/lea editor --path secret/web/*")
+		f.WantExit(2, "secret delete shop/web-db --yes --context $DIR/lea/context.yaml", names)
 		const replace = "issuer add shop/web --preset approle --replace --identity "
 		f.WantExit(2, replace+"workload:shop/web --role-id other", names, "deletes the secret IDs")
 		f.addRole("idle")

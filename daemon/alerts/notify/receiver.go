@@ -289,6 +289,12 @@ func (n *Notifier) Problem(ctx context.Context, r *Receiver) string {
 	return r.Failure
 }
 
+// IsUnusable reports whether a receiver's secret is gone, or no longer has the confirmed address. No retry mends that.
+func (n *Notifier) IsUnusable(ctx context.Context, r *Receiver) bool {
+	_, err := n.openSameChannel(ctx, r)
+	return err != nil
+}
+
 // isAt reports whether a channel leads to the address that an operator has confirmed for the receiver.
 func (r *Receiver) isAt(c *channel.Channel) bool {
 	return c.Server() == r.Server && (r.Bot == "" || c.Bot() == r.Bot)

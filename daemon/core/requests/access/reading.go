@@ -21,12 +21,16 @@ func (g *Grant) askToday(action policy.Action, on policy.Resource, facts map[str
 
 // mayRead reports whether the caller has an action on the request's resource, or on its namespace. Without an action, there is nothing to read.
 func (g *Grant) mayRead(action policy.Action) bool {
-	allows := func(on policy.Resource) bool {
-		asked := g.askToday(action, on, nil)
+	var ofTarget map[string]any
+	if path, hasPath := g.target.Context[policy.VaultPathAttribute]; hasPath { // a permit can be for the secrets of one path
+		ofTarget = map[string]any{policy.VaultPathAttribute: path}
+	}
+	allows := func(on policy.Resource, facts map[string]any) bool {
+		asked := g.askToday(action, on, facts)
 		return g.pipeline.Policies.Current().Decide(asked).AllowsWith(asked.SignIn)
 	}
 	return action == "" || g.caller.kind != Registered ||
-		allows(g.target.Resource) || allows(policy.Resource{Type: policy.Namespace, Namespace: g.target.Resource.Namespace})
+		allows(g.target.Resource, ofTarget) || allows(policy.Resource{Type: policy.Namespace, Namespace: g.target.Resource.Namespace}, nil)
 }
 
 // checkRehearsable refuses a step on something that the caller may neither change nor read today. Even the step's problems would reveal it.
