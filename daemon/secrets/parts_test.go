@@ -59,7 +59,7 @@ func TestTeamsShareANamespace(t *testing.T) {
 		f.Fails("secret get teams/shop-db"+gus, "PERMISSION_DENIED")
 		f.Warder("policy delete system/no --yes")
 
-		f.Warder("export $DIR/files teams system", "grant-owner-fay", "grant-editor-shop")
+		f.Says("export $DIR/files teams system", "grant-owner-fay.* is left out", "created .*grant-editor-shop")
 		f.Warder("apply $DIR/files --check", "no changes")
 		f.Fails("policy grants --namespace teams"+signIn("fay", "ops"), "NAMESPACE_FOREIGN")
 
