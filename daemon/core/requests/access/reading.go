@@ -21,6 +21,9 @@ func (g *Grant) askToday(action policy.Action, on policy.Resource, facts map[str
 
 // mayRead reports whether the caller has an action on the request's resource, or on its namespace. Without an action, there is nothing to read.
 func (g *Grant) mayRead(action policy.Action) bool {
+	if action == "" || g.caller.kind != Registered {
+		return true
+	}
 	var ofTarget map[string]any
 	if path, hasPath := g.target.Context[policy.VaultPathAttribute]; hasPath { // a permit can be for the secrets of one path
 		ofTarget = map[string]any{policy.VaultPathAttribute: path}
@@ -29,8 +32,8 @@ func (g *Grant) mayRead(action policy.Action) bool {
 		asked := g.askToday(action, on, facts)
 		return g.pipeline.Policies.Current().Decide(asked).AllowsWith(asked.SignIn)
 	}
-	return action == "" || g.caller.kind != Registered ||
-		allows(g.target.Resource, ofTarget) || allows(policy.Resource{Type: policy.Namespace, Namespace: g.target.Resource.Namespace}, nil)
+	namespace := policy.Resource{Type: policy.Namespace, Namespace: g.target.Resource.Namespace}
+	return allows(g.target.Resource, ofTarget) || allows(namespace, nil)
 }
 
 // checkRehearsable refuses a step on something that the caller may neither change nor read today. Even the step's problems would reveal it.
