@@ -65,7 +65,7 @@ func NewCredentialService(
 	s := credentialService{exchanges, credentials, policies, tokens, checks, consumers, sources, clock, rpc.NewLister()}
 	return rpc.NewService[warderv1connect.CredentialServiceHandler](warderv1connect.RegisterCredentialServiceHandler, s, rpc.Rows{
 		"PutCredential": {
-			Action: policy.CredentialWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: newSecretTarget,
+			Action: policy.CredentialWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.newSecretTarget,
 			OmitsUnreadFacts: true, Asks: access.Asks{access.Shows: {policy.CredentialRead}, access.MayNeed: {policy.CredentialWrite}},
 			Judge: access.Both(judgeProfile, judgeVaultPath), JudgedFields: 17,
 		},

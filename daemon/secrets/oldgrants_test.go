@@ -83,7 +83,10 @@ func TestGrantsOfTheLastRelease(t *testing.T) {
 		edited, _ := filepath.Glob(filepath.Join(f.Dir, "files/shop/policies/grant-viewer-*"))
 		text, err := os.ReadFile(edited[0])
 		f.Check(err)
-		f.Pipe(string(text)+"// edited\n", "policy put shop/"+strings.TrimSuffix(filepath.Base(edited[0]), ".cedar")+" -")
+		put := "policy put shop/" + strings.TrimSuffix(filepath.Base(edited[0]), ".cedar") + " -"
+		f.Pipe("// reviewed\n"+string(text), put)
+		f.Warder("policy grants -A", "viewer")
+		f.Pipe(strings.Replace(string(text), ";", " when { true };", 1), put)
 		f.Warder("policy grants -A", "!viewer")
 		f.Fails("policy revoke operator:shop/ann viewer", "is deleted, but .* keeps credential.read by shop/grant-editor-team")
 		f.Warder("policy revoke operator:system/bob reader --namespace shop")

@@ -37,7 +37,9 @@ func TestTeamsShareANamespace(t *testing.T) {
 
 		f.Fails("policy grant operator:people/gus reader"+shop+fay, "PERMISSION_DENIED")
 		f.Warder("policy grant operator:people/fay owner" + shop)
+		f.Fails("policy grant operator:people/gus reader --path secret/shop/*"+fay, "add --namespace")
 		f.Warder("policy grant operator:people/gus reader" + shop + fay)
+		f.Fails("policy revoke operator:people/gus reader --namespace teams", "needs its --path")
 		f.Warder("secret get teams/shop-db" + gus)
 		f.Warder("policy grant group:teams/bank editor --prefix bank-")
 		f.Warder("policy grants --namespace teams"+fay, `people/gus +reader .* secret/shop/\*`, "!bank")
@@ -46,7 +48,8 @@ func TestTeamsShareANamespace(t *testing.T) {
 		f.Fails("policy grant group:teams/shop reader"+shop+fay, "you are in group:teams/shop")
 		f.Fails("policy grant group:ops/all reader"+shop+fay, "isolated")
 		f.Fails("secret allow teams/shop-db group:ops/all"+fay, "nor from single sign-on")
-		f.Warder("secret allow teams/shop-db operator:people/olaf" + fay)
+		f.Fails("secret allow teams/shop-db operator:people/olaf"+fay, "add --for")
+		f.Warder("secret allow teams/shop-db operator:people/olaf --for 1h" + fay)
 		f.Warder("secret disallow teams/shop-db operator:people/olaf" + fay)
 		f.Warder("secret put teams/bank-new --generate key" + gus)
 		f.Fails("secret update teams/bank-new --vault-path other/bank/new"+gus, "PERMISSION_DENIED")
@@ -69,6 +72,79 @@ func TestTeamsShareANamespace(t *testing.T) {
 		f.Fails("secret update teams/bank-db --generate key" + olaf)
 		time.Sleep(10 * time.Second)
 		f.Fails("secret get teams/bank-db"+olaf, "NAMESPACE_FOREIGN")
+	})
+}
+
+//suite:slow
+func TestAnOwnerGivesNoMoreThanSheHas(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewOperatorFixture(t)
+		lea, pia, web := identityIn(f, "operator:t/lea", ""), identityIn(f, "operator:t/pia", ""), identityIn(f, "workload:t/web", "")
+		f.Warder("identity create operator:system/bob --group admins")
+		f.Warder("policy grant operator:t/lea owner --path secret/shop/*")
+		f.Warder("policy grant operator:t/pia owner --prefix tax- --for 2h")
+		f.Warder("secret put t/shop-db --generate key --vault-path secret/shop/db" + lea)
+		f.Warder("secret put t/tax-db --generate key --vault-path secret/tax/db" + pia)
+		const allow, rule = "secret allow t/shop-db workload:t/web", "policy put system/rule -"
+		step := func(name string, run func()) {
+			t.Log(name)
+			time.Sleep(time.Second) // the node limits the rate of changes
+			run()
+		}
+
+		step("forbids of policy.write", func() {
+			const forbid = `forbid (principal == Operator::"t/lea", action == Action::"policy.write", resource);`
+			f.Pipe(forbid, rule)
+			f.Fails(allow+lea, "a forbid of policy.write")
+			f.Pipe(`@approvals("1") `+forbid, rule)
+			f.Fails(allow+lea, "APPROVAL_REQUIRED")
+		})
+		step("requirements that the grantee avoids", func() {
+			f.Pipe(`@second_factor("5m") forbid (principal is Operator, action == Action::"credential.reveal", resource);`, rule)
+			f.Fails(allow+lea, "second factor")
+			f.Warder("secret allow t/shop-db operator:t/pia" + lea)
+			f.Pipe(`@second_factor("5m") forbid (principal == Operator::"t/lea", action == Action::"credential.delete", resource)
+				when { context.destroys };`, rule)
+			f.Warder("policy grant workload:t/web editor --path secret/shop/a/*" + lea)
+		})
+		step("parts of others", func() {
+			f.Fails("secret put t/tax-pay --generate key --vault-path secret/shop/tax-pay --vault-mount secret/shop"+lea, "not yours")
+			f.Fails("secret put t/tax-z --generate key --vault-path secret/shop/tax/z --vault-mount secret/shop"+pia, "not yours")
+			f.Warder("secret put t/pay --generate key --vault-path secret/shop/pay --vault-mount secret/shop" + lea)
+			f.Warder("secret put t/tax-both --generate key --vault-path secret/shop/tax-both --vault-mount secret/shop")
+		})
+		step("earlier versions", func() {
+			f.Warder("secret put t/shop-moved --generate key")
+			f.Warder("secret update t/shop-moved --generate key --vault-path secret/shop/moved --grace 5s")
+			f.Fails("secret allow t/shop-moved workload:t/web"+lea, "an earlier version")
+			time.Sleep(5 * time.Second)
+			f.Warder("secret allow t/shop-moved workload:t/web" + lea)
+		})
+		step("tokens", func() {
+			f.Pipe(`// may be missing: Action::"token.issue"
+				permit (principal is Workload, action == Action::"credential.reveal", resource in Namespace::"t");`, "policy put t/own -")
+			f.Warder("policy grant workload:t/web reader --path secret/shop/*" + lea)
+			f.Fails("secret get t/tax-db"+web, "needs a permit for token.issue")
+			f.Warder("secret readers t/tax-db", `workload:t/web +no, lacks token.issue`)
+			f.Warder("secret get t/shop-db" + web)
+			f.Warder("secret readers t/shop-db", `workload:t/web +yes`)
+			f.Warder("policy delete t/own --yes")
+		})
+		step("grants that she could not have given", func() {
+			f.Warder("secret allow t/tax-db workload:t/web --for 9h")
+			f.Fails("secret allow t/tax-db workload:t/web --for 1m"+pia, "the stored grant stays")
+			f.Fails("secret disallow t/tax-db workload:t/web"+pia, "the stored grant stays")
+			f.Warder("identity create workload:mail/job")
+			f.Warder("secret allow t/shop-db workload:mail/job")
+			f.Fails("secret disallow t/shop-db workload:mail/job"+lea, "the stored grant stays")
+		})
+		step("the file of a revoked grant with an end", func() {
+			name := regexp.MustCompile(`timed-tax-db-web-\w+`).FindString(f.Warder("policy list --namespace t"))
+			f.Warder("export $DIR/files t")
+			f.WriteFile("files/t/policies/"+name+".cedar", []byte(f.Warder("policy show t/"+name)))
+			f.Warder("secret disallow t/tax-db workload:t/web")
+			f.Fails("apply $DIR/files --yes", "has ended this access")
+		})
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/secrets/credential"
@@ -17,7 +18,7 @@ import (
 // This file has what the writes of CredentialService need for secrets with a path in Vault.
 
 // newSecretTarget resolves a request to store a credential. Policies see the path in its fields.
-func newSecretTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
+func (s credentialService) newSecretTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
 	target, err := rpc.TargetByName(policy.Credential)(ctx, caller, message)
 	var origin vaultorigin.Origin
 	for _, field := range message.(*warderv1.PutCredentialRequest).GetFields() {
@@ -27,8 +28,24 @@ func newSecretTarget(ctx context.Context, caller access.Caller, message any) (ac
 	}
 	if origin.Mount != "" {
 		target.Context = map[string]any{policy.VaultPathAttribute: origin.FullPath()}
+		target.Check = func(caller access.Caller) error { return s.checkPart(ctx, caller, target.Resource, origin.FullPath()) }
 	}
 	return target, err
+}
+
+var errOtherPart = problem.Public(problem.PermissionDenied, "the secret would also be in a part that is not yours",
+	problem.Hint("choose another name and path, or ask an administrator for a role in both parts"))
+
+// checkPart refuses a name in somebody else's prefix, and a path in somebody else's folder, unless the name has that path already.
+func (s credentialService) checkPart(ctx context.Context, caller access.Caller, secret policy.Resource, path string) error {
+	if !s.policies.Current().EntersOtherPart(caller.PolicyRequest(policy.CredentialWrite, secret, credential.ContextOfPath(path))) {
+		return nil
+	}
+	last, err := s.credentials.VaultPath(ctx, credential.Handle{Namespace: secret.Namespace, Name: secret.Name}, 0)
+	if err == nil && last != path {
+		return errOtherPart
+	}
+	return err
 }
 
 func conditionOf(message any) credential.VaultCondition {

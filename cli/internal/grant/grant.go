@@ -36,7 +36,11 @@ func Put(c *session.Client, request *warderv1.PutGrantRequest, ends *EndFlags) (
 	reply, err := Service(c).PutGrant(c.Context(), request)
 	if err != nil {
 		ends.noteApproval(c, request.GetGrant().GetEndsAt(), err)
-		return nil, failure.WithHint(err, client.ErrPermissionDenied, "ask an administrator, or an owner of these secrets")
+		hint := "ask an administrator, or an owner of these secrets"
+		if g := request.GetGrant(); g.GetSecret() == "" && c.Flags.Namespace == "" {
+			hint += "; for a role in another namespace than " + g.GetNamespace() + ", add --namespace"
+		}
+		return nil, failure.WithHint(err, client.ErrPermissionDenied, hint)
 	}
 	c.LogWarnings(reply.GetWarnings())
 	return reply, nil

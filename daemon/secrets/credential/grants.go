@@ -3,6 +3,7 @@
 package credential
 
 import (
+	"errors"
 	"time"
 
 	"warder/daemon/core/authorization/policy"
@@ -64,4 +65,26 @@ func HasKeptVersions(tx *kv.Tx, h Handle) bool {
 		return true
 	}
 	return false
+}
+
+// ReadablePaths returns the paths in Vault of a secret's versions that can be read. A version without a path has "".
+func ReadablePaths(tx *kv.Tx, secret policy.Resource) (paths []string, _ error) {
+	found := Find(tx, Handle{Namespace: secret.Namespace, Name: secret.Name})
+	for _, v := range found.entry.Versions {
+		material, _, err := found.usableMaterial(tx, v.Number, time.Now())
+		if errors.Is(err, keystore.ErrDestroyed) {
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		values, err := decode(material)
+		paths = append(paths, values.Origin().FullPath())
+		material.Wipe()
+		values.Wipe()
+		if err != nil {
+			return nil, err
+		}
+	}
+	return paths, found.err
 }

@@ -5,37 +5,54 @@ package grant
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
 	"warder/daemon/core/base/identity"
-	"warder/internal/policynote"
 )
 
 // FromText converts a policy that has only text: a record of release 0.9.0 or earlier, a folder's file, or the request of a client that
-// writes grants itself. It returns nil unless the name and the whole text are exactly those of a grant, so an edited policy is none.
-// No other code may tell a grant by its text.
+// writes grants itself. It returns nil unless the name and the statements are exactly those of a grant, so an edited policy is none.
+// Added comments, blank lines, indentation and line ends do not matter. No other code may tell a grant by its text.
 func FromText(namespace, name identity.Name, text string) *Grant {
-	firstLine, _, _ := strings.Cut(text, "\n")
-	g, err := parseCommand(firstLine)
-	if err != nil || g.Check() != nil {
+	text = strings.ReplaceAll(text, "\r\n", "\n")
+	if strings.Contains(text, "\r") { // parsers differ on whether it ends a comment
 		return nil
 	}
-	if g.PolicyNamespace() != namespace || g.PolicyName() != name {
-		return nil
+	for line := range strings.Lines(text) {
+		g, err := parseCommand(strings.TrimSpace(line))
+		if err != nil || g.Check() != nil {
+			continue
+		}
+		isInPlace := g.PolicyNamespace() == namespace && g.PolicyName() == name
+		if isInPlace && g.hasStatements(withoutComments(text)) {
+			return &g
+		}
 	}
-	unedited := []string{g.Text()}
-	if g.Secret != "" {
-		unedited = append(unedited, strings.ReplaceAll(g.Text(), onlySecret, "")) // as release 0.6.0 wrote it
-	}
-	if !slices.Contains(unedited, policynote.Strip(text)) {
-		return nil
-	}
-	return &g
+	return nil
 }
 
-// parseCommand proposes the grant that a first line stands for. It ignores surplus words, because the caller compares the whole text.
+func (g Grant) hasStatements(statements string) bool {
+	own := withoutComments(g.Text())
+	if g.Secret != "" && statements == strings.ReplaceAll(own, onlySecret, "") { // as release 0.6.0 wrote it
+		return true
+	}
+	return statements == own
+}
+
+// withoutComments also drops blank lines, and the space around a line. It would cut a string that has "//", but no grant has one.
+func withoutComments(text string) string {
+	var rest strings.Builder
+	for line := range strings.Lines(text) {
+		code, _, _ := strings.Cut(line, "//")
+		if code = strings.TrimSpace(code); code != "" {
+			rest.WriteString(code + "\n")
+		}
+	}
+	return rest.String()
+}
+
+// parseCommand proposes the grant that a comment stands for. It ignores surplus words, because the caller compares the statements.
 func parseCommand(line string) (g Grant, err error) {
 	var who, namespace string
 	if arguments, isRole := strings.CutPrefix(line, roleCommand); isRole {

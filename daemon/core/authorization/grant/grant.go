@@ -91,6 +91,11 @@ func (g Grant) NeedsMappedGroup() bool {
 	return g.crossesNamespaces() && g.Secret == "" && g.End.IsZero()
 }
 
+// SharesForGood reports whether the grant gives a secret to another namespace, with no end and whatever teams its grantee is in.
+func (g Grant) SharesForGood() bool {
+	return g.crossesNamespaces() && g.Secret != "" && g.End.IsZero()
+}
+
 // PolicyNamespace returns the namespace in which the grant's policy is stored.
 func (g Grant) PolicyNamespace() identity.Name {
 	if g.Role.isForJobs() || g.Who.Namespace != g.Namespace { // a job must not be able to change its own grant
@@ -152,6 +157,9 @@ func (g Grant) Access() string {
 	}
 	return fmt.Sprintf("the role %s in %s", g.Role, g.Namespace)
 }
+
+// HasEnded reports whether the grant's time is over.
+func (g Grant) HasEnded(now time.Time) bool { return !g.End.IsZero() && !g.End.After(now) }
 
 // Outlasts reports whether the grant ends later than another.
 func (g Grant) Outlasts(other Grant) bool {

@@ -39,10 +39,16 @@ func FuzzGrant(f *testing.F) {
 		if converted := grant.FromText(namespace, name, text); converted == nil || *converted != g {
 			t.Errorf("converted %+v to %+v", g, converted)
 		}
+		commented := "// reviewed\r\n\r\n" + strings.ReplaceAll(strings.ReplaceAll(text, ";", "; // why"), "\n", " \r\n\r\n")
+		if converted := grant.FromText(namespace, name, commented); converted == nil || *converted != g {
+			t.Errorf("comments and line ends turn %+v into %+v", g, converted)
+		}
 		other := identity.MustName("other")
 		for _, wrong := range []*grant.Grant{
 			grant.FromText(other, name, text), grant.FromText(namespace, other, text),
 			grant.FromText(namespace, name, text+"permit (principal, action, resource);"),
+			grant.FromText(namespace, name, text+"// a\rpermit (principal, action, resource);"),
+			grant.FromText(namespace, name, strings.Replace(text, "@id", "// @id", 1)),
 		} {
 			if wrong != nil {
 				t.Errorf("an edited or moved policy is the grant %+v", wrong)

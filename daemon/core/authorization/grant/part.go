@@ -40,6 +40,9 @@ func (p Part) check() error {
 	return nil
 }
 
+// IsPattern reports whether the part is a path or a prefix.
+func (p Part) IsPattern() bool { return p.Path != "" || p.Prefix != "" }
+
 // folder returns how the paths in the part begin.
 func (p Part) folder() string { return strings.TrimSuffix(p.Path, "*") }
 

@@ -2,6 +2,7 @@ package policy
 
 import (
 	"errors"
+	"time"
 
 	"warder/daemon/core/base/problem"
 	"warder/keystore/kv"
@@ -40,8 +41,8 @@ func (w Write) noteDisallowed(tx *kv.Tx, key kv.Key, old []byte) {
 	if w.IsStep { // the folder has lost the file, and a revert may bring it back
 		return
 	}
-	stored, _ := decode(kv.Item{Key: w.key(), Value: old}) // a damaged policy is no grant
-	if stored.Grant == nil || !stored.Grant.End.IsZero() { // no export writes a file for access that ends
+	stored, _ := decode(kv.Item{Key: w.key(), Value: old})        // a damaged policy is no grant
+	if stored.Grant == nil || stored.Grant.HasEnded(time.Now()) { // the file of an ended grant gives nothing
 		return
 	}
 	tx.Put(key, []byte("{}"))

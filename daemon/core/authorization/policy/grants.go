@@ -87,6 +87,7 @@ func SampleRequest(who Subject, action Action, g grant.Grant, vaultPath string) 
 	spec := action.Spec()
 	r := Request{Principal: who.Principal, Groups: who.Groups, SignIn: who.SignIn, Action: action, Context: spec.placeholderContext()}
 	r.Resource = placeholderResource(spec.Resources[0], g.Namespace)
+	r.Destroys = new(false) // no role lets anybody destroy
 	if action == TokenIssue {
 		r.Resource = Resource{Token, who.Principal.Namespace, who.Principal.Name}
 	}
@@ -106,7 +107,7 @@ func SampleRequest(who Subject, action Action, g grant.Grant, vaultPath string) 
 
 // varyingParts returns a question that hides all in which the requests under a grant can differ from its sample.
 func varyingParts(sample Request, g grant.Grant) Question {
-	asked := Question{Request: sample, Unknown: []string{SignInAttribute, LoosensAttribute, DestroysAttribute}}
+	asked := Question{Request: sample, Unknown: []string{SignInAttribute, LoosensAttribute}}
 	for _, attribute := range sample.Action.Spec().Context {
 		if attribute.Name != VaultPathAttribute || g.Secret == "" {
 			asked.Unknown = append(asked.Unknown, attribute.Name)
@@ -118,11 +119,32 @@ func varyingParts(sample Request, g grant.Grant) Question {
 	return asked
 }
 
-// plainForbids returns the forbids that count for a query, and that no second factor or approval lifts.
-func (q *cedarQuery) plainForbids() []statement {
-	return slices.DeleteFunc(q.statementsForAction(), func(one statement) bool {
-		return one.policy.Effect() != cedar.Forbid || !one.requirements.IsZero()
-	})
+// forbids returns the forbids that count for a query.
+func (q *cedarQuery) forbids() []statement {
+	return slices.DeleteFunc(q.statementsForAction(), func(one statement) bool { return one.policy.Effect() != cedar.Forbid })
+}
+
+// DecideByForbids decides a request as if a permit matched it. The decision names only forbids.
+func (s *Set) DecideByForbids(r Request) Decision {
+	q, err := s.newQuery(r)
+	if err != nil {
+		return deny(err.Error())
+	}
+	matched := q.evaluate(q.candidates(func(one statement) *cedar.Policy {
+		if one.policy.Effect() != cedar.Forbid {
+			return nil
+		}
+		return q.counted(one)
+	}))
+	isPlain := func(id string) bool { return s.requirements[types.PolicyID(id)].IsZero() }
+	if len(matched.Errors) > 0 || slices.ContainsFunc(matched.Policies, isPlain) {
+		return matched
+	}
+	for _, id := range matched.Policies {
+		matched.Requirements = matched.Requirements.And(s.requirements[types.PolicyID(id)])
+	}
+	matched.Allow = matched.Requirements.IsZero()
+	return matched
 }
 
 // ForbidOfAll returns the ID of a forbid that denies every request like a grant's sample, or "".
@@ -132,7 +154,10 @@ func (s *Set) ForbidOfAll(sample Request, g grant.Grant) string {
 		return ""
 	}
 	varying := varyingParts(sample, g)
-	for _, one := range q.plainForbids() {
+	for _, one := range q.forbids() {
+		if !one.requirements.IsZero() {
+			continue
+		}
 		tree := *one.tree()
 		tree.Conditions = boundConditions(tree.Conditions, true, varying.hides)
 		always := cedar.NewPolicyFromAST((*publicast.Policy)(&tree))
@@ -143,9 +168,14 @@ func (s *Set) ForbidOfAll(sample Request, g grant.Grant) string {
 	return ""
 }
 
-// ForbidOnlyOf returns the ID of a forbid that can deny an owner's request under a grant, and never that of the grantee. It returns ""
-// if there is none. isCovered reports whether the grant covers a secret that a forbid names.
-func (s *Set) ForbidOnlyOf(owner, grantee Request, g grant.Grant, isCovered func(secret identity.Name) bool) string {
+// Avoided is what holds back an owner's requests under a grant, and not those of the grantee.
+type Avoided struct {
+	Forbid   string // the ID of a forbid that no second factor or approval lifts, or ""
+	Required Requirements
+}
+
+// AvoidedBy compares the samples of an owner and a grantee. isCovered reports whether the grant covers a secret that a forbid names.
+func (s *Set) AvoidedBy(owner, grantee Request, g grant.Grant, isCovered func(secret identity.Name) bool) (avoided Avoided) {
 	ofGrantee := s.possibleForbids(grantee, varyingParts(grantee, g))
 	asOwner := varyingParts(owner, g)
 	asOwner.Unknown = slices.DeleteFunc(asOwner.Unknown, func(name string) bool { return name == SignInAttribute })
@@ -153,20 +183,24 @@ func (s *Set) ForbidOnlyOf(owner, grantee Request, g grant.Grant, isCovered func
 		if slices.ContainsFunc(ofGrantee, func(other statement) bool { return other.id == one.id }) {
 			continue
 		}
-		if named := one.onlyResource(); named.Type != Credential || (named.Namespace == g.Namespace && isCovered(named.Name)) {
-			return string(one.id)
+		if named := one.onlyResource(); named.Type == Credential && (named.Namespace != g.Namespace || !isCovered(named.Name)) {
+			continue
 		}
+		if one.requirements.IsZero() {
+			return Avoided{Forbid: string(one.id)}
+		}
+		avoided.Required = avoided.Required.And(one.requirements)
 	}
-	return ""
+	return avoided
 }
 
-// possibleForbids returns the plain forbids that match for some values of the varying parts.
+// possibleForbids returns the forbids that match for some values of the varying parts.
 func (s *Set) possibleForbids(sample Request, varying Question) []statement {
 	q, err := s.newQuery(sample)
 	if err != nil {
 		return nil
 	}
-	return slices.DeleteFunc(q.plainForbids(), func(one statement) bool {
+	return slices.DeleteFunc(q.forbids(), func(one statement) bool {
 		scope := scopeNamespace(one.tree().Resource)
 		isElsewhere := scope != "" && scope != sample.Resource.Namespace.String()
 		return isElsewhere || !varying.matches(q, one, false)

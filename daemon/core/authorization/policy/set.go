@@ -32,6 +32,7 @@ type Set struct {
 
 	secretPermits map[types.PolicyID]*compiledDocument     // the permits with @only or @share
 	secrets       map[string]bool                          // the credentials and the namespaces that they name
+	parts         map[types.PolicyID]partOfPermit          // the permits of the roles for a path or a prefix
 	isKey         func(namespace, name identity.Name) bool // may be nil
 }
 
@@ -106,6 +107,7 @@ func Compile(old *Set, stored []Stored) *Set {
 func compileAt(old *Set, stored []Stored, now time.Time) *Set {
 	set := &Set{stored: stored, namespaces: map[identity.Name]*partition{}, documents: map[documentKey]*compiledDocument{}, requirements: map[types.PolicyID]Requirements{}}
 	set.secretPermits, set.secrets = map[types.PolicyID]*compiledDocument{}, map[string]bool{}
+	set.parts = map[types.PolicyID]partOfPermit{}
 	set.isKey, set.isWide, set.period.asOf = old.isKey, old.isWide, now
 	for _, one := range stored {
 		p := set.namespaces[one.Namespace]
@@ -143,6 +145,9 @@ func compileAt(old *Set, stored []Stored, now time.Time) *Set {
 			set.readsVaultPath = set.readsVaultPath || s.mentions.vaultPath
 			if s.isOnlyForSecret {
 				set.secretPermits[s.id], set.secrets[string(scopeEntity(s.tree().Resource).ID)] = document, true
+			}
+			if one.Grant != nil && one.Grant.IsPattern() {
+				set.parts[s.id] = partOfPermit{one.Grant.Part, one.Grant.Namespace.String()}
 			}
 			if !s.requirements.IsZero() {
 				set.requirements[s.id] = s.requirements

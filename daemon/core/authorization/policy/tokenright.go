@@ -49,7 +49,12 @@ func (s *Set) isForOtherToken(one statement, asked *Question) bool {
 	if asked.tokenFor == nil || !one.isOnlyForSecret {
 		return false
 	}
-	return !s.CoversGrant([]string{string(one.id)}, asked.tokenFor.Action, asked.tokenFor.Resource)
+	permits, use := []string{string(one.id)}, *asked.tokenFor
+	if !s.CoversGrant(permits, use.Action, use.Resource) {
+		return true
+	}
+	path, isKnown := use.Context[VaultPathAttribute].(string)
+	return isKnown && s.ServesBeyondParts(permits, use, func() string { return path })
 }
 
 // permitsWithoutToken finds the workloads that get tokens only from permits with @only, and have further permits that need a token.

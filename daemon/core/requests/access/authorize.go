@@ -48,6 +48,10 @@ func (p *Pipeline) authorize(ctx context.Context, g *Grant) error {
 			return p.attributeRefusal(g, err)
 		}
 	}
+	if refusing, err := g.checkOwner(); err != nil {
+		g.policies = refusing
+		return err
+	}
 	if also := g.target.Also; also != nil {
 		for _, facts := range partsOr(g.target.AlsoParts, also.Context) {
 			if refusing, err := g.checkPermission(g.policySet(), Permission{also.Action, also.Resource, facts}); err != nil {
@@ -148,13 +152,21 @@ func (g *Grant) checkTokenGrants(policies *policy.Set) error {
 	for _, wanted := range g.target.Wanted() {
 		use := policy.Request{Principal: g.caller.Principal, Groups: g.caller.Groups, Action: wanted.Action, Resource: wanted.Resource}
 		use.SignIn = g.caller.signInFacts()
-		if !policies.CoversGrant(g.policies, wanted.Action, wanted.Resource) && (ttl > policy.OwnTokenTTL || policies.CouldPermit(use)) {
+		isBeyond := !policies.CoversGrant(g.policies, wanted.Action, wanted.Resource) && (ttl > policy.OwnTokenTTL || policies.CouldPermit(use))
+		if isBeyond || policies.ServesBeyondParts(g.policies, use, func() string { return g.vaultPath(wanted.Resource) }) {
 			g.policies = nil
 			return fmt.Errorf("%w: this token for %s needs a permit for token.issue; that of warder secret allow covers only its secret",
 				ErrDenied, DescribeResource(wanted.Resource))
 		}
 	}
 	return nil
+}
+
+// vaultPath returns the path that a secret has in Vault, or "".
+func (g *Grant) vaultPath(secret policy.Resource) string {
+	stored := g.withStoredContext(context.Background(), Permission{Action: policy.CredentialRotate, Resource: secret})
+	path, _ := stored[policy.VaultPathAttribute].(string)
+	return path
 }
 
 // checkLatestScope is to checkScope what checkLatestPolicies is to checkPolicies.

@@ -141,6 +141,10 @@ type Target struct {
 	// Also, if set, is a second action that the policies must permit.
 	Also      *Permission
 	AlsoParts []map[string]any // like Parts, for Also
+	// InPlaceOf has the permissions that an owner's role replaces. They need no permit, but their forbids bind the request.
+	InPlaceOf []Permission
+	// Avoided is what an owner must meet, because her grantee will not have to.
+	Avoided policy.Requirements
 	// Wanted, if set, returns the permissions that a request for a token asks for. The watcher learns of them if the token is refused.
 	Wanted func() []Permission
 	// Renewal means that the caller renews its own certificate. The operation is open, but policies can restrict a device's renewal.

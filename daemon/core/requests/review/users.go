@@ -51,7 +51,7 @@ func (n *Node) Users(ctx context.Context, secret policy.Resource) ([]*warderv1.S
 		for _, action := range actions {
 			for _, version := range facts(who) {
 				if e := n.estimateUse(known, action, secret, version); !e.Denies() {
-					n.addAccess(userOf(who, action), known, secret, e)
+					n.addAccess(userOf(who, action), known, secret, version, e)
 				}
 			}
 		}
@@ -75,11 +75,13 @@ func (n *Node) Users(ctx context.Context, secret policy.Resource) ([]*warderv1.S
 }
 
 // addAccess raises what a user may do, and adds the permits that the response may name.
-func (n *Node) addAccess(user *warderv1.SecretUser, known registry.Identity, secret policy.Resource, e policy.Estimate) {
+func (n *Node) addAccess(user *warderv1.SecretUser, known registry.Identity, secret policy.Resource, version map[string]any, e policy.Estimate) {
 	who, may := known.Principal, accessOf(e)
 	use := policy.Request{Principal: who, Groups: known.Groups, Action: policy.Action(user.GetAction()), Resource: secret}
 	user.UsesLastMappedGroups = user.GetUsesLastMappedGroups() || len(known.SeenGroups) > 0
 	if use.NeedsToken() {
+		path, _ := version[policy.VaultPathAttribute].(string)
+		use.Context = map[string]any{policy.VaultPathAttribute: path}
 		may = min(may, accessOf(n.Policies.EstimateToken(use)))
 	}
 	user.May = max(user.GetMay(), may)
@@ -109,7 +111,7 @@ func (n *Node) Readers(among []registry.Identity, secret policy.Resource, facts 
 					readers[name].EndsAt = timestamppb.New(e.End())
 				}
 				extendEnd(readers[name], e.End())
-				n.addAccess(readers[name], known, secret, e)
+				n.addAccess(readers[name], known, secret, version, e)
 			}
 		}
 	}

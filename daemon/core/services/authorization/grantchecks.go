@@ -35,8 +35,9 @@ var (
 		problem.Hint("first run warder identity enable"))
 	errNoMappedGroup = problem.Public(problem.IllegalState, "the grant would have no effect",
 		problem.Hint("add --for, or have the person join a team of that namespace and sign in again"))
-	errForbidden   = problem.Public(problem.IllegalState, "the grant would have no effect", problem.Hint("change that policy first"))
-	errBeyondOwner = problem.Public(problem.PermissionDenied, "an owner may not do that", problem.Hint("ask an administrator"))
+	errForbidden     = problem.Public(problem.IllegalState, "the grant would have no effect", problem.Hint("change that policy first"))
+	errOwnerNeedsEnd = problem.Public(problem.IllegalState, "an owner may not do that for good", problem.Hint("add --for"))
+	errBeyondOwner   = problem.Public(problem.PermissionDenied, "an owner may not do that", problem.Hint("ask an administrator"))
 )
 
 // requiringFormats returns a context whose transactions refuse a policy that a node of the last release would find invalid.
@@ -176,28 +177,84 @@ func (s grantService) partsThatInclude(ctx context.Context, owned []grant.Grant,
 	return including, nil
 }
 
-// checkOwnerMayGive refuses a grant that would give anybody more than the owner has, or leave her anything after her role has ended.
-func (s grantService) checkOwnerMayGive(ctx context.Context, caller access.Caller, owned []grant.Grant, g grant.Grant) error {
+// checkOwnerMayChange refuses to give or take a grant that is beyond the owner's role, part, time or people. It returns her grants that
+// cover it.
+func (s grantService) checkOwnerMayChange(
+	ctx context.Context, caller access.Caller, owned []grant.Grant, g grant.Grant,
+) ([]grant.Grant, error) {
 	including, err := s.partsThatInclude(ctx, owned, g)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if !slices.ContainsFunc(including, func(own grant.Grant) bool { return !g.Outlasts(own) }) {
-		return fmt.Errorf("%w: the grant must end with your role, by %s", errBeyondOwner, including[0].End.Format(time.RFC3339))
+	lasting := slices.DeleteFunc(slices.Clone(including), g.Outlasts)
+	if len(lasting) == 0 {
+		return nil, fmt.Errorf("%w: the grant must end with your role, by %s", errBeyondOwner, including[0].End.Format(time.RFC3339))
 	}
-	if err := s.checkOwnersGrantee(caller, g); err != nil {
-		return err
+	principal, _ := g.Who.Principal()
+	known, _ := s.identities.Lookup(principal)
+	isColleague := g.Who.Namespace == caller.Principal.Namespace || known.IsCreated()
+	if g.Who.Namespace != g.Namespace && !isColleague {
+		return nil, fmt.Errorf("%w: %s is neither of %s, nor of your namespace, nor from single sign-on", errBeyondOwner, g.Who, g.Namespace)
 	}
-	if g.Secret != "" { // a missing secret's name could go to another part
-		reviewer, _ := s.reviewer(ctx) // a damaged secret counts as missing
-		if err := checkSecretExists(reviewer, g); err != nil {
-			return err
-		}
-	}
-	return s.checkForbidsBindGrantee(ctx, caller, g)
+	return lasting, nil
 }
 
-func (s grantService) checkOwnersGrantee(caller access.Caller, g grant.Grant) error {
+// checkOwnerMayTake refuses to delete or replace stored grants that the owner could not have given.
+func (s grantService) checkOwnerMayTake(ctx context.Context, caller access.Caller, owned []grant.Grant, forms ...policy.Stored) error {
+	for _, stored := range forms {
+		if stored.Grant == nil { // the judge asks for policy.write
+			continue
+		}
+		if _, err := s.checkOwnerMayChange(ctx, caller, owned, *stored.Grant); err != nil {
+			return fmt.Errorf("the stored grant stays: %w", err)
+		}
+	}
+	return nil
+}
+
+// checkOwnerMayGive refuses a grant that would give anybody more than the owner has, or leave her anything after her role has ended.
+// It returns what she must meet to give it.
+func (s grantService) checkOwnerMayGive(
+	ctx context.Context, caller access.Caller, owned []grant.Grant, g grant.Grant,
+) (none policy.Requirements, _ error) {
+	covering, err := s.checkOwnerMayChange(ctx, caller, owned, g)
+	if err != nil {
+		return none, err
+	}
+	if err := checkOwnersGrantee(caller, g); err != nil {
+		return none, err
+	}
+	if err := s.checkOwnersSecret(ctx, covering, g); err != nil {
+		return none, err
+	}
+	forms, _ := s.readForms(ctx, g) // the write reports a damaged record
+	replaced := slices.DeleteFunc(forms, func(stored policy.Stored) bool { return stored.ID != g.PolicyName() })
+	if err := s.checkOwnerMayTake(ctx, caller, owned, replaced...); err != nil {
+		return none, err
+	}
+	return s.avoidedByGrantee(ctx, caller, g)
+}
+
+// checkOwnersSecret checks a grant for one secret. It covers each version, whatever path that had.
+func (s grantService) checkOwnersSecret(ctx context.Context, owned []grant.Grant, g grant.Grant) error {
+	if g.Secret == "" {
+		return nil
+	}
+	reviewer, _ := s.reviewer(ctx)                         // a damaged secret counts as missing
+	if err := checkSecretExists(reviewer, g); err != nil { // its name could go to another part
+		return err
+	}
+	secret := policy.Resource{Type: policy.Credential, Namespace: g.Namespace, Name: identity.MustName(g.Secret)}
+	paths, err := kvread.View(ctx, s.node.DB, func(tx *kv.Tx) ([]string, error) { return s.node.Access.VaultPaths(tx, secret) })
+	for _, path := range paths {
+		if !slices.ContainsFunc(owned, func(own grant.Grant) bool { return own.HasSecret(g.Secret, path) }) {
+			return fmt.Errorf("%w: an earlier version of the secret is outside your part, and can still be read", errBeyondOwner)
+		}
+	}
+	return err
+}
+
+func checkOwnersGrantee(caller access.Caller, g grant.Grant) error {
 	principal, isIdentity := g.Who.Principal()
 	if principal == caller.Principal {
 		return fmt.Errorf("%w: you cannot give yourself access", errBeyondOwner)
@@ -205,16 +262,15 @@ func (s grantService) checkOwnersGrantee(caller access.Caller, g grant.Grant) er
 	if !isIdentity && isMember(caller.Principal, caller.Groups, slices.Concat(caller.SignIn.Groups, caller.SeenGroups), g.Who) {
 		return fmt.Errorf("%w: you are in %s", errBeyondOwner, g.Who)
 	}
-	known, _ := s.identities.Lookup(principal)
-	isColleague := g.Who.Namespace == caller.Principal.Namespace || known.IsCreated()
-	if g.Who.Namespace != g.Namespace && !isColleague {
-		return fmt.Errorf("%w: %s is neither of %s, nor of your namespace, nor from single sign-on", errBeyondOwner, g.Who, g.Namespace)
+	if g.SharesForGood() {
+		return fmt.Errorf("%w: %s is of another namespace, and would keep the secret after a change of team", errOwnerNeedsEnd, g.Who)
 	}
 	return nil
 }
 
-// checkForbidsBindGrantee keeps an owner from having somebody else do what a forbid denies to her.
-func (s grantService) checkForbidsBindGrantee(ctx context.Context, caller access.Caller, g grant.Grant) error {
+// avoidedByGrantee keeps an owner from having somebody else do what a forbid denies to her. It returns the second factor and the
+// approvals that she needs for such requests, and the grantee does not.
+func (s grantService) avoidedByGrantee(ctx context.Context, caller access.Caller, g grant.Grant) (required policy.Requirements, _ error) {
 	policies, vaultPath := s.policies.Latest(ctx), s.vaultPath(ctx, g.Namespace, g.Secret)
 	isCovered := func(secret identity.Name) bool {
 		return g.HasSecret(secret.String(), s.vaultPath(ctx, g.Namespace, secret.String()))
@@ -228,11 +284,13 @@ func (s grantService) checkForbidsBindGrantee(ctx context.Context, caller access
 				continue
 			}
 			ofOwner, ofGrantee := policy.SampleRequest(owner, action, g, vaultPath), policy.SampleRequest(grantee, action, g, vaultPath)
-			if forbid := policies.ForbidOnlyOf(ofOwner, ofGrantee, g, isCovered); forbid != "" {
-				return fmt.Errorf("%w: a forbid limits your %s, and not that of %s: %s",
-					errBeyondOwner, action, g.Who, nameOfStatement(caller, forbid))
+			avoided := policies.AvoidedBy(ofOwner, ofGrantee, g, isCovered)
+			if avoided.Forbid != "" {
+				return required, fmt.Errorf("%w: a forbid limits your %s, and not that of %s: %s",
+					errBeyondOwner, action, g.Who, nameOfStatement(caller, avoided.Forbid))
 			}
+			required = required.And(avoided.Required)
 		}
 	}
-	return nil
+	return required, nil
 }

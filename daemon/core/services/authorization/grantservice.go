@@ -27,7 +27,8 @@ import (
 	"warder/keystore/kv"
 )
 
-var errNoGrant = problem.Public(problem.NotFound, "grant not found", problem.Hint("see warder policy grants and warder secret readers"))
+var errNoGrant = problem.Public(problem.NotFound, "grant not found",
+	problem.Hint("see warder policy grants and warder secret readers; a role for a part needs its --path or --prefix"))
 
 type grantService struct {
 	policyService
@@ -103,7 +104,8 @@ func (s grantService) putGrantTarget(ctx context.Context, caller access.Caller, 
 	}
 	target, owned := s.grantTarget(ctx, caller, g, g.PolicyName())
 	if owned != nil {
-		target.Check = func(caller access.Caller) error { return s.checkOwnerMayGive(ctx, caller, owned, g) }
+		avoided, refusal := s.checkOwnerMayGive(ctx, caller, owned, g)
+		target.Avoided, target.Check = avoided, func(access.Caller) error { return refusal }
 	}
 	target.Try = func(ctx context.Context, tx *kv.Tx) error {
 		if _, err := s.storeGrant(kvwrite.Rehearse(ctx, tx), caller, request); !errors.Is(err, kvwrite.ErrRehearsed) {
@@ -216,9 +218,11 @@ func (s grantService) endGrantTarget(ctx context.Context, caller access.Caller, 
 	target, owned := s.grantTarget(ctx, caller, g, name)
 	target.Try = func(context.Context, *kv.Tx) error { return missing } // nobody should have to approve that
 	if owned != nil {
-		target.Check = func(access.Caller) error {
-			_, err := s.partsThatInclude(ctx, owned, g)
-			return err
+		target.Check = func(caller access.Caller) error {
+			if _, err := s.partsThatInclude(ctx, owned, g); err != nil {
+				return err
+			}
+			return s.checkOwnerMayTake(ctx, caller, owned, forms...)
 		}
 	}
 	return target, nil
@@ -262,7 +266,6 @@ func (s grantService) remainingPermits(ctx context.Context, g grant.Grant) (perm
 		return nil
 	}
 	sample := policy.SampleRequest(s.subjectsOfGrant(g)[0], policy.Action(g.Role.MainAction()), g, s.vaultPath(ctx, g.Namespace, g.Secret))
-	sample.Destroys = new(false)
 	decision := s.policies.Latest(ctx).Decide(sample)
 	if decision.Denied() {
 		return nil
