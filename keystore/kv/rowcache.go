@@ -7,7 +7,7 @@ import (
 
 // The limits of a rowCache, in bytes.
 const (
-	maxCacheSize  = 3 << 20
+	maxCacheSize  = 24 << 20
 	maxCachedRow  = 16 << 10
 	entryOverhead = 96 // of the map, for each row
 )

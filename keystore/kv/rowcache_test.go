@@ -50,11 +50,11 @@ func TestRowsThatWereReadBeforeFollowEachChange(t *testing.T) {
 func TestReadsOfMoreRowsThanTheCacheHolds(t *testing.T) {
 	t.Parallel()
 	db, _, _ := openDB(t)
-	const rows = 400
-	valueOf := func(i int) string { return strings.Repeat(fmt.Sprintf("%5d", i), 2000) }
-	for first := 0; first < rows; first += 50 {
+	const rows = 1800
+	valueOf := func(i int) string { return strings.Repeat(fmt.Sprintf("%5d", i), 3000) }
+	for first := 0; first < rows; first += 30 {
 		update(t, db, func(tx *kv.Tx) {
-			for i := first; i < first+50; i++ {
+			for i := first; i < first+30; i++ {
 				tx.Put(kv.K("row", fmt.Sprint(i)), []byte(valueOf(i)))
 			}
 		})
