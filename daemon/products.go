@@ -110,8 +110,8 @@ func (m *member) wire(self seal.NodeIdentity) error {
 			Registry: identities, Policies: policies, Tokens: tokens, Audit: m.audit, DB: db, Watcher: observer, CheckCompatible: upgrades.CheckCompatible,
 			Limiter: ratelimit.New(ratelimit.DefaultRates(), m.program.LimiterClock), Lanes: ratelimit.NewLanes(ratelimit.DefaultLanes()),
 			Products: product.Follow(db), IsMigrated: upgrades.IsMigrated, StoredContext: credential.PolicyContext,
-			VaultPaths: credential.ReadablePaths,
-			Seal:       m.keeper, Cluster: m.raft, Barrier: db.Barrier, StalenessBound: m.cfg.Staleness, Reason: rpc.ReasonText, Clock: clock,
+			ReadablePaths: credential.ReadablePaths,
+			Seal:          m.keeper, Cluster: m.raft, Barrier: db.Barrier, StalenessBound: m.cfg.Staleness, Reason: rpc.ReasonText, Clock: clock,
 			Logger: m.logger,
 		}),
 	}

@@ -153,7 +153,7 @@ func (g *Grant) checkTokenGrants(policies *policy.Set) error {
 		use := policy.Request{Principal: g.caller.Principal, Groups: g.caller.Groups, Action: wanted.Action, Resource: wanted.Resource}
 		use.SignIn = g.caller.signInFacts()
 		isBeyond := !policies.CoversGrant(g.policies, wanted.Action, wanted.Resource) && (ttl > policy.OwnTokenTTL || policies.CouldPermit(use))
-		if isBeyond || policies.ServesBeyondParts(g.policies, use, func() string { return g.vaultPath(wanted.Resource) }) {
+		if isBeyond || policies.ServesBeyondParts(g.policies, use, func() string { return g.storedPath(wanted.Resource) }) {
 			g.policies = nil
 			return fmt.Errorf("%w: this token for %s needs a permit for token.issue; that of warder secret allow covers only its secret",
 				ErrDenied, DescribeResource(wanted.Resource))
@@ -162,8 +162,8 @@ func (g *Grant) checkTokenGrants(policies *policy.Set) error {
 	return nil
 }
 
-// vaultPath returns the path that a secret has in Vault, or "".
-func (g *Grant) vaultPath(secret policy.Resource) string {
+// storedPath returns the path by which policies know a secret, or "".
+func (g *Grant) storedPath(secret policy.Resource) string {
 	stored := g.withStoredContext(context.Background(), Permission{Action: policy.CredentialRotate, Resource: secret})
 	path, _ := stored[policy.VaultPathAttribute].(string)
 	return path

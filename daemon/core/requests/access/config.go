@@ -41,8 +41,8 @@ type Config struct {
 	Watcher    Watcher // may be nil
 	// StoredContext returns what policies see of a stored secret in every request that changes it. It may be nil.
 	StoredContext func(*kv.Tx, policy.Resource) (map[string]any, error)
-	// VaultPaths returns the paths in Vault of the versions of a secret that can be read.
-	VaultPaths func(*kv.Tx, policy.Resource) ([]string, error)
+	// ReadablePaths returns the paths by which policies know the readable versions of a secret.
+	ReadablePaths func(*kv.Tx, policy.Resource) ([]string, error)
 
 	// Reason returns the name of an error's reason for the audit log, such as "not_found". It is "internal" for unknown errors.
 	Reason func(error) string

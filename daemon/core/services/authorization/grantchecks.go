@@ -245,7 +245,7 @@ func (s grantService) checkOwnersSecret(ctx context.Context, owned []grant.Grant
 		return err
 	}
 	secret := policy.Resource{Type: policy.Credential, Namespace: g.Namespace, Name: identity.MustName(g.Secret)}
-	paths, err := kvread.View(ctx, s.node.DB, func(tx *kv.Tx) ([]string, error) { return s.node.Access.VaultPaths(tx, secret) })
+	paths, err := kvread.View(ctx, s.node.DB, func(tx *kv.Tx) ([]string, error) { return s.node.Access.ReadablePaths(tx, secret) })
 	for _, path := range paths {
 		if !slices.ContainsFunc(owned, func(own grant.Grant) bool { return own.HasSecret(g.Secret, path) }) {
 			return fmt.Errorf("%w: an earlier version of the secret is outside your part, and can still be read", errBeyondOwner)
