@@ -116,7 +116,8 @@ func checkFederatedTokensMeetEachVerifiersDemands(t *testing.T, f programFixture
 		f.WriteFile("slip", []byte(strings.Replace(permitTokens, "unless", slip+" unless", 1)))
 		f.WantExit(2, "policy put shop/cloud $DIR/slip", `takes .*shop/cloud from shop/web \(tokens for sts.amazonaws.com\)`, "--stop-programs")
 	}
-	f.Pipe(strings.Replace(permitTokens, "unless", `when { context.audience != "unused" && context.ttl <= 3600 } unless`, 1), "policy put shop/cloud -")
+	f.Pipe(strings.Replace(permitTokens, "unless", `when { context.audience != "unused" && context.ttl <= 3600 } unless`, 1),
+		"policy put shop/cloud -")
 	const moved = " --issuer-url https://id.example.com:8443"
 	f.WantExit(2, "signer put shop/cloud --yes"+moved, "stops workload:shop/web, whose tokens", "--stop-programs")
 	f.Fails("signer put shop/cloud --stop-programs"+moved, "verifiers that trust "+issuerURL)

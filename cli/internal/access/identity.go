@@ -223,7 +223,8 @@ To stop all sign-ins, run "warder identity disable". To stop those through one i
 			}
 			reply, err := c.Identities.RevokeIdentity(c.Context(), &warderv1.RevokeIdentityRequest{Principal: p})
 			if err == nil && p.GetKind() == warderv1.PrincipalKind_PRINCIPAL_KIND_WORKLOAD {
-				c.Notice("tokens issued until 30 seconds from now cannot sign in, so pods stay out until they have a new token; replace them after that")
+				c.Notice("tokens issued until 30 seconds from now cannot sign in, " +
+					"so pods stay out until they have a new token; replace them after that")
 			}
 			return showEnded(c, "revoked", reply, err)
 		}),

@@ -70,7 +70,8 @@ func parseCommand(line string) (g Grant, err error) {
 	}
 	g.Path, g.Prefix = flag("path"), flag("prefix")
 	g.End, _ = time.Parse(time.RFC3339, flag("until")) // zero without the flag
-	whoErr, namespaceErr := g.Who.UnmarshalText([]byte(who)), error(nil)
+	whoErr := g.Who.UnmarshalText([]byte(who))
+	var namespaceErr error
 	g.Namespace, namespaceErr = identity.ParseName(namespace)
 	return g, errors.Join(err, whoErr, namespaceErr)
 }

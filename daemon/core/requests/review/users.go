@@ -75,7 +75,9 @@ func (n *Node) Users(ctx context.Context, secret policy.Resource) ([]*warderv1.S
 }
 
 // addAccess raises what a user may do, and adds the permits that the response may name.
-func (n *Node) addAccess(user *warderv1.SecretUser, known registry.Identity, secret policy.Resource, version map[string]any, e policy.Estimate) {
+func (n *Node) addAccess(
+	user *warderv1.SecretUser, known registry.Identity, secret policy.Resource, version map[string]any, e policy.Estimate,
+) {
 	who, may := known.Principal, accessOf(e)
 	use := policy.Request{Principal: who, Groups: known.Groups, Action: policy.Action(user.GetAction()), Resource: secret}
 	user.UsesLastMappedGroups = user.GetUsesLastMappedGroups() || len(known.SeenGroups) > 0
