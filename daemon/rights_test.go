@@ -16,6 +16,7 @@ import (
 	"warder/daemon/core/authorization/policy"
 	"warder/internal/testkit/stubissuer"
 	"warder/internal/testkit/testnode"
+	"warder/internal/vaultorigin"
 )
 
 // askFor sends a request that is written as "Service/Method BODY", and fails unless the answer has the reason.
@@ -257,14 +258,24 @@ func TestTheOwnerLearnsThatANameHasAnotherPath(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
 		const put = "credential put shop/prod-db --profile static --field password=env:KEY"
 		const asWorkload = put + " --vault-mount secret/ci --vault-path secret/ci/prod/db"
-		f.Pipe(folderReader("ci", "ci"), "policy put shop/ci -")
-		f.Warder(asWorkload)
+		f.Warder("identity create workload:shop/ci --out $DIR/ci")
+		f.Warder("policy grant workload:shop/ci editor --path secret/ci/*")
+		f.Warder(asWorkload + " --context $DIR/ci/context.yaml")
 		f.Fails(put+" --vault-path secret/prod/db", "secret/ci/prod/db", "ALREADY_EXISTS", "!rotate", `prod-db-[0-9a-f]{8}`)
 		f.Fails(put, "secret/ci/prod/db", "!rotate")
 		f.Fails(asWorkload, "rotate")
 		f.WriteFile("prod-db.env", []byte("PASSWORD=new\n"))
 		f.Fails("credential import $DIR/prod-db.env shop/prod-db", "exists with a Vault path")
 		f.Says("credential import $DIR/prod-db.env shop/prod-db --existing update", "secret/ci/prod/db")
-		f.Says("credential rotate shop/prod-db --field password=env:KEY", "secret/ci/prod/db")
+		f.Says("credential rotate shop/prod-db --field password=env:KEY", "!secret/ci/prod/db")
+
+		// The path gets its second name, because the first one is taken.
+		f.Warder("secret put shop/mail --generate key")
+		names := vaultorigin.Names("secret", "mail")
+		f.Warder("secret put shop/" + names[1] + " --generate key --vault-path secret/mail")
+		f.Fails("secret update shop/mail --generate key --vault-path secret/mail", "another secret has this path in Vault: shop/"+names[1])
+		f.Warder("secret delete shop/mail --yes")
+		f.Fails("secret put shop/mail --generate key --vault-path secret/mail", "another secret has this path")
+		f.Warder("secret update shop/" + names[1] + " --generate key")
 	})
 }

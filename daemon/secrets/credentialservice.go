@@ -269,7 +269,7 @@ func (s credentialService) RotateCredential(ctx context.Context, request *warder
 	}
 	stored, warnings := rotated.Credential, rotated.Warnings
 	warnings = append(warnings, s.duplicateWarnings(ctx, stored, values)...)
-	warnings = append(warnings, s.inheritedPathWarnings(ctx, values)...)
+	warnings = append(warnings, s.inheritedPathWarnings(ctx, stored, values)...)
 	warnings = append(warnings, s.LoginWarnings(ctx, stored)...)
 	response := &warderv1.RotateCredentialResponse{
 		Credential: s.fromCredential(ctx, stored), Warnings: warnings, KeyUnproven: rotated.IsUnproven,

@@ -97,7 +97,7 @@ func destroysReplaced(request *warderv1.RotateCredentialRequest) bool {
 func judgeRestore(history *credential.History, change *access.Change) {
 	source, _ := history.Find(selectorOf(change.Message)) // the handler returns the error
 	change.Replaces(source.ID)
-	change.AddQuoting("", effect.Loosens("brings back an earlier value with its path in Vault, if any; today's readers can read it"))
+	change.AddQuoting("", effect.Loosens("brings back an earlier value with its path in Vault, if any; today's readers can read it").AsTyped())
 	if history.Exists() {
 		change.Needs = append(change.Needs, access.Permission{Action: policy.CredentialRotate, Resource: change.Target.Resource})
 	}

@@ -8,6 +8,7 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/secrets/credential"
@@ -88,10 +89,14 @@ func (s credentialService) explainTakenName(ctx context.Context, wanted vaultori
 		credential.ErrNameTaken, taken, text, advice)
 }
 
-// inheritedPathWarnings names the path that a new value has got without asking for it, if policies choose readers by paths.
-// Warder cannot know whether the caller means that path's readers to get the value.
-func (s credentialService) inheritedPathWarnings(ctx context.Context, given credential.Values) []string {
-	if !s.policies.Current().ReadsVaultPath() {
+// inheritedPathWarnings names the path that a new value has got without asking for it, if policies choose readers by paths, and a workload
+// has stored the last value. That workload may have taken the name under a path that it can read.
+func (s credentialService) inheritedPathWarnings(ctx context.Context, stored credential.Credential, given credential.Values) []string {
+	if !s.policies.Current().ReadsVaultPath() || len(stored.Versions) < 2 {
+		return nil
+	}
+	author, _ := identity.ParsePrincipal(stored.Versions[len(stored.Versions)-2].By) // old versions name none
+	if author.Kind != identity.Workload || author == rpc.CallerOf(ctx).Principal {
 		return nil
 	}
 	if path, text, _ := s.describePath(ctx); path != "" && path != given.Origin().FullPath() {

@@ -90,6 +90,9 @@ func describeVersion(tx *kv.Tx, entry *keystore.Entry, change Change, values Val
 			v.By = change.By.String()
 		}
 		v.inheritExpiry(inherited)
+		if err := checkPathIsFree(tx, *entry, values.Origin()); err != nil {
+			return nil, err
+		}
 	}
 	if err := change.Metadata.apply(entry, &v); err != nil {
 		return nil, err

@@ -9,7 +9,9 @@ import (
 	"strings"
 	"time"
 
+	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/storage/kvread"
 	"warder/internal/vaultorigin"
 	"warder/keystore"
@@ -134,6 +136,35 @@ func rememberVaultPath(tx *kv.Tx, h Handle, number uint32) error {
 	origin, _ := readOrigin(tx, h, 0)
 	deleted := deletedSecret{origin.Mount, origin.Path, max(0, origin.Offset()), origin.RequiresCAS, stored.Active().ID, time.Now().UTC()}
 	return kvjson.Put(tx, deletedKey(h), deleted)
+}
+
+var errPathTaken = problem.Public(problem.AlreadyExists, "another secret has this path in Vault",
+	problem.Hint("change that secret, or delete it first"), problem.Cause(warderv1.ErrorCause_ERROR_CAUSE_OTHER_VAULT_PATH))
+
+// checkPathIsFree refuses to give a secret the path of another. A path has two possible names, and Vault's clients would get only one of
+// the two secrets. A secret that has the path already keeps it.
+func checkPathIsFree(tx *kv.Tx, entry keystore.Entry, origin vaultorigin.Origin) error {
+	if origin.Mount == "" {
+		return nil
+	}
+	hasPath := func(name string) bool {
+		h, err := ParseHandle(entry.Ref.Namespace + "/" + name)
+		if err != nil {
+			return false
+		}
+		stored, _ := readOrigin(tx, h, 0) // a missing or damaged secret serves no path
+		return stored.FullPath() == origin.FullPath()
+	}
+	names := vaultorigin.Names(origin.Mount, origin.Path)
+	if !slices.Contains(names, entry.Ref.Name) { // no client finds the secret by this path
+		return nil
+	}
+	for _, other := range names {
+		if other != entry.Ref.Name && hasPath(other) && !hasPath(entry.Ref.Name) {
+			return fmt.Errorf("%w: %s/%s", errPathTaken, entry.Ref.Namespace, other)
+		}
+	}
+	return nil
 }
 
 // checkSameVaultPath refuses a version that moves kept secrets to another path, where the user may have the right to reveal them.
