@@ -291,6 +291,7 @@ func TestApplyNamesEachBotThatItCouldStop(t *testing.T) {
 			when { context.class == "withdraw" };`
 		onlyReads := strings.Replace(grid, `, "trade"`, "", 1)
 		put(2, "added", strings.Replace(anybody, ";", ` unless { principal in Group::"shop/bots" };`, 1), stopsGrid, "--stop-programs")
+		put(2, "added", strings.Replace(anybody, ";", ` when { context has symbol && context.symbol != "BTCUSTD" };`, 1), stopsGrid)
 		put(2, "bot-grid", onlyReads, stopsGrid)
 		put(2, "bot-grid", onlyReads+noWithdrawal, stopsGrid)
 		f.WriteFile("text", []byte(strings.Replace(grid, "credential.use", "credential.sue", 1)))

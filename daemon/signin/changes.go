@@ -100,7 +100,11 @@ func addIfProviderOnly(tx *kv.Tx, change *access.Change, text string) {
 
 func (s issuerService) judgeReplacement(_ context.Context, tx *kv.Tx, change *access.Change) error {
 	next := change.Target.Object.(issuer.Issuer)
-	if stored, err := issuer.GetTx(tx, next.ID); err == nil && change.Message.(*warderv1.AddIssuerRequest).GetReplace() {
+	stored, err := issuer.GetTx(tx, next.ID)
+	if err != nil {
+		return nil //nolint:nilerr // the issuer is new, or the handler reports the damage
+	}
+	if change.Message.(*warderv1.AddIssuerRequest).GetReplace() {
 		change.Replaces(stored.Preset, stored.Audience, stored.TTL, stored.SingleUse)
 		for _, dropped := range stored.ConditionsLostIn(next) {
 			change.Add(effect.Loosens("no longer requires %s=%s", dropped.Claim, strings.Join(dropped.Values, ",")).GiveAccess())
@@ -108,6 +112,9 @@ func (s issuerService) judgeReplacement(_ context.Context, tx *kv.Tx, change *ac
 		if s.issuers.MayEndSessions(*stored, next, "") {
 			s.addEndedSessions(tx, change, *stored, next)
 		}
+	}
+	if stored.LosesAllKeysIn(next) { // the sessions go on, but nobody could sign in again
+		endAllSignIns(change)
 	}
 	return nil
 }

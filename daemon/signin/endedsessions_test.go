@@ -85,6 +85,9 @@ func TestAgentsOutlastChangesOfTheirIssuer(t *testing.T) {
 			t.Errorf("want an agent that is ready for bots; got\n%s", log)
 		}
 
+		f.write("other-keys", stubissuer.New(t).JWKS())
+		f.warder(2, strings.Replace(replace, "$DIR/keys", "$DIR/other-keys", 1)+" --replace=false", "takes trading/db from trading/bot")
+
 		f.warder(0, replace+" --stop-programs --require /kubernetes.io/namespace=trading --require iss="+f.issuer.URL)
 		expect(true, true)
 		f.warder(2, replace+" --require /kubernetes.io/namespace=other", "takes trading/db from trading/bot")

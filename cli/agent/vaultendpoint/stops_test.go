@@ -194,7 +194,7 @@ func (w *stopsWorld) change() (command, stdin string, isEnding bool) {
 	case 3:
 		word := w.pick("when", "unless", "unless")
 		text := fmt.Sprintf("forbid (principal is Workload, action == Action::%q, resource) %s { %s };", action, word, w.condition(action))
-		return "policy put shop/forbid -", text, word == "when"
+		return "policy put shop/forbid -", text, word == "when" && !strings.Contains(text, "!")
 	case 4: // a group that it has never had makes this more than a removal
 		name := w.pick(w.workloads()...)
 		return fmt.Sprintf("identity groups workload:shop/%s %s new-%d", name, w.pick("apps", "aps", name), w.random.Uint32()), "", false

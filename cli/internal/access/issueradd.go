@@ -145,8 +145,8 @@ func addIssuer(sess *session.Session, name string, o *issuerAddOptions) (err err
 				return err
 			}
 		}
-		if o.replace && !c.AcceptsStops() {
-			const hint = "--replace resets each setting that you omit, so compare with warder issuer show; if you mean it, add --stop-programs"
+		if !c.AcceptsStops() {
+			const hint = "compare the keys, and each setting that you omit, with warder issuer show; if you mean it, add --stop-programs"
 			if err := c.CheckUsersGoOnWith(c.Context(), request, hint); err != nil {
 				return err
 			}

@@ -60,7 +60,7 @@ The command refuses to compare an attribute with an impossible value, such as co
 unknown identity or resource, or one in a namespace that the forbid does not reach; the error shows how to say that you mean it.
 It refuses a permit for workloads to which no permit gives a token.
 A statement that is stored already gets only a warning, as do empty groups, misspelled symbols, and very small amounts.
-The command refuses a text that would take a secret from a running program, except by a forbid without "unless".
+The command refuses a text that would take a secret from a running program, except by a forbid without "unless", "!=" and "!".
 The same holds for a text that could stop a bot's exit. Any change to the conditions of a bot's permit counts, even a wider one.`,
 		Example: `  warder policy put trading/bots - <<'END'
   @id("read")

@@ -4,8 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
+
+	"github.com/go-jose/go-jose/v4"
 
 	"warder/daemon/core/base/problem"
 	"warder/daemon/core/storage/kvread"
@@ -51,6 +54,28 @@ func (c Condition) followsFrom(other Condition) bool {
 // ConditionsLostIn returns the issuer's conditions that a proof need not meet under other settings.
 func (i *Issuer) ConditionsLostIn(next Issuer) []Condition {
 	return slices.DeleteFunc(slices.Clone(i.Conditions), func(c Condition) bool { return slices.ContainsFunc(next.Conditions, c.followsFrom) })
+}
+
+// LosesAllKeysIn reports whether other settings list their keys, and the issuer lists none of them. A provider's rotation keeps one.
+func (i *Issuer) LosesAllKeysIn(next Issuer) bool {
+	if next.Keys == "" {
+		return false
+	}
+	before, _ := parseKeys([]byte(i.Keys), i.Preset.keyUse()) // fetched keys are unknown here
+	after, err := parseKeys([]byte(next.Keys), next.Preset.keyUse())
+	if err != nil { // the request reports that
+		return false
+	}
+	return !slices.ContainsFunc(before, func(old jose.JSONWebKey) bool {
+		return slices.ContainsFunc(after, func(key jose.JSONWebKey) bool { return reflect.DeepEqual(publicKeyOf(key), publicKeyOf(old)) })
+	})
+}
+
+func publicKeyOf(key jose.JSONWebKey) any {
+	if len(key.Certificates) > 0 {
+		return key.Certificates[0].PublicKey
+	}
+	return key.Key
 }
 
 // MayEndSessions reports whether [Store.Replace] could end a session of a stored issuer with this subject.

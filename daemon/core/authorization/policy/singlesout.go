@@ -8,7 +8,7 @@ import (
 )
 
 // SinglesOut reports whether a plain forbid matches a request, which shows that somebody means to deny it. A forbid is plain if no
-// step lifts it, and it has no "unless". An "unless" says who keeps access, and a typo in it would hit them.
+// step lifts it, and it has no exception. An exception says who keeps access, and a typo in it would hit them.
 func (s *Set) SinglesOut(r Request) bool {
 	q, err := s.newQuery(r)
 	if err != nil {
@@ -24,9 +24,19 @@ func (s *Set) SinglesOut(r Request) bool {
 }
 
 func (s statement) isPlainForbid() bool {
-	return s.policy.Effect() == cedar.Forbid && s.requirements.IsZero() && !s.hasUnless()
+	return s.policy.Effect() == cedar.Forbid && s.requirements.IsZero() && !s.hasException()
 }
 
-func (s statement) hasUnless() bool {
-	return slices.ContainsFunc(s.tree().Conditions, func(c ast.ConditionType) bool { return c.Condition == ast.ConditionUnless })
+// hasException reports whether a condition has "unless", "!=" or "!".
+func (s statement) hasException() bool {
+	isNegation := func(term ast.IsNode) bool {
+		switch term.(type) {
+		case ast.NodeTypeNot, ast.NodeTypeNotEquals:
+			return true
+		}
+		return false
+	}
+	return slices.ContainsFunc(s.tree().Conditions, func(c ast.ConditionType) bool {
+		return c.Condition == ast.ConditionUnless || hasTerm(c.Body, isNegation)
+	})
 }
