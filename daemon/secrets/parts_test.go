@@ -64,6 +64,12 @@ func TestTeamsShareANamespace(t *testing.T) {
 
 		f.Says("export $DIR/files teams system", "grant-owner-fay.* is left out", "created .*grant-editor-shop")
 		f.Warder("apply $DIR/files --check", "no changes")
+		fay = signIn("fay", "bank")
+		f.Fails("secret get teams/shop-db"+fay, "PERMISSION_DENIED")
+		f.Fails("policy grant operator:people/gus reader"+shop+fay, "PERMISSION_DENIED")
+		f.Warder("policy grant operator:people/fay reader" + shop)
+		f.Warder("secret get teams/shop-db" + fay)
+		f.Warder("policy grants --namespace teams", `people/fay +reader`)
 		f.Fails("policy grants --namespace teams"+signIn("fay", "ops"), "NAMESPACE_FOREIGN")
 
 		f.Fails("policy grant operator:people/olaf reader --namespace teams", "had no group of teams", "--for")

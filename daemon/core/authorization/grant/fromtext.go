@@ -69,6 +69,7 @@ func parseCommand(line string) (g Grant, err error) {
 		return value
 	}
 	g.Path, g.Prefix = flag("path"), flag("prefix")
+	_, g.WhileIn, _ = strings.Cut(line, whileIn)
 	g.End, _ = time.Parse(time.RFC3339, flag("until")) // zero without the flag
 	whoErr := g.Who.UnmarshalText([]byte(who))
 	var namespaceErr error

@@ -38,6 +38,8 @@ type Grant struct {
 	Namespace identity.Name `json:"namespace"` // in which the role applies
 	Part
 	End time.Time `json:"end,omitzero"` // zero for a permanent grant
+	// WhileIn names groups of Namespace, separated by commas. The grant counts only while its person is in all of them.
+	WhileIn string `json:"while_in,omitempty"`
 }
 
 // Check refuses a grant that is malformed, or that the built-in rules would leave without effect. Call it before the other methods.
@@ -54,7 +56,29 @@ func (g Grant) Check() error {
 	if g.Role.isForJobs() && g.Part != (Part{}) {
 		return fmt.Errorf("%w: the role %s is for a whole namespace", ErrInvalid, g.Role)
 	}
+	for _, group := range g.teams() {
+		if _, err := identity.ParseName(group); err != nil {
+			return err
+		}
+	}
 	return g.checkWho()
+}
+
+// ForTeams returns the grant of a person who has some mapped groups. Teams share a namespace by its parts, so her permanent role
+// for a part must end when she moves from one of them to another.
+func (g Grant) ForTeams(mapped identity.MappedGroups) Grant {
+	var names []string
+	for _, group := range mapped.Sorted() {
+		if g.NeedsMappedGroup() && g.IsPattern() && group.Namespace == g.Namespace {
+			names = append(names, group.Name.String())
+		}
+	}
+	g.WhileIn = strings.Join(names, ",")
+	return g
+}
+
+func (g Grant) teams() []string {
+	return strings.FieldsFunc(g.WhileIn, func(r rune) bool { return r == ',' })
 }
 
 func (g Grant) checkWho() error {
@@ -104,7 +128,7 @@ func (g Grant) PolicyNamespace() identity.Name {
 	return g.Namespace
 }
 
-// PolicyName returns the name of the grant's policy. Only grants that differ in nothing but their ends share one.
+// PolicyName returns the name of the grant's policy. Only grants that differ in nothing but when they end share one.
 func (g Grant) PolicyName() identity.Name {
 	if !g.End.IsZero() {
 		return g.policyName(timedPrefix)

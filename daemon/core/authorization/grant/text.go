@@ -14,6 +14,7 @@ import (
 const (
 	roleCommand   = "// warder policy grant "
 	secretCommand = "// warder secret allow "
+	whileIn       = " # while in "
 )
 
 // onlySecret keeps a permit from covering an exchange's key, or tokens for anything else.
@@ -46,6 +47,9 @@ func (g Grant) Text() string {
 	if !g.End.IsZero() {
 		firstLine += " --until " + g.endText()
 	}
+	if g.WhileIn != "" {
+		firstLine += whileIn + g.WhileIn
+	}
 	return firstLine + "\n" + strings.Join(statements, "\n")
 }
 
@@ -66,6 +70,9 @@ func (g Grant) render(p permit) string {
 	fmt.Fprintf(&text, "%s\n    ],\n    resource in Namespace::%q\n)", strings.Join(actions, ",\n"), g.Namespace)
 	for _, condition := range p.conditions {
 		text.WriteString("\n" + condition)
+	}
+	for _, group := range g.teams() {
+		fmt.Fprintf(&text, "\n"+`when { principal in Group::"%s/%s" }`, g.Namespace, group)
 	}
 	return text.String() + ";\n"
 }

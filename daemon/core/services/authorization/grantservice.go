@@ -73,6 +73,14 @@ func toGrant(message *warderv1.RoleGrant) (g grant.Grant, err error) {
 	return g, g.Check()
 }
 
+// grantToStore converts a request's grant, and ties it to the teams of its person's last sign-in.
+func (s grantService) grantToStore(message *warderv1.RoleGrant) (grant.Grant, error) {
+	g, err := toGrant(message)
+	principal, _ := g.Who.Principal()
+	known, _ := s.identities.Lookup(principal) // a group and a missing identity have no mapped groups
+	return g.ForTeams(known.SeenGroups), err
+}
+
 func fromGrant(g *grant.Grant) *warderv1.RoleGrant {
 	if g == nil {
 		return nil
@@ -98,7 +106,7 @@ func (s grantService) grantTarget(
 
 func (s grantService) putGrantTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
 	request := message.(*warderv1.PutGrantRequest)
-	g, err := toGrant(request.GetGrant())
+	g, err := s.grantToStore(request.GetGrant())
 	if err != nil {
 		return access.Target{}, err
 	}
@@ -147,9 +155,9 @@ func (s grantService) PutGrant(ctx context.Context, request *warderv1.PutGrantRe
 func (s grantService) storeGrant(
 	ctx context.Context, caller access.Caller, request *warderv1.PutGrantRequest,
 ) (*warderv1.PutGrantResponse, error) {
-	g, _ := toGrant(request.GetGrant()) // putGrantTarget has checked it
+	_ = s.identities.Reload(ctx)               // another node may have just created one; after an error, the node refuses all requests
+	g, _ := s.grantToStore(request.GetGrant()) // putGrantTarget has checked it
 	write := policy.WriteOf(g)
-	_ = s.identities.Reload(ctx)                // another node may have just created one; after an error, the node refuses all requests
 	reviewer, credentialsErr := s.reviewer(ctx) // a damaged credential must not keep operators from granting
 	reviewer.Stored, reviewer.IsIncomplete = s.policies.Latest(ctx), credentialsErr != nil
 	if needsSecret := g.Secret != "" && !request.GetSecretMayBeMissing(); needsSecret && credentialsErr == nil {
