@@ -9,10 +9,12 @@ import (
 	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/base/effect"
 	"warder/daemon/core/base/identity"
+	"warder/daemon/core/feature"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/database"
 	"warder/daemon/secrets/keyschedule"
+	"warder/internal/slicesx"
 	"warder/internal/vaultorigin"
 	"warder/keystore"
 	"warder/keystore/kv"
@@ -107,5 +109,22 @@ func judgeDeleteDatabase(ctx context.Context, tx *kv.Tx, change *access.Change) 
 		change.Add(effect.Loosens("leaves users in the database that Warder will not end"))
 	}
 	change.AddQuoting("", effect.Interrupts("destroys the administrator's password, which only Warder may know").Destroy())
+	return endsUsers(ctx, tx, change)
+}
+
+func (s databaseService) judgeDeleteRole(ctx context.Context, tx *kv.Tx, change *access.Change) error {
+	held, err := heldRoles(s.store)(ctx)
+	if err != nil {
+		return err
+	}
+	var losses []string
+	for _, h := range held {
+		if h.Secret == change.Target.Resource {
+			losses = slicesx.AppendNew(losses, h.Loss(change.Caller, ""))
+		}
+	}
+	if len(losses) > 0 {
+		change.AddQuoting(databaseRead, feature.StopsPrograms(losses))
+	}
 	return endsUsers(ctx, tx, change)
 }

@@ -171,9 +171,10 @@ func TestPlainExecEndsWithItsDatabaseUser(t *testing.T) {
 	testnode.TestFromNow(t, func(t *testing.T) {
 		f, _, _ := newDatabaseFixture(t)
 		f.Warder(putRole + " --ttl 1m")
-		for _, command := range []string{"database revoke shop/app --yes", "database role delete shop/app --yes"} {
+		for _, command := range []string{"database revoke shop/app --yes", "database role delete shop/app --yes --stop-programs"} {
 			p := f.start("exec --env-from database/shop/app -- sh -c", "echo started; exec sleep 600")
 			p.await(&p.stdout, "started")
+			f.Fails("database role delete shop/app --yes", "takes database/shop/app from shop/web", "--stop-programs")
 			f.Warder(command)
 			p.expectEnd(2, "the program was stopped, because its user of database/shop/app ends")
 		}

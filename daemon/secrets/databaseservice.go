@@ -66,7 +66,7 @@ func newDatabaseService(s databaseService) *rpc.Service {
 			Action: databaseWrite, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: newRoleTarget,
 			Judge: access.Both(setsRole, judgeRoleApprovers), JudgedFields: 12, Asks: access.Asks{access.MayNeedElsewhere: {databaseWrite}},
 		},
-		"DeleteDatabaseRole":  change(databaseWrite, rpc.TargetByName(policy.DatabaseRole), endsUsers, 2),
+		"DeleteDatabaseRole":  change(databaseWrite, rpc.TargetByName(policy.DatabaseRole), s.judgeDeleteRole, 2),
 		"CreateDatabaseUser":  row(databaseConnect, ratelimit.Write, s.userTarget),
 		"RenewDatabaseUser":   row(databaseConnect, ratelimit.Write, s.userTarget),
 		"ReleaseDatabaseUser": row(databaseConnect, ratelimit.Write, s.userTarget),

@@ -9,8 +9,10 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/authorization/registry"
 	"warder/daemon/core/base/effect"
 	"warder/daemon/core/base/identity"
+	"warder/daemon/core/feature"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/secrets/credential"
@@ -174,12 +176,34 @@ func (s closeService) judgeClose(ctx context.Context, _ *kv.Tx, change *access.C
 }
 
 // credentialJudges says what the changes of a credential mean for bots.
-func (t *Trading) credentialJudges() map[string]access.Judge {
+func (t *Trading) credentialJudges(n *feature.Node) map[string]access.Judge {
 	otherAccount := effect.Loosens("replaces the API key, so bots may trade in another account").Announce()
+	noExit := effect.Interrupts("bots can no longer exit or cancel with it")
 	return map[string]access.Judge{
 		warderv1connect.CredentialServicePutCredentialProcedure:    judgeNewCredential,
 		warderv1connect.CredentialServiceRotateCredentialProcedure: t.ifItTrades(otherAccount),
-		warderv1connect.CredentialServiceDeleteCredentialProcedure: t.ifItTrades(effect.Interrupts("bots can no longer exit or cancel with it")),
+		warderv1connect.CredentialServiceDeleteCredentialProcedure: access.Both(t.ifItTrades(noExit), stopsItsBots(n)),
+	}
+}
+
+// stopsItsBots names the enabled bots that trade with a credential.
+func stopsItsBots(n *feature.Node) access.Judge {
+	return func(_ context.Context, tx *kv.Tx, change *access.Change) error {
+		directory, err := bot.ReadDirectory(tx, n.Policies.Current())
+		if err != nil {
+			return err
+		}
+		var names []string
+		for _, b := range directory.List(n.Identities, credentialOf(change).Namespace) {
+			if known, _ := n.Identities.Lookup(b.Principal); b.Handle() == credentialOf(change) && known.State == registry.Enabled {
+				names = append(names, b.Principal.String())
+			}
+		}
+		if len(names) > 0 {
+			const text = "takes the key from bots, which can then neither exit nor cancel: %s (warder bot remove checks that nothing is open)"
+			change.AddQuoting(policy.IdentityRead, effect.Interrupts(text, effect.NameSome(names)).StopPrograms())
+		}
+		return nil
 	}
 }
 

@@ -146,7 +146,7 @@ func New(n *feature.Node, credentials *exchangekey.Store, certificates access.Au
 			{Path: protocol.Path, Handler: rest.New(rest.Config{Path: t.Orders, Transport: connections, Connection: signin.Connection, Observe: n.Observe})},
 			{Path: protocol.SocketPath, Handler: t.sockets}, {Path: protocol.FIXPath, Handler: t.fixSessions},
 		},
-		Judges:         t.credentialJudges(),
+		Judges:         t.credentialJudges(n),
 		Authenticators: []access.Authenticator{leased.New(certificates, t.Leases)},
 		Loops:          []func(context.Context) error{withWrongClock(t.Risk.Run), withWrongClock(t.deadMan.Run), prices.Run, connections.KeepAlive, t.sockets.Run, t.fixSessions.Run},
 		Jobs: []feature.Job{

@@ -92,15 +92,21 @@ func survivedOutage(role *warderv1.DatabaseRole) string {
 }
 
 func newDatabaseRoleDeleteCmd(sess *session.Session) *cobra.Command {
-	return sess.WithConfirmation(&cobra.Command{
+	cmd := &cobra.Command{
 		Use:     "delete NAME",
 		Short:   "Delete a role, and revoke its users",
 		Example: "  warder database role delete shop/app",
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
-			reply, err := c.Databases.DeleteDatabaseRole(c.Context(), &warderv1.DeleteDatabaseRoleRequest{Namespace: namespace, Name: name})
+			request := &warderv1.DeleteDatabaseRoleRequest{Namespace: namespace, Name: name}
+			if err := c.CheckUsersGoOn(request); err != nil {
+				return err
+			}
+			reply, err := c.Databases.DeleteDatabaseRole(c.Context(), request)
 			return showEndedUsers(c, namespace, reply, err)
 		}),
-	}, "delete the database role %s, and end the sessions of its users")
+	}
+	session.AddStopProgramsFlag(cmd, new(bool))
+	return sess.WithConfirmation(cmd, "delete the database role %s, and end the sessions of its users")
 }
 
 func newDatabaseRevokeCmd(sess *session.Session) *cobra.Command {

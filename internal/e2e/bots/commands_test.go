@@ -371,6 +371,7 @@ func TestBotCommands(t *testing.T) {
 			u := f.newUserAt(t, "binance")
 			u.add("bot add timed --out DIR/a" + atBinance)
 			u.run("limit set timed --dead-man 60s --markets futures")
+			u.refuse("credential delete timed --yes", "takes the key from bots", "workload:trading/timed", "--stop-programs")
 			u.refuse("bot remove timed --yes", "warder limit set trading/timed --dead-man none")
 			u.run("bot remove timed --yes --keep-credential", "the dead-man switch cancels all open orders")
 			u.refuse("credential delete timed", "warder limit set trading/timed --dead-man none", "add --yes")

@@ -268,7 +268,7 @@ func TestLoginsAtBrokers(t *testing.T) {
 			u.expect(true, "lease revoke "+revoked.GetId())
 			expectStandIns(bot, false)
 			expectStandIns(other, true)
-			u.expect(true, "credential delete schwab --yes")
+			u.expect(true, "credential delete schwab --yes --stop-programs")
 			expectStandIns(other, false)
 			f.checkNoSecretReachedBots("schwab")
 		})

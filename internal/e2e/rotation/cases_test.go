@@ -601,7 +601,7 @@ func TestCaseLoginsOutliveSecrets(t *testing.T) {
 		time.Sleep(twoChecks)
 		f.Warder("status --format json", "the login "+unknown.name+" may still work", revoke+unknown.name, "!"+first.name)
 		f.Check(f.server.serves(unknown))
-		f.Warder("database role delete shop/app --yes")
+		f.Warder("database role delete shop/app --yes --stop-programs")
 		f.Warder("database delete shop/main --yes", "abandoned +"+unknown.name)
 	})
 }
