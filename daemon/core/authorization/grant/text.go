@@ -20,7 +20,7 @@ const (
 // onlySecret keeps a permit from covering an exchange's key, or tokens for anything else.
 const onlySecret = `@only("secret")` + "\n"
 
-const readOneSecret = `@id("read")
+const readOneByName = `@id("read")
 permit (
     %s,
     action in [Action::"credential.read", Action::"credential.reveal"],
@@ -32,7 +32,7 @@ permit (
 func (g Grant) Text() string {
 	command, statements := roleCommand, []string(nil)
 	if g.Secret != "" {
-		read := g.shareAnnotation() + onlySecret + g.endAnnotation() + fmt.Sprintf(readOneSecret, g.Who.scope(), g.Namespace, g.Secret)
+		read := g.shareAnnotation() + onlySecret + g.endAnnotation() + fmt.Sprintf(readOneByName, g.Who.scope(), g.Namespace, g.Secret)
 		command, statements = secretCommand, []string{read}
 	} else {
 		for _, p := range g.permits() {
