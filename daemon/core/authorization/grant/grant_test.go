@@ -80,6 +80,21 @@ func TestWhichPartsIncludeOthers(t *testing.T) {
 	}
 }
 
+func TestWhichPartsAreNested(t *testing.T) {
+	for _, c := range []struct {
+		path, prefix string
+		want         bool
+	}{
+		{"secret/shop/*", "shop-", true}, {"secret/shop/*", "shop-db", true}, {"secret/shop/eu/*", "shop", true}, {"secret/*", "tax-", true},
+		{"secret/shop/*", "tax-", false}, {"secret/shop/*", "shopping-", false},
+	} {
+		path, prefix := grant.Part{Path: c.path}, grant.Part{Prefix: c.prefix}
+		if path.IsNestedWith(prefix) != c.want || prefix.IsNestedWith(path) != c.want {
+			t.Errorf("want %+v", c)
+		}
+	}
+}
+
 func TestWhichGrantsOutlastOthers(t *testing.T) {
 	permanent, early, late := grant.Grant{}, grant.Grant{End: time.Unix(1, 0)}, grant.Grant{End: time.Unix(2, 0)}
 	all := []grant.Grant{early, late, permanent}

@@ -9,6 +9,7 @@ import (
 
 	"warder/daemon/core/base/identity"
 	"warder/internal/lazy"
+	"warder/internal/vaultorigin"
 )
 
 // Part is the secrets of a namespace that a grant covers. At most one field is set. The zero Part is the whole namespace.
@@ -61,6 +62,20 @@ func (p Part) Includes(other Part, vaultPath string) bool {
 		return p.HasSecret(other.Secret, vaultPath)
 	}
 	return p.HasSecret(other.Prefix, other.folder())
+}
+
+// IsNestedWith reports whether the names in one of two paths or prefixes are among those of the other, as with secret/shop/* and shop-.
+func (p Part) IsNestedWith(other Part) bool {
+	return strings.HasPrefix(p.names(), other.names()) || strings.HasPrefix(other.names(), p.names())
+}
+
+// names returns how the names in the part begin, if the path's mount has no slash.
+func (p Part) names() string {
+	_, belowMount, _ := strings.Cut(p.folder(), "/")
+	if belowMount == "" {
+		return p.Prefix
+	}
+	return vaultorigin.NamePrefix(belowMount) + "-"
 }
 
 // Sample returns a secret of the part. Unless the part is one secret, no policy is likely to name it.

@@ -20,7 +20,7 @@ type partOfPermit struct {
 }
 
 // EntersOtherPart reports whether a caller who may store only within parts would put a new secret into somebody else's.
-// Two paths that have the same secret are nested, and so are two prefixes. So only a part of the other kind is somebody else's.
+// Nested parts share their secrets, so a grant inside or around a team's part takes nothing from the team.
 func (s *Set) EntersOtherPart(write Request) bool {
 	path, _ := write.Context[VaultPathAttribute].(string)
 	if path == "" || len(s.parts) == 0 {
@@ -33,20 +33,11 @@ func (s *Set) EntersOtherPart(write Request) bool {
 	if !s.Decide(moving).Denied() {
 		return false
 	}
-	ownsPath, ownsPrefix := false, false
-	for _, id := range s.Decide(write).Policies {
-		own := s.parts[types.PolicyID(id)]
-		ownsPath, ownsPrefix = ownsPath || own.Path != "", ownsPrefix || own.Prefix != ""
-	}
+	permits := s.Decide(write).Policies
 	for _, other := range s.parts {
-		if other.namespace != write.Resource.Namespace.String() || !other.HasSecret(write.Resource.Name.String(), path) {
-			continue
-		}
-		isOwnKind := ownsPrefix
-		if other.Path != "" {
-			isOwnKind = ownsPath
-		}
-		if !isOwnKind {
+		hasSecret := other.namespace == write.Resource.Namespace.String() && other.HasSecret(write.Resource.Name.String(), path)
+		isShared := func(id string) bool { return !s.isOfNoPart(id) && s.parts[types.PolicyID(id)].IsNestedWith(other.Part) }
+		if hasSecret && !slices.ContainsFunc(permits, isShared) {
 			return true
 		}
 	}
