@@ -36,6 +36,8 @@ func TestTeamsShareANamespace(t *testing.T) {
 		f.Fails("secret get teams/bank-db"+fay, "PERMISSION_DENIED")
 
 		f.Fails("policy grant operator:people/gus reader"+shop+fay, "PERMISSION_DENIED")
+		f.Warder("policy grant operator:people/fay owner --dry-run"+shop, `when \{ principal in Group::"teams/shop" \}`)
+		f.Fails("policy grant operator:people/olaf owner --dry-run"+shop, "with a group of teams")
 		f.Warder("policy grant operator:people/fay owner" + shop)
 		f.Fails("policy grant operator:people/gus reader --path secret/shop/*"+fay, "add --namespace")
 		f.Warder("policy grant operator:people/gus reader" + shop + fay)
@@ -116,6 +118,10 @@ func TestAnOwnerGivesNoMoreThanSheHas(t *testing.T) {
 		step("parts of others", func() {
 			f.Fails("secret put t/tax-pay --generate key --vault-path secret/shop/tax-pay --vault-mount secret/shop"+lea, "not yours")
 			f.Fails("secret put t/tax-z --generate key --vault-path secret/shop/tax/z --vault-mount secret/shop"+pia, "not yours")
+			f.Warder("credential put t/tax-key" + keyOfAnExchange)
+			f.Fails("secret allow t/tax-key workload:t/web --for 1h"+pia, "is an exchange's key")
+			f.Warder("policy grant workload:t/web viewer --prefix shop- --for 2h")
+			f.Warder("secret put t/shop-new --generate key --vault-path secret/shop/new" + lea)
 			f.Warder("secret put t/pay --generate key --vault-path secret/shop/pay --vault-mount secret/shop" + lea)
 			f.Warder("secret put t/tax-both --generate key --vault-path secret/shop/tax-both --vault-mount secret/shop")
 		})

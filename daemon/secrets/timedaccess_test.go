@@ -16,6 +16,7 @@ func TestAColleagueReadsASecretForTwoHours(t *testing.T) {
 		ann, bob := identityIn(f, "operator:mail/ann", ""), identityIn(f, "operator:shop/bob", "")
 		f.PutSecret("shop/db")
 		f.Warder("secret allow shop/db operator:mail/ann --for 2h", `until +\d+-\d+-\d+T`)
+		f.Fails("secret allow shop/db operator:mail/ann --for 1h", "already has access to the secret shop/db until")
 		f.Warder("secret allow shop/db operator:shop/bob")
 		f.Warder("secret allow shop/db operator:shop/bob --for 1h")
 		f.Warder("secret readers shop/db", `operator:mail/ann +yes, until \d+-`, `!operator:shop/bob.*Z`)

@@ -64,12 +64,14 @@ func (g Grant) Check() error {
 	return g.checkWho()
 }
 
-// ForTeams returns the grant of a person who has some mapped groups. Teams share a namespace by its parts, so her permanent role
-// for a part must end when she moves from one of them to another.
+// NeedsTeams reports whether the grant must end when its person moves to another team, also to one that shares the namespace.
+func (g Grant) NeedsTeams() bool { return g.NeedsMappedGroup() && g.IsPattern() }
+
+// ForTeams returns the grant of a person who has some mapped groups.
 func (g Grant) ForTeams(mapped identity.MappedGroups) Grant {
 	var names []string
 	for _, group := range mapped.Sorted() {
-		if g.NeedsMappedGroup() && g.IsPattern() && group.Namespace == g.Namespace {
+		if g.NeedsTeams() && group.Namespace == g.Namespace {
 			names = append(names, group.Name.String())
 		}
 	}

@@ -67,6 +67,11 @@ func (s *Set) namesKey(r *Request) bool {
 	return r.IsAboutKey
 }
 
+// IsKey reports whether a stored credential is an exchange's key.
+func (s *Set) IsKey(namespace, name identity.Name) bool {
+	return s.isKey != nil && s.isKey(namespace, name)
+}
+
 func (s *Set) hasPermitForSecret(credential Resource) bool {
 	return len(s.secrets) > 0 && (s.secrets[credential.Namespace.String()] || s.secrets[credential.id()])
 }

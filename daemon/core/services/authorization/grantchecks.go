@@ -35,6 +35,10 @@ var (
 		problem.Hint("first run warder identity enable"))
 	errNoMappedGroup = problem.Public(problem.IllegalState, "the grant would have no effect",
 		problem.Hint("add --for, or have the person join a team of that namespace and sign in again"))
+	errKey = problem.Public(problem.IllegalState, "the grant would have no effect",
+		problem.Hint("warder bot add lets a program use the key without seeing it"))
+	errShortens = problem.Public(problem.IllegalState, "the grant would end access earlier",
+		problem.Hint("to shorten it, first run warder policy revoke or warder secret disallow"))
 	errForbidden     = problem.Public(problem.IllegalState, "the grant would have no effect", problem.Hint("change that policy first"))
 	errOwnerNeedsEnd = problem.Public(problem.IllegalState, "an owner may not do that for good", problem.Hint("add --for"))
 	errBeyondOwner   = problem.Public(problem.PermissionDenied, "an owner may not do that", problem.Hint("ask an administrator"))
@@ -111,6 +115,9 @@ func (s grantService) checkHasEffect(ctx context.Context, caller access.Caller, 
 		return err
 	}
 	policies, vaultPath, forbid := s.policies.Latest(ctx), s.vaultPath(ctx, g.Namespace, g.Secret), ""
+	if g.Secret != "" && policies.IsKey(g.Namespace, identity.MustName(g.Secret)) {
+		return fmt.Errorf("%w: %s/%s is an exchange's key", errKey, g.Namespace, g.Secret)
+	}
 	for _, who := range s.withMembers(g) {
 		forbid = policies.ForbidOfAll(policy.SampleRequest(who, policy.Action(g.Role.MainAction()), g, vaultPath), g)
 		if forbid == "" && who.Principal.Kind == identity.Workload && g.NeedsTokens() {
@@ -121,6 +128,15 @@ func (s grantService) checkHasEffect(ctx context.Context, caller access.Caller, 
 		}
 	}
 	return fmt.Errorf("%w: a forbid keeps %s from using it: %s", errForbidden, g.Who, nameOfStatement(caller, forbid))
+}
+
+// checkKeepsTime refuses a grant that would replace a longer one, on which a program may rely.
+func (s grantService) checkKeepsTime(ctx context.Context, g grant.Grant) error {
+	stored, _ := s.policies.Get(ctx, g.PolicyNamespace(), g.PolicyName()) // the write reports a damaged record
+	if old := stored.Grant; old != nil && old.Outlasts(g) && !old.HasEnded(s.policies.Clock()) {
+		return fmt.Errorf("%w: %s already has %s until %s", errShortens, g.Who, g.Access(), old.End.Format(time.RFC3339))
+	}
+	return nil
 }
 
 func (s grantService) checkGrantee(g grant.Grant) error {

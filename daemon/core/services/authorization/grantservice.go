@@ -168,6 +168,9 @@ func (s grantService) storeGrant(
 	if err := s.checkHasEffect(ctx, caller, g); err != nil {
 		return nil, err
 	}
+	if err := s.checkKeepsTime(ctx, g); err != nil {
+		return nil, err
+	}
 	warnings, coverage, err := reviewer.Check(write.Document)
 	if err != nil {
 		return nil, withoutPositions(err)
@@ -334,10 +337,14 @@ func (s grantService) ListGrants(ctx context.Context, request *warderv1.ListGran
 	return response, err
 }
 
-func (s grantService) PreviewGrant(_ context.Context, request *warderv1.PreviewGrantRequest) (*warderv1.PreviewGrantResponse, error) {
-	g, err := toGrant(request.GetGrant())
+func (s grantService) PreviewGrant(ctx context.Context, request *warderv1.PreviewGrantRequest) (*warderv1.PreviewGrantResponse, error) {
+	g, err := s.grantToStore(request.GetGrant())
 	if err != nil {
 		return nil, err
+	}
+	caller := rpc.CallerOf(ctx)
+	if g.NeedsTeams() && (g.WhileIn == "" || !caller.Sees(g.Namespace)) { // the text names the person's groups
+		return nil, fmt.Errorf("%w: you see no sign-in of %s with a group of %s", errNoMappedGroup, g.Who, g.Namespace)
 	}
 	return &warderv1.PreviewGrantResponse{Policy: fromPolicy(policy.Stored{Document: policy.WriteOf(g).Document, Grant: &g})}, nil
 }
