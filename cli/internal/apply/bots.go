@@ -32,17 +32,18 @@ func (c *cluster) reasonToKeepForBot(p *plan, r ref) string {
 	return ""
 }
 
-// botsIn asks the node once, and only if the namespace can have a bot: trading may be switched off.
+// botsIn asks the node once. Trading may be switched off, so an error counts only where a workload looks like a bot.
 func (c *cluster) botsIn(p *plan, namespace string) botList {
 	if list, isKnown := c.bots[namespace]; isKnown {
 		return list
 	}
+	reply, err := c.Bots.ListBots(c.Context(), &warderv1.ListBotsRequest{Namespace: namespace})
+	list := botList{bots: reply.GetBots()}
 	for r, o := range p.stored {
 		if r.namespace == namespace && !o.isDisabled() && slices.Contains(o.groups(), remedy.BotGroup) {
-			reply, err := c.Bots.ListBots(c.Context(), &warderv1.ListBotsRequest{Namespace: namespace})
-			c.bots[namespace] = botList{reply.GetBots(), err}
-			break
+			list.err = err
 		}
 	}
-	return c.bots[namespace]
+	c.bots[namespace] = list
+	return list
 }

@@ -124,6 +124,15 @@ func TestTheNodeOwnsBots(t *testing.T) {
 			u.run(add + " --namespace trading")
 		})
 
+		step(t, "pruning keeps a bot that has left its group", func() {
+			u := f.newUserAt(t, "binance")
+			u.run("identity create workload:lone/web")
+			u.run("export DIR/folder lone")
+			u.run("bot add lone/grid --out DIR/a" + atBinance)
+			u.run("identity groups workload:lone/grid other")
+			u.run("apply DIR/folder --check --prune")
+		})
+
 		step(t, "the record outlasts the group and the policy's text", func() {
 			u := f.newUserAt(t, "binance")
 			u.run("bot add host --out DIR/a" + atBinance)
