@@ -83,6 +83,23 @@ func TestTeamsShareANamespace(t *testing.T) {
 	})
 }
 
+func TestRoleEndsWithTheTeamInThePersonsOwnNamespace(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f, stub, add := testnode.NewProviderFixture(t)
+		f.Warder(add + " --people-namespace teams --map-group shop=teams/shop --map-group bank=teams/bank")
+		signIn := func(name, group string) string { return f.MustSignIn(stub, testnode.PersonClaims(name, group)).Flags }
+		lou, vic := signIn("lou", "shop"), signIn("vic", "shop")
+		f.PutSecret("teams/shop-db")
+		f.Warder("policy grant operator:teams/lou owner --prefix shop-")
+		f.Fails("secret allow teams/shop-db operator:teams/vic"+lou, "add --for")
+		f.Warder("policy grant operator:teams/vic reader")
+		f.Warder("secret get teams/shop-db" + vic)
+		for _, name := range []string{"lou", "vic"} {
+			f.Fails("secret get teams/shop-db"+signIn(name, "bank"), "PERMISSION_DENIED")
+		}
+	})
+}
+
 //suite:slow
 func TestAnOwnerGivesNoMoreThanSheHas(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {

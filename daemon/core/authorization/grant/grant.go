@@ -64,14 +64,20 @@ func (g Grant) Check() error {
 	return g.checkWho()
 }
 
-// NeedsTeams reports whether the grant must end when its person moves to another team, also to one that shares the namespace.
-func (g Grant) NeedsTeams() bool { return g.NeedsMappedGroup() && g.IsPattern() }
+// NeedsTeams reports whether the grant must name its person's teams, to end when she leaves one. isCreated says that a provider has
+// created her. Between namespaces, [Grant.NeedsMappedGroup] is enough for a whole one.
+func (g Grant) NeedsTeams(isCreated bool) bool {
+	if g.crossesNamespaces() {
+		return g.NeedsMappedGroup() && g.IsPattern()
+	}
+	return isCreated && g.Secret == "" && g.End.IsZero()
+}
 
-// ForTeams returns the grant of a person who has some mapped groups.
+// ForTeams returns the grant for the time that its person has those of some mapped groups that are in the role's namespace.
 func (g Grant) ForTeams(mapped identity.MappedGroups) Grant {
 	var names []string
 	for _, group := range mapped.Sorted() {
-		if g.NeedsTeams() && group.Namespace == g.Namespace {
+		if group.Namespace == g.Namespace {
 			names = append(names, group.Name.String())
 		}
 	}
@@ -117,9 +123,10 @@ func (g Grant) NeedsMappedGroup() bool {
 	return g.crossesNamespaces() && g.Secret == "" && g.End.IsZero()
 }
 
-// SharesForGood reports whether the grant gives a secret to another namespace, with no end and whatever teams its grantee is in.
-func (g Grant) SharesForGood() bool {
-	return g.crossesNamespaces() && g.Secret != "" && g.End.IsZero()
+// SharesForGood reports whether the grant gives a secret to another namespace, or to a person whom a provider has created, with no end and
+// whatever teams its grantee is in.
+func (g Grant) SharesForGood(isCreated bool) bool {
+	return (g.crossesNamespaces() || isCreated) && g.Secret != "" && g.End.IsZero()
 }
 
 // PolicyNamespace returns the namespace in which the grant's policy is stored.

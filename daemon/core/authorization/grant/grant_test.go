@@ -29,7 +29,9 @@ func FuzzGrant(f *testing.F) {
 		if err != nil || g.Check() != nil {
 			return
 		}
-		g = g.ForTeams(identity.MappedGroups{{Namespace: g.Namespace, Name: who.Name}, {Namespace: g.Namespace, Name: g.Namespace}})
+		if g.NeedsTeams(true) {
+			g = g.ForTeams(identity.MappedGroups{{Namespace: g.Namespace, Name: who.Name}, {Namespace: g.Namespace, Name: g.Namespace}})
+		}
 		text, namespace, name := g.Text(), g.PolicyNamespace(), g.PolicyName()
 		if strings.Count(text, ";") != strings.Count(text, "@id(") {
 			t.Errorf("an argument adds a statement: %s", text)

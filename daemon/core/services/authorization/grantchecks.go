@@ -206,8 +206,7 @@ func (s grantService) checkOwnerMayChange(
 	if len(lasting) == 0 {
 		return nil, fmt.Errorf("%w: the grant must end with your role, by %s", errBeyondOwner, including[0].End.Format(time.RFC3339))
 	}
-	principal, _ := g.Who.Principal()
-	known, _ := s.identities.Lookup(principal)
+	known := s.granteeOf(g)
 	isColleague := g.Who.Namespace == caller.Principal.Namespace || known.IsCreated()
 	if g.Who.Namespace != g.Namespace && !isColleague {
 		return nil, fmt.Errorf("%w: %s is neither of %s, nor of your namespace, nor from single sign-on", errBeyondOwner, g.Who, g.Namespace)
@@ -237,7 +236,7 @@ func (s grantService) checkOwnerMayGive(
 	if err != nil {
 		return none, err
 	}
-	if err := checkOwnersGrantee(caller, g); err != nil {
+	if err := s.checkOwnersGrantee(caller, g); err != nil {
 		return none, err
 	}
 	if err := s.checkOwnersSecret(ctx, covering, g); err != nil {
@@ -270,7 +269,7 @@ func (s grantService) checkOwnersSecret(ctx context.Context, owned []grant.Grant
 	return err
 }
 
-func checkOwnersGrantee(caller access.Caller, g grant.Grant) error {
+func (s grantService) checkOwnersGrantee(caller access.Caller, g grant.Grant) error {
 	principal, isIdentity := g.Who.Principal()
 	if principal == caller.Principal {
 		return fmt.Errorf("%w: you cannot give yourself access", errBeyondOwner)
@@ -278,8 +277,8 @@ func checkOwnersGrantee(caller access.Caller, g grant.Grant) error {
 	if !isIdentity && isMember(caller.Principal, caller.Groups, slices.Concat(caller.SignIn.Groups, caller.SeenGroups), g.Who) {
 		return fmt.Errorf("%w: you are in %s", errBeyondOwner, g.Who)
 	}
-	if g.SharesForGood() {
-		return fmt.Errorf("%w: %s is of another namespace, and would keep the secret after a change of team", errOwnerNeedsEnd, g.Who)
+	if known := s.granteeOf(g); g.SharesForGood(known.IsCreated()) {
+		return fmt.Errorf("%w: %s would keep the secret after a change of team", errOwnerNeedsEnd, g.Who)
 	}
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 	"warder/api/warder/v1/warderv1connect"
 	"warder/daemon/core/authorization/grant"
 	"warder/daemon/core/authorization/policy"
+	"warder/daemon/core/authorization/registry"
 	"warder/daemon/core/base/effect"
 	"warder/daemon/core/base/identity"
 	"warder/daemon/core/base/problem"
@@ -76,9 +77,17 @@ func toGrant(message *warderv1.RoleGrant) (g grant.Grant, err error) {
 // grantToStore converts a request's grant, and ties it to the teams of its person's last sign-in.
 func (s grantService) grantToStore(message *warderv1.RoleGrant) (grant.Grant, error) {
 	g, err := toGrant(message)
+	if known := s.granteeOf(g); g.NeedsTeams(known.IsCreated()) {
+		g = g.ForTeams(known.SeenGroups)
+	}
+	return g, err
+}
+
+// granteeOf returns the grant's identity, or the zero value for a group and for a missing one.
+func (s grantService) granteeOf(g grant.Grant) registry.Identity {
 	principal, _ := g.Who.Principal()
-	known, _ := s.identities.Lookup(principal) // a group and a missing identity have no mapped groups
-	return g.ForTeams(known.SeenGroups), err
+	known, _ := s.identities.Lookup(principal)
+	return known
 }
 
 func fromGrant(g *grant.Grant) *warderv1.RoleGrant {
@@ -343,7 +352,8 @@ func (s grantService) PreviewGrant(ctx context.Context, request *warderv1.Previe
 		return nil, err
 	}
 	caller := rpc.CallerOf(ctx)
-	if g.NeedsTeams() && (g.WhileIn == "" || !caller.Sees(g.Namespace)) { // the text names the person's groups
+	lacksTeams, namesTeams := g.NeedsTeams(false) && g.WhileIn == "", g.WhileIn != ""
+	if lacksTeams || (namesTeams && !caller.Sees(g.Namespace)) {
 		return nil, fmt.Errorf("%w: you see no sign-in of %s with a group of %s", errNoMappedGroup, g.Who, g.Namespace)
 	}
 	return &warderv1.PreviewGrantResponse{Policy: fromPolicy(policy.Stored{Document: policy.WriteOf(g).Document, Grant: &g})}, nil
