@@ -32,18 +32,19 @@ func (c *cluster) reasonToKeepForBot(p *plan, r ref) string {
 	return ""
 }
 
-// botsIn asks the node once. Trading may be switched off, so an error counts only where a workload looks like a bot.
+// botsIn asks the node once, and returns no bots if all are disabled. Trading may be switched off, so an error counts only where a
+// workload looks like a bot.
 func (c *cluster) botsIn(p *plan, namespace string) botList {
 	if list, isKnown := c.bots[namespace]; isKnown {
 		return list
 	}
 	reply, err := c.Bots.ListBots(c.Context(), &warderv1.ListBotsRequest{Namespace: namespace})
-	list := botList{bots: reply.GetBots()}
+	c.bots[namespace] = botList{}
 	for r, o := range p.stored {
-		if r.namespace == namespace && !o.isDisabled() && slices.Contains(o.groups(), remedy.BotGroup) {
-			list.err = err
+		isListed := slices.ContainsFunc(reply.GetBots(), func(bot *warderv1.Bot) bool { return r.kind == workload && r.name == bot.GetName() })
+		if r.namespace == namespace && !o.isDisabled() && (isListed || slices.Contains(o.groups(), remedy.BotGroup)) {
+			c.bots[namespace] = botList{reply.GetBots(), err}
 		}
 	}
-	c.bots[namespace] = list
-	return list
+	return c.bots[namespace]
 }
