@@ -41,8 +41,11 @@ func (c *cluster) botsIn(p *plan, namespace string) botList {
 	reply, err := c.Bots.ListBots(c.Context(), &warderv1.ListBotsRequest{Namespace: namespace})
 	c.bots[namespace] = botList{}
 	for r, o := range p.stored {
-		isListed := slices.ContainsFunc(reply.GetBots(), func(bot *warderv1.Bot) bool { return r.kind == workload && r.name == bot.GetName() })
-		if r.namespace == namespace && !o.isDisabled() && (isListed || slices.Contains(o.groups(), remedy.BotGroup)) {
+		if r.kind != workload || r.namespace != namespace || o.isDisabled() {
+			continue
+		}
+		isListed := slices.ContainsFunc(reply.GetBots(), func(bot *warderv1.Bot) bool { return bot.GetName() == r.name })
+		if isListed || slices.Contains(o.groups(), remedy.BotGroup) {
 			c.bots[namespace] = botList{reply.GetBots(), err}
 		}
 	}

@@ -126,7 +126,8 @@ func (g Grant) NeedsMappedGroup() bool {
 // SharesForGood reports whether the grant gives a secret to another namespace, or to a person whom a provider has created, with no end and
 // whatever teams its grantee is in.
 func (g Grant) SharesForGood(isCreated bool) bool {
-	return (g.crossesNamespaces() || isCreated) && g.Secret != "" && g.End.IsZero()
+	mayChangeTeams := g.crossesNamespaces() || isCreated
+	return mayChangeTeams && g.Secret != "" && g.End.IsZero()
 }
 
 // PolicyNamespace returns the namespace in which the grant's policy is stored.
