@@ -93,6 +93,8 @@ func TestRoleEndsWithTheTeamInThePersonsOwnNamespace(t *testing.T) {
 		f.Warder("policy grant operator:teams/lou owner --prefix shop-")
 		f.Fails("secret allow teams/shop-db operator:teams/vic"+lou, "add --for")
 		f.Warder("policy grant operator:teams/vic reader")
+		f.Warder("policy grant operator:teams/vic editor --prefix shop-")
+		f.Warder("policy revoke operator:teams/vic editor --prefix shop-", "but is still reader in the namespace teams")
 		f.Warder("secret get teams/shop-db" + vic)
 		for _, name := range []string{"lou", "vic"} {
 			f.Fails("secret get teams/shop-db"+signIn(name, "bank"), "PERMISSION_DENIED")

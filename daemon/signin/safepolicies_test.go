@@ -138,7 +138,7 @@ func TestStoppingARunningProgramMustBeAccepted(t *testing.T) {
 		f.WantExit(2, put, stops, "--stop-programs")
 		write(`permit (principal == Workload::"shop/web", action == Action::"credential.reveal", resource);`)
 		f.WantExit(2, put, stops)
-		f.Fails("policy protect --approvals 1", stops)
+		f.Fails("policy protect --approvals 1 --yes", stops, "--stop-programs")
 
 		t.Log("Another text with the same effect passes, and so does a change for a workload that does not run.")
 		f.Warder("identity groups workload:shop/web apps")

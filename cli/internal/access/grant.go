@@ -6,13 +6,16 @@ import (
 	"cmp"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
+	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/failure"
 	"warder/cli/internal/grant"
 	"warder/cli/internal/output"
+	"warder/cli/internal/pages"
 	"warder/cli/internal/session"
 )
 
@@ -52,7 +55,7 @@ func describePart(g *warderv1.RoleGrant) string {
 	if g.GetPrefix() != "" {
 		return g.GetPrefix() + "*"
 	}
-	return g.GetPath()
+	return cmp.Or(g.GetPath(), g.GetSecret())
 }
 
 func newPolicyGrantCmd(sess *session.Session) *cobra.Command {
@@ -139,8 +142,8 @@ func newPolicyRevokeCmd(sess *session.Session) *cobra.Command {
 		Long: `Take away a role, with and without --for. Repeat its --path or --prefix. Programs that need the role stop. Change the secrets
 too, because their readers may remember them. The grants that an owner has made stay.
 
-If another policy still gives an identity the same access, the command names it and fails. For the members of a group, see
-"warder secret readers".`,
+If another policy still gives an identity the same access, the command names it and fails. It also names the other grants that stay.
+For the members of a group, see "warder secret readers".`,
 		Example:           "  warder policy revoke group:shop/developers editor",
 		ValidArgsFunction: completeRole,
 		RunE: sess.Call(func(c *session.Client) error {
@@ -164,7 +167,25 @@ func revokeGrant(c *session.Client, g *warderv1.RoleGrant) error {
 		return failure.Refusal("change those policies, or the identity's groups", "the grant is deleted, but %s keeps %s by %s",
 			g.GetWho(), reply.GetAction(), strings.Join(remaining, " and "))
 	}
-	return c.Show(map[string]any{"deleted": reply.GetDeleted()}, func(t *output.Table) {
+	kept := otherGrants(c, g)
+	return c.Show(map[string]any{"deleted": reply.GetDeleted(), "kept": kept}, func(t *output.Table) {
 		t.Row(g.GetWho() + " is no longer " + describeRole(g))
+		for _, role := range kept {
+			t.Row("but is still " + role)
+		}
 	})
+}
+
+// otherGrants describes the other grants that a grantee has in the same namespace, as far as the caller may list them.
+func otherGrants(c *session.Client, g *warderv1.RoleGrant) []string {
+	request, roles := &warderv1.ListGrantsRequest{Namespace: g.GetNamespace()}, []string{}
+	list, _ := pages.FetchAll(client.Linearizable(c.Context()), grant.Service(c).ListGrants, request) // the revocation is done anyway
+	for _, stored := range list.GetPolicies() {
+		other := stored.GetGrant()
+		hasEnded := other.GetEndsAt() != nil && other.GetEndsAt().AsTime().Before(time.Now())
+		if other.GetWho() == g.GetWho() && !hasEnded {
+			roles = append(roles, describeRole(other))
+		}
+	}
+	return roles
 }

@@ -66,7 +66,7 @@ a risk limit, weaken monitoring, reveal a secret, or permanently destroy a key o
 Trading halts, revocations and orders that close positions need no confirmation.
 
 Programs cannot use MFA, so those that read secrets stop within seconds unless --except exempts them. The command lists them first, and
-asks for confirmation. If the policy exists, --except adds
+asks for confirmation; for those that run now, it needs --stop-programs. If the policy exists, --except adds
 to its exemptions. See docs/guides/changes.md.
 
 If you have no factor yet, run the command as root on a node, with --socket and your own --context. It then adds your first factor.`,
@@ -114,6 +114,7 @@ If you have no factor yet, run the command as root on a node, with --socket and 
 	cmd.Flags().StringArrayVar(&excepted, "except", nil,
 		"let these `workloads` keep reading secrets: workload:shop/web, group:shop/apps or namespace:shop; can be repeated")
 	command.AddYesFlag(cmd, &options.yes)
+	session.AddStopProgramsFlag(cmd, new(bool))
 	cmd.MarkFlagsMutuallyExclusive("except", "update")
 	cmd.MarkFlagsMutuallyExclusive("approvals", "totp", "update")
 	return cmd
@@ -157,6 +158,10 @@ func storeProtection(c *session.Client, options protectOptions) (*warderv1.PutPo
 				protection.Namespace, protection.Name)
 		}
 		return extendProtection(c, stored, options.exempt)
+	}
+	const hint = "exempt them with --except; if you mean to stop them, add --stop-programs"
+	if err := c.CheckProgramsGoOn(options.request(), c.AcceptsStops(), hint); err != nil {
+		return nil, err
 	}
 	if err := confirmInterruptions(c, options); err != nil {
 		return nil, err
