@@ -222,7 +222,7 @@ func TestApplyNamesEachBotThatItCouldStop(t *testing.T) {
 			grid, group     = `permit (principal == Workload::"shop/grid", ` + use + onMain + ` when { ["read", "trade"].contains(context.class) };`, `permit (principal in Group::"shop/bots", ` + use + onMain + ";"
 			token, sign     = `permit (principal is Workload in Namespace::"shop", action == Action::"token.issue", resource);`, `permit (principal, action == Action::"credential.sign", resource) when { principal in Group::"shop/signers" };`
 			reveal, anybody = `permit (principal == Workload::"web/app", action == Action::"credential.reveal", resource);`, `forbid (principal, ` + use + `, resource);`
-			own, added      = "shop/policies/bot-grid.cedar", "shop/policies/added.cedar"
+			own, added      = "shop/policies/grid.cedar", "shop/policies/added.cedar"
 		)
 		files := map[string]string{
 			own: grid, "shop/workloads/grid.yaml": "{}", "shop/workloads/dca.yaml": "groups: [bots, blue]", "system/policies/bots.cedar": group,
