@@ -100,6 +100,7 @@ func (d *decider) restartWith(program string) {
 }
 
 func (d *decider) putPolicy(namespace, name, text string) {
+	text += "\n" + `// may be missing: Action::"token.issue"` // random permits often lack their tokens
 	_, err := d.Client.Policies.PutPolicy(d.t.Context(), &warderv1.PutPolicyRequest{Namespace: namespace, Name: name, Text: text})
 	if err != nil {
 		d.t.Fatalf("%v\n%s", err, text)
