@@ -87,8 +87,8 @@ func TestWhichPartsAreNested(t *testing.T) {
 		path, prefix string
 		want         bool
 	}{
-		{"secret/shop/*", "shop-", true}, {"secret/shop/*", "shop-db", true}, {"secret/shop/eu/*", "shop", true}, {"secret/*", "tax-", true},
-		{"secret/shop/*", "tax-", false}, {"secret/shop/*", "shopping-", false},
+		{"secret/shop/*", "shop-", true}, {"secret/shop/*", "shop-db", true}, {"secret/shop/eu/*", "shop", true},
+		{"secret/*", "tax-", false}, {"secret/shop/*", "tax-", false}, {"secret/shop/*", "shopping-", false},
 	} {
 		path, prefix := grant.Part{Path: c.path}, grant.Part{Prefix: c.prefix}
 		if path.IsNestedWith(prefix) != c.want || prefix.IsNestedWith(path) != c.want {

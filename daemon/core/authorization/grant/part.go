@@ -65,7 +65,11 @@ func (p Part) Includes(other Part, vaultPath string) bool {
 }
 
 // IsNestedWith reports whether the names in one of two paths or prefixes are among those of the other, as with secret/shop/* and shop-.
+// A whole mount says nothing about names, so it is nested with no prefix.
 func (p Part) IsNestedWith(other Part) bool {
+	if p.names() == "" || other.names() == "" {
+		return p.Path != "" && other.Path != ""
+	}
 	return strings.HasPrefix(p.names(), other.names()) || strings.HasPrefix(other.names(), p.names())
 }
 
