@@ -211,7 +211,7 @@ func TestOnlyALostPermitIsASideEffect(t *testing.T) {
 		"no groups":      {command: "identity groups workload:shop/web --yes"},
 		"misspelt group": {command: "identity groups workload:shop/web apps bakend", isRefused: true},
 		"forbidden group": {stored: `forbid (principal in Group::"shop/jail", action, resource);`,
-			command: "identity groups workload:shop/web jail"},
+			command: "identity groups workload:shop/web jail", isRefused: true},
 		"misspelt exception": {
 			stored:  `forbid (principal is Workload, action, resource) unless { principal in Group::"shop/apps" };`,
 			command: "identity groups workload:shop/web aps backend", isRefused: true,

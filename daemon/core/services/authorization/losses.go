@@ -180,7 +180,7 @@ func (w *lossWatch) findLosses(found *losers, change *access.Change, who identit
 		return
 	}
 	for _, loss := range w.finder.Find(standing(w.original, original), standing(w.now, before), standing(w.now, after)) {
-		loss.IsSingledOut = loss.IsSingledOut || !maySurprise
+		loss.IsSingledOut = !maySurprise
 		w.note(found, who, loss)
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"warder/daemon/core/base/identity"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/requests/access"
-	"warder/internal/slicesx"
 )
 
 // This file finds the running programs that a change of policies or identities would stop. Unlike a [policy.LossFinder], it decides
@@ -75,15 +74,14 @@ func (w *lossWatch) findCutOff(who registry.Identity, isEnded func(identity.Sign
 }
 
 // isSideEffect reports whether a step denies a request that was allowed, and no forbid shows that this is its purpose.
+// Only a change of policies can show that: whoever adds a group may not know of the forbids for it.
 func isSideEffect(request access.ProgramRequest, before *policy.Set, after holder) bool {
 	next := request
 	next.Identity = after.Identity
 	if next.IsAllowedBy(after.policies) || !request.IsAllowedBy(before) {
 		return false
 	}
-	// The identity keeps its groups for this question, because it can leave the exception of a forbid by a typo too.
-	next.Identity.Groups = slicesx.AppendNew(slices.Clone(request.Identity.Groups), after.Groups...)
-	return !next.IsSingledOutBy(after.policies)
+	return after.policies == before || !next.IsSingledOutBy(after.policies)
 }
 
 // surprisesBot reports whether a bot's loss needs --stop-programs; a plan has --accept-risks for it. Nobody knows the request of a
