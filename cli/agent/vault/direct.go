@@ -103,6 +103,11 @@ func (d Direct) Decrypt(ctx context.Context, request *warderv1.DecryptRequest) (
 	return useKey(ctx, d, "key.decrypt", d.Encryption.Decrypt, request)
 }
 
+// Rewrap implements [Encrypter].
+func (d Direct) Rewrap(ctx context.Context, request *warderv1.RewrapRequest) (*warderv1.RewrapResponse, error) {
+	return useKey(ctx, d, "key.rewrap", d.Encryption.Rewrap, request)
+}
+
 // GetKey implements [KeyService].
 func (d Direct) GetKey(ctx context.Context, request *warderv1.GetKeyRequest) (*warderv1.GetKeyResponse, error) {
 	return useKey(ctx, d, "key.read", d.Keys.GetKey, request)

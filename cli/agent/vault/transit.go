@@ -6,7 +6,6 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"maps"
 	"net/http"
 	"slices"
@@ -26,6 +25,7 @@ const batchWorkers = 16
 type Encrypter interface {
 	Encrypt(context.Context, *warderv1.EncryptRequest) (*warderv1.EncryptResponse, error)
 	Decrypt(context.Context, *warderv1.DecryptRequest) (*warderv1.DecryptResponse, error)
+	Rewrap(context.Context, *warderv1.RewrapRequest) (*warderv1.RewrapResponse, error)
 }
 
 // Transit is the [Engine] for a part of https://developer.hashicorp.com/vault/api-docs/secret/transit. It holds no key.
@@ -91,37 +91,65 @@ func (i transitItem) checkFields(fixed map[string]string, known ...string) error
 	return nil
 }
 
-func (i transitItem) checkForEncryption() error {
-	return i.checkFields(map[string]string{"type": "aes256-gcm96"},
-		"plaintext", "ciphertext", "associated_data", "key_version", "context", "reference", "batch_input", "partial_failure_response_code")
-}
-
 // Serve implements [Engine].
 func (t *Transit) Serve(ctx context.Context, r *Request) (*Response, error) {
-	switch verb, name, _ := strings.Cut(r.Path, "/"); {
-	case r.Operation == Read && verb == "keys":
+	verb, name, _ := strings.Cut(r.Path, "/")
+	if r.Operation == Read && verb == "keys" {
 		return t.describeKey(ctx, name, cmp.Or(t.Keys[name], t.SigningKeys[name]))
-	case r.Operation == Write && (verb == "sign" || verb == "verify"):
-		return t.serveSignature(ctx, r, verb, name)
-	case r.Operation == Write && (verb == "encrypt" || verb == "decrypt"):
-		return t.serveEncryption(ctx, r, verb, name)
 	}
-	return nil, Unsupported("serve more of transit than encrypt, decrypt, sign, verify and reads of keys/KEY; see warder key")
+	if r.Operation == Write {
+		switch verb {
+		case "sign", "verify":
+			return t.serveSignature(ctx, r, verb, name)
+		case "encrypt", "decrypt", "rewrap":
+			return t.serveEncryption(ctx, r, verb, name)
+		case "datakey":
+			return t.serveDataKey(ctx, r, name)
+		}
+	}
+	return nil, Unsupported("serve more of transit than encrypt, decrypt, rewrap, datakey, sign, verify and reads of keys/KEY; see warder key")
 }
 
-func (t *Transit) serveEncryption(ctx context.Context, r *Request, verb, name string) (*Response, error) {
-	if t.Keys[name] == "" {
-		return nil, Errorf(http.StatusBadRequest, "encryption key not found: Warder's agent serves only the keys in --vault-key, and creates none")
+// transitResult is the answer to one item.
+type transitResult = map[string]any
+
+// itemHandler answers one item. An error with status 400 is the item's fault.
+type itemHandler func(context.Context, transitItem) (transitResult, error)
+
+// failedItems has the fields that Vault gives to a failed item of a batch, beside its error and its reference.
+var failedItems = map[string]transitResult{"decrypt": {"plaintext": ""}, "sign": {"key_version": 0}, "verify": {"valid": false}}
+
+func (i transitItem) isBatch() bool { return i.isSet("batch_input") }
+
+func (i transitItem) batch() (items []transitItem, _ error) {
+	if json.Unmarshal(i["batch_input"], &items) != nil || len(items) == 0 {
+		return nil, Errorf(http.StatusBadRequest, "missing batch input to process: batch_input must be a list of objects")
 	}
-	var body transitItem
-	if err := r.Decode(&body); err != nil {
-		return nil, err
+	return items, nil
+}
+
+// serveBatch returns a result or an error for each item, in their order. A failure that is not an item's fault fails the whole request.
+func serveBatch(ctx context.Context, verb string, items []transitItem, serve itemHandler) ([]transitResult, error) {
+	results := make([]transitResult, len(items))
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(batchWorkers)
+	for i, item := range items {
+		group.Go(func() error {
+			result, err := serve(ctx, item)
+			if err != nil {
+				refusal := toError(err)
+				if refusal.Status != http.StatusBadRequest {
+					return err
+				}
+				result = transitResult{"error": refusal.Message}
+				maps.Copy(result, failedItems[verb])
+			}
+			result["reference"] = item.text("reference")
+			results[i] = result
+			return nil
+		})
 	}
-	if !body.isSet("batch_input") {
-		result, err := t.serveItem(ctx, verb, t.Keys[name], body)
-		return &Response{Data: result, Warnings: contextWarnings(body)}, err
-	}
-	return t.serveBatch(ctx, verb, t.Keys[name], body)
+	return results, group.Wait()
 }
 
 // contextWarnings says that a context has no effect. Vault ignores it too, unless the key is derived.
@@ -130,84 +158,6 @@ func contextWarnings(items ...transitItem) []string {
 		return []string{"context has no effect, because Warder's keys are not derived; associated_data binds a ciphertext to its place"}
 	}
 	return nil
-}
-
-// serveBatch returns a result or an error for each item, in their order. A failure that is not an item's fault fails the whole request.
-func (t *Transit) serveBatch(ctx context.Context, verb, key string, body transitItem) (*Response, error) {
-	var items []transitItem
-	if json.Unmarshal(body["batch_input"], &items) != nil || len(items) == 0 {
-		return nil, Errorf(http.StatusBadRequest, "missing batch input to process: batch_input must be a list of objects")
-	}
-	partialStatus, err := strconv.Atoi(cmp.Or(body.text("partial_failure_response_code"), "400"))
-	if err != nil || partialStatus < 200 || partialStatus > 599 {
-		return nil, Errorf(http.StatusBadRequest, "partial_failure_response_code must be from 200 to 599")
-	}
-	if err := body.checkForEncryption(); err != nil {
-		return nil, err
-	}
-	results := make([]map[string]any, len(items))
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(batchWorkers)
-	for i, item := range items {
-		group.Go(func() (err error) {
-			results[i], err = t.serveItem(ctx, verb, key, item)
-			if err != nil && toError(err).Status != http.StatusBadRequest {
-				return err
-			} else if err != nil {
-				results[i] = map[string]any{"error": toError(err).Message}
-				if verb == "decrypt" {
-					results[i]["plaintext"] = "" // as in Vault
-				}
-			}
-			results[i]["reference"] = item.text("reference")
-			return nil
-		})
-	}
-	if err := group.Wait(); err != nil {
-		return nil, err
-	}
-	response := &Response{Data: map[string]any{"batch_results": results}, Warnings: contextWarnings(append(items, body)...)}
-	for _, field := range []string{"plaintext", "ciphertext", "associated_data", "key_version"} {
-		if body.isSet(field) {
-			response.Warnings = append(response.Warnings, fmt.Sprintf("%s has no effect beside batch_input, as in Vault; put it into each item", field))
-		}
-	}
-	if !slices.ContainsFunc(results, func(result map[string]any) bool { return result["error"] == nil }) {
-		response.Status = http.StatusBadRequest
-	} else if slices.ContainsFunc(results, func(result map[string]any) bool { return result["error"] != nil }) {
-		response.Status = partialStatus
-	}
-	return response, nil
-}
-
-func (t *Transit) serveItem(ctx context.Context, verb, key string, item transitItem) (map[string]any, error) {
-	namespace, name, _ := strings.Cut(key, "/")
-	if err := item.checkForEncryption(); err != nil {
-		return nil, err
-	}
-	associated, err := item.bytes("associated_data")
-	if err != nil {
-		return nil, err
-	}
-	if verb == "decrypt" {
-		if item.text("ciphertext") == "" {
-			return nil, Errorf(http.StatusBadRequest, "missing ciphertext to decrypt")
-		}
-		reply, err := t.Cluster.Decrypt(ctx, &warderv1.DecryptRequest{Namespace: namespace, Name: name, Ciphertext: item.text("ciphertext"), AssociatedData: associated})
-		return map[string]any{"plaintext": base64.StdEncoding.EncodeToString(reply.GetPlaintext())}, blameItem(err)
-	}
-	plaintext, err := item.bytes("plaintext")
-	version, badVersion := item.keyVersion()
-	switch {
-	case err != nil:
-		return nil, err
-	case item["plaintext"] == nil:
-		return nil, Errorf(http.StatusBadRequest, "missing plaintext to encrypt")
-	case badVersion != nil:
-		return nil, badVersion
-	}
-	reply, err := t.Cluster.Encrypt(ctx, &warderv1.EncryptRequest{Namespace: namespace, Name: name, Plaintext: plaintext, AssociatedData: associated, KeyVersion: version})
-	return map[string]any{"ciphertext": reply.GetCiphertext(), "key_version": reply.GetKeyVersion()}, blameItem(err)
 }
 
 // blameItem gives status 400 to the cluster's refusals of a version or a size, as Vault does. After 403, a client would sign in again.

@@ -27,6 +27,10 @@ func (echoCluster) Decrypt(_ context.Context, r *warderv1.DecryptRequest) (*ward
 	return &warderv1.DecryptResponse{Plaintext: r.GetAssociatedData()}, nil
 }
 
+func (echoCluster) Rewrap(_ context.Context, r *warderv1.RewrapRequest) (*warderv1.RewrapResponse, error) {
+	return &warderv1.RewrapResponse{Ciphertext: r.GetCiphertext() + ":" + string(r.GetAssociatedData()), KeyVersion: 3}, nil
+}
+
 // askTransit returns the status and the body of the answer.
 func askTransit(t *testing.T, method, path, body string) string {
 	server := vault.NewServer("the-token")
@@ -54,7 +58,7 @@ func TestTransit(t *testing.T) {
 		`POST encrypt/App {}`:                 `^400 .*missing plaintext`,
 		`POST encrypt/new {"plaintext":""}`:   `^400 .*creates none`,
 		`GET encrypt/App`:                     `^405`,
-		`POST rewrap/App {}`:                  `^405`,
+		`POST hmac/App {}`:                    `^405`,
 		`POST encrypt/App {"batch_input":[]}`: `^400 {"errors"`,
 		`POST encrypt/App {"batch_input":[{"plaintext":"YQ=="}],"associated_data":"Yg=="}`:                                 `^200 .*"shop/app:a:".*put it into each item`,
 		`POST decrypt/App {"ciphertext":"x"}`:                                                                              `^200 .*{"plaintext":""}`,
@@ -67,6 +71,29 @@ func TestTransit(t *testing.T) {
 	} {
 		parts := append(strings.SplitN(line, " ", 3), "")
 		if got := askTransit(t, parts[0], parts[1], parts[2]); !regexp.MustCompile(pattern).MatchString(got) {
+			t.Errorf("%s: got %s, want %s", line, got, pattern)
+		}
+	}
+}
+
+func TestRewrapAndDataKeys(t *testing.T) {
+	for line, pattern := range map[string]string{
+		`rewrap/App {"ciphertext":"x","associated_data":"Yg=="}`: `^200 .*"data":{"ciphertext":"x:b","key_version":3}`,
+		`rewrap/App {"ciphertext":"x","key_version":3}`:          `^200`,
+		`rewrap/App {"ciphertext":"x","key_version":2}`:          `^400 .*active version, which is 3`,
+		`rewrap/App {}`: `^400 .*missing ciphertext`,
+		`rewrap/App {"batch_input":[{},{"ciphertext":"x"}]}`: `^200 .*missing ciphertext.*"ciphertext":"x:"`,
+		`datakey/plaintext/App {}`:                           `^200 .*"plaintext":"[^"]{43}="`,
+		`datakey/plaintext/App {"bits":128,"key_version":2}`: `^200 .*"key_version":2,"plaintext":"[^"]{22}=="`,
+		`datakey/plaintext/App {"bits":"512"}`:               `^200 .*"plaintext":"[^"]{86}=="`,
+		`datakey/wrapped/App {}`:                             `^200 .*"key_version":0}`,
+		`datakey/wrapped/App {"bits":64}`:                    `^400 .*bit length`,
+		`datakey/wrapped/App {"nonce":"Yg=="}`:               `^400 .*nonce`,
+		`datakey/other/App {}`:                               `^400 .*'plaintext' or 'wrapped'`,
+		`datakey/wrapped/new {}`:                             `^400 .*key not found`,
+	} {
+		path, body, _ := strings.Cut(line, " ")
+		if got := askTransit(t, "PUT", path, body); !regexp.MustCompile(pattern).MatchString(got) {
 			t.Errorf("%s: got %s, want %s", line, got, pattern)
 		}
 	}

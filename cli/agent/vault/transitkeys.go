@@ -46,6 +46,10 @@ func (k *transitKeys) Decrypt(ctx context.Context, request *warderv1.DecryptRequ
 	return withToken(ctx, k, "key.decrypt", k.cluster.Encryption.Decrypt, request)
 }
 
+func (k *transitKeys) Rewrap(ctx context.Context, request *warderv1.RewrapRequest) (*warderv1.RewrapResponse, error) {
+	return withToken(ctx, k, "key.rewrap", k.cluster.Encryption.Rewrap, request)
+}
+
 func (k *transitKeys) GetKey(ctx context.Context, request *warderv1.GetKeyRequest) (*warderv1.GetKeyResponse, error) {
 	return withToken(ctx, k, "key.read", k.cluster.Keys.GetKey, request)
 }

@@ -3,14 +3,19 @@ package vault
 import (
 	"cmp"
 	"context"
+	"crypto"
+	"crypto/rsa"
 	"crypto/x509"
 	"encoding/base64"
 	"fmt"
 	"net/http"
 	"strconv"
 	"strings"
+	"sync"
 
 	warderv1 "warder/api/warder/v1"
+	"warder/internal/signing"
+	"warder/internal/slicesx"
 )
 
 // KeyService is the part of warder.v1.KeyService that [Transit] needs. "warder key sign" calls SignWithKey too, so the same policies decide.
@@ -29,8 +34,8 @@ func (t *Transit) serveSignature(ctx context.Context, r *Request, verb, path str
 	if err := r.Decode(&body); err != nil {
 		return nil, err
 	}
-	if err := body.checkFields(map[string]string{"marshaling_algorithm": "asn1", "salt_length": "hash"},
-		"input", "prehashed", "hash_algorithm", "algorithm", "signature_algorithm", "key_version", "signature"); err != nil {
+	if err := body.checkFields(nil, "input", "prehashed", "hash_algorithm", "algorithm", "signature_algorithm", "marshaling_algorithm",
+		"salt_length", "key_version", "signature", "context", "batch_input"); err != nil {
 		return nil, err
 	}
 	key, err := t.readKey(ctx, t.SigningKeys[name])
@@ -40,14 +45,24 @@ func (t *Transit) serveSignature(ctx context.Context, r *Request, verb, path str
 	if err := key.checkScheme(body, verb, hash); err != nil {
 		return nil, err
 	}
-	input, err := key.signedInput(body)
+	s, err := newSigner(t.KeyService, key, verb, body)
 	if err != nil {
 		return nil, err
 	}
+	serve := s.sign
 	if verb == "verify" {
-		return key.verify(input, body.text("signature"))
+		serve = s.verify
 	}
-	return t.sign(ctx, key, input, body)
+	if !body.isBatch() {
+		result, err := serve(ctx, body)
+		return &Response{Data: result, Warnings: s.warnings}, err
+	}
+	items, err := body.batch()
+	if err != nil {
+		return nil, err
+	}
+	results, err := serveBatch(ctx, verb, items, serve)
+	return &Response{Data: map[string]any{"batch_results": results}, Warnings: s.warnings}, err
 }
 
 // checkScheme compares the client's hash and padding, or Vault's defaults, with the key's. Unlike in Vault, a key has only one of each.
@@ -75,64 +90,154 @@ func (k transitKey) checkScheme(body transitItem, verb, hashInPath string) error
 	return nil
 }
 
+// signer signs or verifies the items of one request.
+type signer struct {
+	transitKey
+	service  KeyService
+	version  uint32 // 0 is the active one
+	isDigest bool
+	isJWS    bool // the signature has the form of RFC 7518, section 3, in base64url
+	salt     int  // as in [rsa.PSSOptions]
+
+	mu       sync.Mutex // guards warnings
+	warnings []string
+}
+
+// newSigner parses the options that all items of a request share.
+func newSigner(service KeyService, key transitKey, verb string, body transitItem) (_ *signer, err error) {
+	s := &signer{transitKey: key, service: service}
+	if s.version, err = body.keyVersion(); err != nil {
+		return nil, err
+	}
+	if s.isDigest, err = strconv.ParseBool(cmp.Or(body.text("prehashed"), "false")); err != nil {
+		return nil, Errorf(http.StatusBadRequest, "prehashed must be true or false")
+	}
+	switch body.text("marshaling_algorithm") {
+	case "", "asn1":
+	case "jws":
+		s.isJWS = true
+	default:
+		return nil, Errorf(http.StatusBadRequest, "invalid marshaling type: marshaling_algorithm must be asn1 or jws")
+	}
+	if s.salt, err = parseSalt(body.text("salt_length")); err != nil {
+		return nil, err
+	}
+	if verb == "sign" && key.scheme.PSS {
+		// For "auto", Vault signs with the longest salt. Whoever verifies with "auto" accepts each length.
+		if size := key.scheme.Hash.Size(); s.salt > 0 && s.salt != size {
+			return nil, Errorf(http.StatusBadRequest, "a key for %s needs the salt_length auto, hash or %d", key.scheme.Name, size)
+		}
+	}
+	return s, nil
+}
+
+func parseSalt(text string) (int, error) {
+	switch strings.ToLower(text) {
+	case "", "auto":
+		return rsa.PSSSaltLengthAuto, nil
+	case "hash":
+		return rsa.PSSSaltLengthEqualsHash, nil
+	}
+	length, err := strconv.Atoi(text)
+	if err != nil || length < rsa.PSSSaltLengthEqualsHash {
+		return 0, Errorf(http.StatusBadRequest, "salt_length must be auto, hash, or a number of bytes")
+	}
+	return length, nil
+}
+
 // signedInput returns the digest, or for Ed25519 the message.
-func (k transitKey) signedInput(body transitItem) ([]byte, error) {
-	input, err := body.bytes("input")
-	isDigest, notBoolean := strconv.ParseBool(cmp.Or(body.text("prehashed"), "false"))
+func (s *signer) signedInput(item transitItem) ([]byte, error) {
+	input, err := item.bytes("input")
 	switch {
 	case err != nil:
 		return nil, err
-	case body["input"] == nil:
+	case item["input"] == nil:
 		return nil, Errorf(http.StatusBadRequest, "missing input")
-	case notBoolean != nil:
-		return nil, Errorf(http.StatusBadRequest, "prehashed must be true or false")
-	case !isDigest:
-		return k.scheme.Input(input), nil
-	case k.scheme.Hash == 0:
-		return nil, Errorf(http.StatusBadRequest, "a key for %s takes no prehashed input; send the message, or use a key for ECDSA", k.scheme.Name)
-	case len(input) != k.scheme.Hash.Size():
-		return nil, Errorf(http.StatusBadRequest, "a prehashed input must have %d bytes", k.scheme.Hash.Size())
+	case !s.isDigest:
+		return s.scheme.Input(input), nil
+	case s.scheme.Hash == 0:
+		const format = "a key for %s takes no prehashed input; send the message, or use a key for ECDSA"
+		return nil, Errorf(http.StatusBadRequest, format, s.scheme.Name)
+	case len(input) != s.scheme.Hash.Size():
+		return nil, Errorf(http.StatusBadRequest, "a prehashed input must have %d bytes", s.scheme.Hash.Size())
 	}
 	return input, nil
 }
 
-func (t *Transit) sign(ctx context.Context, key transitKey, input []byte, body transitItem) (*Response, error) {
-	version, err := body.keyVersion()
+func (s *signer) sign(ctx context.Context, item transitItem) (transitResult, error) {
+	input, err := s.signedInput(item)
 	if err != nil {
 		return nil, err
 	}
 	request := &warderv1.SignWithKeyRequest{
-		Namespace: key.GetNamespace(), Name: key.GetName(), Algorithm: key.GetAlgorithm(), KeyVersion: version,
+		Namespace: s.GetNamespace(), Name: s.GetName(), Algorithm: s.GetAlgorithm(), KeyVersion: s.version,
 		Input: &warderv1.SignWithKeyRequest_Digest{Digest: input},
 	}
-	if key.scheme.Hash == 0 {
+	if s.scheme.Hash == 0 {
 		request.Input = &warderv1.SignWithKeyRequest_Message{Message: input}
 	}
-	reply, err := t.KeyService.SignWithKey(ctx, request)
+	reply, err := s.service.SignWithKey(ctx, request)
 	if err != nil {
 		return nil, blameItem(err)
 	}
-	signature := signaturePrefix(reply.GetVersion()) + base64.StdEncoding.EncodeToString(reply.GetSignature())
-	return &Response{Data: map[string]any{"signature": signature, "key_version": reply.GetVersion()}, Warnings: reply.GetWarnings()}, nil
+	s.mu.Lock()
+	s.warnings = slicesx.AppendNew(s.warnings, reply.GetWarnings()...)
+	s.mu.Unlock()
+	encoded, err := s.encode(reply.GetSignature())
+	return transitResult{"signature": signaturePrefix(reply.GetVersion()) + encoded, "key_version": reply.GetVersion()}, err
 }
 
 func signaturePrefix(version uint32) string { return fmt.Sprintf("vault:v%d:", version) }
 
-func (k transitKey) verify(input []byte, text string) (*Response, error) {
-	for _, version := range k.usableVersions() {
-		encoded, found := strings.CutPrefix(text, signaturePrefix(version.GetNumber()))
+func (s *signer) encode(signature []byte) (_ string, err error) {
+	if !s.isJWS {
+		return base64.StdEncoding.EncodeToString(signature), nil
+	}
+	if s.scheme.Curve != nil {
+		signature, err = s.scheme.ECDSAFromDER(signature)
+	}
+	return base64.RawURLEncoding.EncodeToString(signature), err
+}
+
+// decode is the inverse of encode.
+func (s *signer) decode(text string) ([]byte, error) {
+	if !s.isJWS {
+		return base64.StdEncoding.DecodeString(text)
+	}
+	signature, err := base64.RawURLEncoding.DecodeString(text)
+	if err != nil || s.scheme.Curve == nil {
+		return signature, err
+	}
+	return signing.ECDSAToDER(signature)
+}
+
+func (s *signer) verify(_ context.Context, item transitItem) (transitResult, error) {
+	input, err := s.signedInput(item)
+	if err != nil {
+		return nil, err
+	}
+	for _, version := range s.usableVersions() {
+		encoded, found := strings.CutPrefix(item.text("signature"), signaturePrefix(version.GetNumber()))
 		if !found {
 			continue
 		}
-		signature, err := base64.StdEncoding.DecodeString(encoded)
+		signature, err := s.decode(encoded)
 		if err != nil {
-			return nil, Errorf(http.StatusBadRequest, "invalid signature: it is not in base64")
+			return nil, Errorf(http.StatusBadRequest, "invalid signature: it is not in the base64 of its marshaling_algorithm")
 		}
 		public, err := x509.ParsePKIXPublicKey(version.GetPublicKey())
 		if err != nil {
 			return nil, err
 		}
-		return &Response{Data: map[string]any{"valid": k.scheme.Verify(public, input, signature)}}, nil
+		return transitResult{"valid": s.isValid(public, input, signature)}, nil
 	}
 	return nil, Errorf(http.StatusBadRequest, "invalid signature: it must begin with vault:vN:, for a version of the key that is not destroyed")
+}
+
+// isValid accepts the salt that the client names, because Vault may have made the signature before the key was imported.
+func (s *signer) isValid(public crypto.PublicKey, input, signature []byte) bool {
+	if key, isRSA := public.(*rsa.PublicKey); isRSA && s.scheme.PSS {
+		return rsa.VerifyPSS(key, s.scheme.Hash, input, signature, &rsa.PSSOptions{SaltLength: s.salt}) == nil
+	}
+	return s.scheme.Verify(public, input, signature)
 }

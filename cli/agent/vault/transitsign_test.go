@@ -33,12 +33,17 @@ func TestAClientGetsOnlyTheSignatureThatItExpects(t *testing.T) {
 		`sign/p256 {"input":"","algorithm":"sha3-256"}`:          `^400 .*sha2-256`,
 		`sign/pss {"input":""}`:                                  `^200`,
 		`sign/pss {"input":"","signature_algorithm":"pkcs1v15"}`: `^400 .*signature_algorithm pss`,
-		`sign/pss {"input":"","salt_length":"auto"}`:             `^400 .*salt_length`,
+		`sign/pss {"input":"","salt_length":"auto"}`:             `^200`,
+		`sign/pss {"input":"","salt_length":32}`:                 `^200`,
+		`sign/pss {"input":"","salt_length":20}`:                 `^400 .*salt_length auto, hash or 32`,
+		`sign/p256 {"input":"","salt_length":20}`:                `^200`,
+		`sign/p256 {"input":"","salt_length":"long"}`:            `^400 .*salt_length`,
+		`sign/pss {"input":"","marshaling_algorithm":"jws"}`:     `^200 .*vault:v1:47DEQpj8HBSa-_TI[^=]{27}"`,
 		`sign/pkcs {"input":""}`:                                 `^400 .*pkcs1v15`,
-		`sign/p256 {"input":"","marshaling_algorithm":"jws"}`:    `^400 .*marshaling_algorithm`,
+		`sign/p256 {"input":"","marshaling_algorithm":"der"}`:    `^400 .*marshaling_algorithm`,
 		`sign/p256 {"input":"YQ==","prehashed":true}`:            `^400 .*32 bytes`,
 		`sign/p256 {"input":"YQ==","prehashed":"no"}`:            `^400 .*true or false`,
-		`sign/p256 {"batch_input":[{"input":""}]}`:               `^400 .*batch_input`,
+		`sign/p256 {"batch_input":[{},{"input":""}]}`:            `^200 .*"missing input".*vault:v1:47DEQpj8`,
 		`sign/p256 {}`: `^400 .*missing input`,
 		`sign/ed {"input":"YQ==","prehashed":true}`:         `^400 .*no prehashed`,
 		`sign/ml {"input":""}`:                              `^400 .*ML-DSA`,
@@ -56,7 +61,7 @@ func TestAClientGetsOnlyTheSignatureThatItExpects(t *testing.T) {
 func FuzzTransitSign(f *testing.F) {
 	f.Add(`{"input":"YQ==","prehashed":false,"key_version":"1"}`)
 	f.Fuzz(func(t *testing.T, body string) {
-		if got := askTransit(t, "PUT", "sign/p256", body); !strings.Contains(got, `"vault:v1:`) && !strings.HasPrefix(got, "400 ") {
+		if got := askTransit(t, "PUT", "sign/pss", body); !regexp.MustCompile(`"vault:v1:|"error"|^400 `).MatchString(got) {
 			t.Errorf("neither a signature nor a refusal: %s", got)
 		}
 	})

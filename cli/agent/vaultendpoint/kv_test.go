@@ -228,6 +228,9 @@ func TestTransitAndStaticCredentials(t *testing.T) {
 		decrypt := `POST transit/decrypt/data {` + regexp.MustCompile(`"ciphertext":"[^"]+"`).FindString(answer) + `}`
 		r.expect(token, decrypt, `"plaintext":"aGk="`)
 		r.expect(others, decrypt, "^403")
+		r.expect(token, strings.Replace(decrypt, "decrypt", "rewrap", 1), "^403 .*key.rewrap")
+		r.expect(token, "POST transit/datakey/plaintext/data", "^200")
+		r.expect(others, "POST transit/datakey/wrapped/data", "^403")
 		r.expect(token, "GET database/static-creds/app", `"username":"ann"`)
 		r.expect(others, "GET database/static-creds/app", "^403")
 	})
