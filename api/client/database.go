@@ -60,6 +60,17 @@ func (c *Client) RenewDatabaseUser(ctx context.Context, role, user string, ttl t
 	return response.GetLease(), err
 }
 
+// LookUpDatabaseUser returns a user's lease, and does not extend it. The error is [ErrNotFound] if the user has ended.
+func (c *Client) LookUpDatabaseUser(ctx context.Context, role, user string) (*warderv1.DatabaseLease, error) {
+	ctx, namespace, name, err := c.withOwnToken(ctx, "database.connect", "databaserole", role)
+	if err != nil {
+		return nil, err
+	}
+	request := &warderv1.RenewDatabaseUserRequest{Namespace: namespace, Name: name, User: user, LookUp: true}
+	response, err := c.Databases.RenewDatabaseUser(ctx, request)
+	return response.GetLease(), err
+}
+
 // ReleaseDatabaseUser ends a user and its sessions.
 func (c *Client) ReleaseDatabaseUser(ctx context.Context, role, user string) error {
 	ctx, namespace, name, err := c.withOwnToken(ctx, "database.connect", "databaserole", role)

@@ -179,6 +179,12 @@ components:
         principal:
           title: principal
           $ref: '#/components/schemas/warder.v1.Principal'
+        audiences:
+          type: array
+          items:
+            type: string
+          title: audiences
+          description: See LinkAccountRequest.
       title: AccountLink
       additionalProperties: false
     warder.v1.AccountPosition:
@@ -2203,6 +2209,11 @@ components:
       additionalProperties: false
     warder.v1.CheckSessionResponse:
       type: object
+      properties:
+        ttl:
+          title: ttl
+          description: How long the caller's session or certificate still lasts.
+          $ref: '#/components/schemas/google.protobuf.Duration'
       title: CheckSessionResponse
       additionalProperties: false
     warder.v1.ClaimCondition:
@@ -3617,6 +3628,9 @@ components:
           type: boolean
           title: only_moved
           description: Only the address has changed. A holder that takes the new addresses can ignore replace.
+        createdAt:
+          title: created_at
+          $ref: '#/components/schemas/google.protobuf.Timestamp'
       title: DatabaseLease
       additionalProperties: false
       description: DatabaseLease says how long a user lasts, without relying on the caller's clock.
@@ -7705,6 +7719,25 @@ components:
           description: |
             For the preset "approle": what programs send as role_id. Empty means the issuer's name.
             string.max_bytes = 255
+        maxTtl:
+          title: max_ttl
+          description: |
+            At an endpoint: the age up to which renewals extend a session. It is at least ttl. Absent means ttl, or no limit if periodic is set.
+            duration.gte = 1m0s
+            duration.gte_lt = 1m0s
+            duration.gte_lt_exclusive = 1m0s
+            duration.gte_lte = 1m0s
+            duration.gte_lte_exclusive = 1m0s
+            duration.lte = 87600h0m0s
+          $ref: '#/components/schemas/google.protobuf.Duration'
+        periodic:
+          type: boolean
+          title: periodic
+          description: 'For the preset "approle": each renewal gives a session ttl again, whatever it asks for, until its secret ID expires.'
+        noChildTokens:
+          type: boolean
+          title: no_child_tokens
+          description: 'At an endpoint: refuse auth/token/create, as Vault does unless a policy allows it.'
       title: IssuerSettings
       additionalProperties: false
       description: IssuerSettings say which proofs an issuer's registration accepts, and what they get.
@@ -8162,6 +8195,18 @@ components:
           description: |
             The exact value of the issuer's account claim; for a workload, that of the claim "sub".
             string.max_bytes = 255
+        audiences:
+          type: array
+          items:
+            type: string
+            minLength: 1
+            description: |
+              string.max_bytes = 255
+          title: audiences
+          maxItems: 8
+          description: |-
+            For a workload: at an endpoint, its token needs one of these audiences in place of the issuer's. One can be that of Kubernetes'
+             API server, which a pod's default token has.
       title: LinkAccountRequest
       required:
         - principal
@@ -11723,6 +11768,10 @@ components:
             duration.gte_lte_exclusive = 1s
             duration.lte = 720h0m0s
           $ref: '#/components/schemas/google.protobuf.Duration'
+        lookUp:
+          type: boolean
+          title: look_up
+          description: Only return the lease, and do not extend the user.
       title: RenewDatabaseUserRequest
       additionalProperties: false
     warder.v1.RenewDatabaseUserResponse:
@@ -11779,6 +11828,32 @@ components:
           title: credential
           description: The leased credential, such as "trading/binance".
       title: RenewLeaseResponse
+      additionalProperties: false
+    warder.v1.RenewSessionRequest:
+      type: object
+      properties:
+        ttl:
+          title: ttl
+          description: |
+            How long the session should last from now, which may be less than it has left. The default is the issuer's ttl. A periodic issuer
+             ignores it.
+            duration.gte = 1s
+            duration.gte_lt = 1s
+            duration.gte_lt_exclusive = 1s
+            duration.gte_lte = 1s
+            duration.gte_lte_exclusive = 1s
+            duration.lte = 87600h0m0s
+          $ref: '#/components/schemas/google.protobuf.Duration'
+      title: RenewSessionRequest
+      additionalProperties: false
+    warder.v1.RenewSessionResponse:
+      type: object
+      properties:
+        ttl:
+          title: ttl
+          description: How long the session now lasts.
+          $ref: '#/components/schemas/google.protobuf.Duration'
+      title: RenewSessionResponse
       additionalProperties: false
     warder.v1.ReplayDifference:
       type: object
@@ -14380,8 +14455,20 @@ components:
           $ref: '#/components/schemas/warder.v1.Principal'
         ttl:
           title: ttl
-          description: How long the session lasts.
+          description: How long the session lasts without a renewal.
           $ref: '#/components/schemas/google.protobuf.Duration'
+        maxTtl:
+          title: max_ttl
+          description: How long renewals can make it last.
+          $ref: '#/components/schemas/google.protobuf.Duration'
+        period:
+          title: period
+          description: The issuer's ttl if the issuer is periodic.
+          $ref: '#/components/schemas/google.protobuf.Duration'
+        noChildTokens:
+          type: boolean
+          title: no_child_tokens
+          description: As in IssuerSettings.
       title: SignInThroughEndpointResponse
       additionalProperties: false
     warder.v1.SignInWithFactorRequest:
@@ -18332,7 +18419,7 @@ paths:
       tags:
         - DatabaseService
       summary: CreateDatabaseUser
-      description: CreateDatabaseUser creates a user for the caller.
+      description: CreateDatabaseUser creates a user for the caller. If an endpoint holds the caller's session, the user ends with that session.
       operationId: DatabaseService_CreateDatabaseUser
       parameters:
         - name: Connect-Protocol-Version
@@ -18584,7 +18671,9 @@ paths:
       tags:
         - DatabaseService
       summary: ReleaseDatabaseUser
-      description: ReleaseDatabaseUser ends a user of the caller. It succeeds if the user is gone, or can no longer log in and has no session.
+      description: |-
+        ReleaseDatabaseUser ends a user of the caller. It succeeds if the user is gone, or can no longer log in and has no session.
+         The error is NOT_FOUND if the user belongs to another identity.
       operationId: DatabaseService_ReleaseDatabaseUser
       parameters:
         - name: Connect-Protocol-Version
@@ -19632,6 +19721,44 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/warder.v1.GetEndpointKeyResponse'
+  /warder.v1.EndpointService/RenewSession:
+    post:
+      tags:
+        - EndpointService
+      summary: RenewSession
+      description: |-
+        RenewSession sets the end of the session in the header Warder-Session, within its issuer's max_ttl and the life of its secret ID.
+         The certificate stays the same, and works after its own expiry.
+      operationId: EndpointService_RenewSession
+      parameters:
+        - name: Connect-Protocol-Version
+          in: header
+          required: true
+          schema:
+            $ref: '#/components/schemas/connect-protocol-version'
+        - name: Connect-Timeout-Ms
+          in: header
+          schema:
+            $ref: '#/components/schemas/connect-timeout-header'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/warder.v1.RenewSessionRequest'
+        required: true
+      responses:
+        default:
+          description: Error
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/connect.error'
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/warder.v1.RenewSessionResponse'
   /warder.v1.EndpointService/SignInThroughEndpoint:
     post:
       tags:

@@ -177,6 +177,9 @@ func callerAsHolder(ctx context.Context) database.Holder {
 	if isPerson && caller.Certificate != nil {
 		holder.Session = database.Session{Key: sha256.Sum256(caller.Certificate.RawSubjectPublicKeyInfo), Ends: caller.NotAfter()}
 	}
+	if caller.SignIn.IsThroughEndpoint() { // as in Vault, a lease ends with its token
+		holder.EndpointSession = sha256.Sum256(caller.Certificate.RawSubjectPublicKeyInfo)
+	}
 	return holder
 }
 
@@ -194,13 +197,27 @@ func (s databaseService) CreateDatabaseUser(ctx context.Context, request *warder
 }
 
 func (s databaseService) RenewDatabaseUser(ctx context.Context, request *warderv1.RenewDatabaseUserRequest) (*warderv1.RenewDatabaseUserResponse, error) {
+	if request.GetLookUp() {
+		lease, err := s.store.LookUp(ctx, beginAtDatabase(ctx), callerAsHolder(ctx), request.GetUser())
+		return &warderv1.RenewDatabaseUserResponse{Lease: fromDatabaseLease(lease)}, err
+	}
 	lease, err := s.store.Renew(ctx, beginAtDatabase(ctx), callerAsHolder(ctx), request.GetUser(), request.GetTtl().AsDuration())
 	return &warderv1.RenewDatabaseUserResponse{Lease: fromDatabaseLease(lease)}, err
 }
 
 func (s databaseService) ReleaseDatabaseUser(ctx context.Context, request *warderv1.ReleaseDatabaseUserRequest) (*warderv1.ReleaseDatabaseUserResponse, error) {
 	caller := rpc.CallerOf(ctx).Principal
-	outcome, err := s.store.Revoke(ctx, beginAtDatabase(ctx), func(u database.User) bool { return u.Name == request.GetUser() && u.Holder == caller })
+	var isOthers bool
+	outcome, err := s.store.Revoke(ctx, beginAtDatabase(ctx), func(u database.User) bool {
+		if u.Name != request.GetUser() {
+			return false
+		}
+		isOthers = u.Holder != caller
+		return !isOthers
+	})
+	if isOthers { // a success would say that the user has ended
+		return nil, database.ErrNoUser
+	}
 	if err == nil && len(outcome.Unfinished) > 0 && outcome.Unfinished[0].State != database.Locked {
 		err = fmt.Errorf("%w, so the user has not ended yet; the leader tries again", database.ErrUnavailable)
 	}
@@ -265,7 +282,7 @@ func fromDatabaseUser(u database.User) *warderv1.DatabaseUser {
 func fromDatabaseLease(l database.Lease) *warderv1.DatabaseLease {
 	return &warderv1.DatabaseLease{
 		ExpiresIn: durationpb.New(l.ExpiresIn), RenewWithin: durationpb.New(l.RenewWithin),
-		Replace: l.Replace, Addresses: l.Addresses, OnlyMoved: l.OnlyMoved,
+		Replace: l.Replace, Addresses: l.Addresses, OnlyMoved: l.OnlyMoved, CreatedAt: rpc.Timestamp(l.Created),
 	}
 }
 

@@ -106,6 +106,9 @@ func (s issuerService) judgeReplacement(_ context.Context, tx *kv.Tx, change *ac
 	}
 	if change.Message.(*warderv1.AddIssuerRequest).GetReplace() {
 		change.Replaces(stored.Preset, stored.Audience, stored.TTL, stored.SingleUse)
+		if stored.AtEndpoint != (issuer.AtEndpoint{}) { // an approval from release 0.9.0 has a hash without these settings
+			change.Replaces(stored.AtEndpoint)
+		}
 		for _, dropped := range stored.ConditionsLostIn(next) {
 			change.Add(effect.Loosens("no longer requires %s=%s", dropped.Claim, strings.Join(dropped.Values, ",")).GiveAccess())
 		}
@@ -158,9 +161,13 @@ func noteStoredIssuer(tx *kv.Tx, change *access.Change) {
 }
 
 func judgeLink(_ context.Context, tx *kv.Tx, change *access.Change) error {
-	account := change.Message.(*warderv1.LinkAccountRequest).GetAccount()
+	request := change.Message.(*warderv1.LinkAccountRequest)
+	holder := fmt.Sprintf("the account %q", request.GetAccount())
+	if audiences := request.GetAudiences(); len(audiences) > 0 {
+		holder += fmt.Sprintf(", and whoever gets its tokens for %q,", audiences)
+	}
 	addIfProviderOnly(tx, change, "ends the operator's certificates, chat commands, and sign-ins with a factor or at another issuer")
-	return addWayToSignIn(tx, change, fmt.Sprintf("the account %q", account), change.Target.Object.(identity.Principal))
+	return addWayToSignIn(tx, change, holder, change.Target.Object.(identity.Principal))
 }
 
 func judgeUnlink(_ context.Context, tx *kv.Tx, change *access.Change) error {

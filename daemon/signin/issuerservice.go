@@ -44,7 +44,7 @@ func NewIssuerService(
 	return rpc.NewService[warderv1connect.IssuerServiceHandler](warderv1connect.RegisterIssuerServiceHandler, s, rpc.Rows{
 		"AddIssuer": {
 			Action: policy.IssuerAdd, Callers: access.Registered, Limit: ratelimit.Write, Resolve: addIssuerTarget,
-			Judge: access.Both(judgeAddIssuer, s.judgeReplacement), JudgedFields: 29, ControlsIdentity: true,
+			Judge: access.Both(judgeAddIssuer, s.judgeReplacement), JudgedFields: 32, ControlsIdentity: true,
 			Asks: access.Asks{access.MayNeedElsewhere: {policy.IdentitySetGroups}, access.MayNeed: {policy.IssuerRemove},
 				access.Shows: {policy.PolicyRead}},
 		},
@@ -59,7 +59,7 @@ func NewIssuerService(
 		},
 		"LinkAccount": {
 			Action: policy.IssuerAdd, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: newLinkTarget,
-			Judge: judgeLink, JudgedFields: 7, ControlsIdentity: true, Asks: access.Asks{access.MayNeedElsewhere: {policy.IdentitySetGroups}},
+			Judge: judgeLink, JudgedFields: 8, ControlsIdentity: true, Asks: access.Asks{access.MayNeedElsewhere: {policy.IdentitySetGroups}},
 		},
 		"UnlinkAccount": {
 			Action: policy.IssuerRemove, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: linkTarget,
@@ -204,7 +204,9 @@ func (s issuerService) GetIssuer(ctx context.Context, _ *warderv1.GetIssuerReque
 	response := &warderv1.GetIssuerResponse{Issuer: fromIssuer(found)}
 	for _, link := range links {
 		if rpc.Sees(ctx, link.Identity.Namespace) {
-			response.Links = append(response.Links, &warderv1.AccountLink{Account: link.Account, Principal: rpc.FromPrincipal(link.Identity)})
+			response.Links = append(response.Links, &warderv1.AccountLink{
+				Account: link.Account, Principal: rpc.FromPrincipal(link.Identity), Audiences: link.Audiences,
+			})
 		}
 	}
 	if found.Preset == issuer.OIDC {
@@ -231,7 +233,8 @@ func (s issuerService) RemoveIssuer(ctx context.Context, _ *warderv1.RemoveIssue
 
 func (s issuerService) LinkAccount(ctx context.Context, request *warderv1.LinkAccountRequest) (*warderv1.LinkAccountResponse, error) {
 	who := rpc.AuthorizedObject[identity.Principal](ctx)
-	return &warderv1.LinkAccountResponse{}, s.issuers.Link(ctx, authorizedIssuer(ctx), request.GetAccount(), who)
+	err := s.issuers.Link(ctx, authorizedIssuer(ctx), request.GetAccount(), who, request.GetAudiences()...)
+	return &warderv1.LinkAccountResponse{}, err
 }
 
 func (s issuerService) UnlinkAccount(ctx context.Context, _ *warderv1.UnlinkAccountRequest) (*warderv1.UnlinkAccountResponse, error) {
@@ -246,7 +249,8 @@ func toIssuer(m *warderv1.IssuerSettings) (i issuer.Issuer, err error) {
 	i = issuer.Issuer{
 		Preset: issuer.Preset(m.GetPreset()), URL: m.GetUrl(), Audience: m.GetAudience(), Keys: m.GetKeys(), KeysURL: m.GetKeysUrl(), CA: m.GetCaCertificatePem(),
 		TTL: m.GetTtl().AsDuration(), SingleUse: m.GetSingleUse(), AccountClaim: m.GetAccountClaim(), PublicClientSecret: m.GetPublicClientSecret(),
-		RoleID: m.GetRoleId(),
+		RoleID:     m.GetRoleId(),
+		AtEndpoint: issuer.AtEndpoint{MaxTTL: m.GetMaxTtl().AsDuration(), IsPeriodic: m.GetPeriodic(), NoChildTokens: m.GetNoChildTokens()},
 	}
 	if m.SingleUse == nil {
 		i.SingleUse = i.Preset.SingleUse()
@@ -283,7 +287,10 @@ func fromIssuer(i *issuer.Issuer) *warderv1.Issuer {
 		Preset: string(i.Preset), Url: i.URL, Audience: i.Audience, Keys: i.Keys, KeysUrl: i.KeysURL, CaCertificatePem: i.CA,
 		Ttl: durationpb.New(i.TTL), SingleUse: &i.SingleUse, AccountClaim: i.AccountClaim, PublicClientSecret: i.PublicClientSecret,
 		GroupsClaim: i.People.GroupsClaim, Scopes: i.People.MoreScopes, PeopleNamespace: i.People.Namespace.String(),
-		ProviderOnly: i.People.ProviderOnly, RoleId: i.RoleID,
+		ProviderOnly: i.People.ProviderOnly, RoleId: i.RoleID, Periodic: i.AtEndpoint.IsPeriodic, NoChildTokens: i.AtEndpoint.NoChildTokens,
+	}
+	if i.AtEndpoint.MaxTTL != 0 {
+		settings.MaxTtl = durationpb.New(i.AtEndpoint.MaxTTL)
 	}
 	for _, mapping := range i.People.Mappings {
 		settings.Groups = append(settings.Groups, &warderv1.GroupMapping{From: mapping.From, To: mapping.To.String()})

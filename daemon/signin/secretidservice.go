@@ -59,7 +59,7 @@ func endpointParts(n *feature.Node, sessions *session.Store, issuers *issuer.Sto
 	return feature.Parts{
 		Name: "endpoints",
 		Services: []*rpc.Service{
-			newEndpointService(sessions, n.Derive, n.Clock),
+			newEndpointService(sessions, issuers, n.Derive, n.Clock),
 			rpc.NewService[warderv1connect.SecretIDServiceHandler](warderv1connect.RegisterSecretIDServiceHandler, s, rows).
 				ForWorkloads("ListSecretIDs"),
 		},

@@ -157,8 +157,11 @@ func TestLinksAreLinesOfAWorkloadsFile(t *testing.T) {
 			f.WriteFile(file, []byte(text))
 			f.Fails(apply+" --prune", refusal)
 		}
-		f.WriteFile(file, []byte("links: {k8s: "+shopAccount+"renamed}"))
+		f.WriteFile(file, []byte("links: {k8s: {account: "+shopAccount+"renamed, audiences: [vault]}}"))
 		f.Warder(apply, "done: replace link")
+		f.Warder(apply, "no changes")
+		f.Warder("export $DIR/copy shop")
+		f.Match(file, f.ReadFile("copy/shop/workloads/api.yaml"), []string{"audiences:\n +- vault\n"})
 		f.Warder("whoami"+f.pod("renamed"), "workload:shop/api")
 		f.WriteFile(file, []byte("{}"))
 		f.Fails(apply, "its workload's file lacks it")

@@ -605,7 +605,8 @@ type DatabaseLease struct {
 	// Where the user connects now, as HOST:PORT. Of several, the holder uses the one that accepts writes.
 	Addresses []string `protobuf:"bytes,4,rep,name=addresses,proto3" json:"addresses,omitempty"`
 	// Only the address has changed. A holder that takes the new addresses can ignore replace.
-	OnlyMoved     bool `protobuf:"varint,5,opt,name=only_moved,json=onlyMoved,proto3" json:"only_moved,omitempty"`
+	OnlyMoved     bool                   `protobuf:"varint,5,opt,name=only_moved,json=onlyMoved,proto3" json:"only_moved,omitempty"`
+	CreatedAt     *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -673,6 +674,13 @@ func (x *DatabaseLease) GetOnlyMoved() bool {
 		return x.OnlyMoved
 	}
 	return false
+}
+
+func (x *DatabaseLease) GetCreatedAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.CreatedAt
+	}
+	return nil
 }
 
 type PutDatabaseRequest struct {
@@ -1652,7 +1660,9 @@ type RenewDatabaseUserRequest struct {
 	User string `protobuf:"bytes,3,opt,name=user,proto3" json:"user,omitempty"`
 	// How long the user should last from now, within the role's limits. No renewal shortens a user. If it is absent, the user gets the
 	// role's ttl again once a quarter of that has passed.
-	Ttl           *durationpb.Duration `protobuf:"bytes,4,opt,name=ttl,proto3" json:"ttl,omitempty"`
+	Ttl *durationpb.Duration `protobuf:"bytes,4,opt,name=ttl,proto3" json:"ttl,omitempty"`
+	// Only return the lease, and do not extend the user.
+	LookUp        bool `protobuf:"varint,5,opt,name=look_up,json=lookUp,proto3" json:"look_up,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1713,6 +1723,13 @@ func (x *RenewDatabaseUserRequest) GetTtl() *durationpb.Duration {
 		return x.Ttl
 	}
 	return nil
+}
+
+func (x *RenewDatabaseUserRequest) GetLookUp() bool {
+	if x != nil {
+		return x.LookUp
+	}
+	return false
 }
 
 type RenewDatabaseUserResponse struct {
@@ -2140,7 +2157,7 @@ const file_warder_v1_database_proto_rawDesc = "" +
 	"created_at\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\tcreatedAt\x129\n" +
 	"\n" +
 	"expires_at\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\texpiresAt\x12\x18\n" +
-	"\afailure\x18\t \x01(\tR\afailure\"\xde\x01\n" +
+	"\afailure\x18\t \x01(\tR\afailure\"\x99\x02\n" +
 	"\rDatabaseLease\x128\n" +
 	"\n" +
 	"expires_in\x18\x01 \x01(\v2\x19.google.protobuf.DurationR\texpiresIn\x12<\n" +
@@ -2148,7 +2165,9 @@ const file_warder_v1_database_proto_rawDesc = "" +
 	"\areplace\x18\x03 \x01(\bR\areplace\x12\x1c\n" +
 	"\taddresses\x18\x04 \x03(\tR\taddresses\x12\x1d\n" +
 	"\n" +
-	"only_moved\x18\x05 \x01(\bR\tonlyMoved\"\xa3\x04\n" +
+	"only_moved\x18\x05 \x01(\bR\tonlyMoved\x129\n" +
+	"\n" +
+	"created_at\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\tcreatedAt\"\xa3\x04\n" +
 	"\x12PutDatabaseRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12$\n" +
@@ -2224,12 +2243,13 @@ const file_warder_v1_database_proto_rawDesc = "" +
 	"\x05lease\x18\x06 \x01(\v2\x18.warder.v1.DatabaseLeaseR\x05lease\x121\n" +
 	"\x06engine\x18\a \x01(\x0e2\x19.warder.v1.DatabaseEngineR\x06engine\x12\x10\n" +
 	"\x03tls\x18\b \x01(\tR\x03tls\x12,\n" +
-	"\x12ca_certificate_pem\x18\t \x01(\tR\x10caCertificatePem\"\xfa\x01\n" +
+	"\x12ca_certificate_pem\x18\t \x01(\tR\x10caCertificatePem\"\x93\x02\n" +
 	"\x18RenewDatabaseUserRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12&\n" +
 	"\x04user\x18\x03 \x01(\tB\x12\xbaH\x0fr\r(?2\t^\\P{Cc}+$R\x04user\x12>\n" +
-	"\x03ttl\x18\x04 \x01(\v2\x19.google.protobuf.DurationB\x11\xbaH\x0e\xaa\x01\v\"\x05\b\x80\x9a\x9e\x012\x02\b\x01R\x03ttl\"K\n" +
+	"\x03ttl\x18\x04 \x01(\v2\x19.google.protobuf.DurationB\x11\xbaH\x0e\xaa\x01\v\"\x05\b\x80\x9a\x9e\x012\x02\b\x01R\x03ttl\x12\x17\n" +
+	"\alook_up\x18\x05 \x01(\bR\x06lookUp\"K\n" +
 	"\x19RenewDatabaseUserResponse\x12.\n" +
 	"\x05lease\x18\x01 \x01(\v2\x18.warder.v1.DatabaseLeaseR\x05lease\"\xbc\x01\n" +
 	"\x1aReleaseDatabaseUserRequest\x12?\n" +
@@ -2345,50 +2365,51 @@ var file_warder_v1_database_proto_depIdxs = []int32{
 	29, // 10: warder.v1.DatabaseUser.expires_at:type_name -> google.protobuf.Timestamp
 	30, // 11: warder.v1.DatabaseLease.expires_in:type_name -> google.protobuf.Duration
 	30, // 12: warder.v1.DatabaseLease.renew_within:type_name -> google.protobuf.Duration
-	0,  // 13: warder.v1.PutDatabaseRequest.tls:type_name -> warder.v1.DatabaseTls
-	1,  // 14: warder.v1.PutDatabaseRequest.engine:type_name -> warder.v1.DatabaseEngine
-	3,  // 15: warder.v1.PutDatabaseResponse.database:type_name -> warder.v1.Database
-	3,  // 16: warder.v1.ListDatabasesResponse.databases:type_name -> warder.v1.Database
-	4,  // 17: warder.v1.ListDatabasesResponse.roles:type_name -> warder.v1.DatabaseRole
-	3,  // 18: warder.v1.RotateDatabasePasswordResponse.database:type_name -> warder.v1.Database
-	30, // 19: warder.v1.PutDatabaseRoleRequest.ttl:type_name -> google.protobuf.Duration
-	30, // 20: warder.v1.PutDatabaseRoleRequest.max_ttl:type_name -> google.protobuf.Duration
-	4,  // 21: warder.v1.PutDatabaseRoleResponse.role:type_name -> warder.v1.DatabaseRole
-	5,  // 22: warder.v1.DeleteDatabaseRoleResponse.unfinished:type_name -> warder.v1.DatabaseUser
-	6,  // 23: warder.v1.CreateDatabaseUserResponse.lease:type_name -> warder.v1.DatabaseLease
-	1,  // 24: warder.v1.CreateDatabaseUserResponse.engine:type_name -> warder.v1.DatabaseEngine
-	30, // 25: warder.v1.RenewDatabaseUserRequest.ttl:type_name -> google.protobuf.Duration
-	6,  // 26: warder.v1.RenewDatabaseUserResponse.lease:type_name -> warder.v1.DatabaseLease
-	5,  // 27: warder.v1.ListDatabaseUsersResponse.users:type_name -> warder.v1.DatabaseUser
-	31, // 28: warder.v1.RevokeDatabaseUsersRequest.holder:type_name -> warder.v1.Principal
-	5,  // 29: warder.v1.RevokeDatabaseUsersResponse.unfinished:type_name -> warder.v1.DatabaseUser
-	7,  // 30: warder.v1.DatabaseService.PutDatabase:input_type -> warder.v1.PutDatabaseRequest
-	9,  // 31: warder.v1.DatabaseService.ListDatabases:input_type -> warder.v1.ListDatabasesRequest
-	11, // 32: warder.v1.DatabaseService.RotateDatabasePassword:input_type -> warder.v1.RotateDatabasePasswordRequest
-	13, // 33: warder.v1.DatabaseService.DeleteDatabase:input_type -> warder.v1.DeleteDatabaseRequest
-	15, // 34: warder.v1.DatabaseService.PutDatabaseRole:input_type -> warder.v1.PutDatabaseRoleRequest
-	17, // 35: warder.v1.DatabaseService.DeleteDatabaseRole:input_type -> warder.v1.DeleteDatabaseRoleRequest
-	19, // 36: warder.v1.DatabaseService.CreateDatabaseUser:input_type -> warder.v1.CreateDatabaseUserRequest
-	21, // 37: warder.v1.DatabaseService.RenewDatabaseUser:input_type -> warder.v1.RenewDatabaseUserRequest
-	23, // 38: warder.v1.DatabaseService.ReleaseDatabaseUser:input_type -> warder.v1.ReleaseDatabaseUserRequest
-	25, // 39: warder.v1.DatabaseService.ListDatabaseUsers:input_type -> warder.v1.ListDatabaseUsersRequest
-	27, // 40: warder.v1.DatabaseService.RevokeDatabaseUsers:input_type -> warder.v1.RevokeDatabaseUsersRequest
-	8,  // 41: warder.v1.DatabaseService.PutDatabase:output_type -> warder.v1.PutDatabaseResponse
-	10, // 42: warder.v1.DatabaseService.ListDatabases:output_type -> warder.v1.ListDatabasesResponse
-	12, // 43: warder.v1.DatabaseService.RotateDatabasePassword:output_type -> warder.v1.RotateDatabasePasswordResponse
-	14, // 44: warder.v1.DatabaseService.DeleteDatabase:output_type -> warder.v1.DeleteDatabaseResponse
-	16, // 45: warder.v1.DatabaseService.PutDatabaseRole:output_type -> warder.v1.PutDatabaseRoleResponse
-	18, // 46: warder.v1.DatabaseService.DeleteDatabaseRole:output_type -> warder.v1.DeleteDatabaseRoleResponse
-	20, // 47: warder.v1.DatabaseService.CreateDatabaseUser:output_type -> warder.v1.CreateDatabaseUserResponse
-	22, // 48: warder.v1.DatabaseService.RenewDatabaseUser:output_type -> warder.v1.RenewDatabaseUserResponse
-	24, // 49: warder.v1.DatabaseService.ReleaseDatabaseUser:output_type -> warder.v1.ReleaseDatabaseUserResponse
-	26, // 50: warder.v1.DatabaseService.ListDatabaseUsers:output_type -> warder.v1.ListDatabaseUsersResponse
-	28, // 51: warder.v1.DatabaseService.RevokeDatabaseUsers:output_type -> warder.v1.RevokeDatabaseUsersResponse
-	41, // [41:52] is the sub-list for method output_type
-	30, // [30:41] is the sub-list for method input_type
-	30, // [30:30] is the sub-list for extension type_name
-	30, // [30:30] is the sub-list for extension extendee
-	0,  // [0:30] is the sub-list for field type_name
+	29, // 13: warder.v1.DatabaseLease.created_at:type_name -> google.protobuf.Timestamp
+	0,  // 14: warder.v1.PutDatabaseRequest.tls:type_name -> warder.v1.DatabaseTls
+	1,  // 15: warder.v1.PutDatabaseRequest.engine:type_name -> warder.v1.DatabaseEngine
+	3,  // 16: warder.v1.PutDatabaseResponse.database:type_name -> warder.v1.Database
+	3,  // 17: warder.v1.ListDatabasesResponse.databases:type_name -> warder.v1.Database
+	4,  // 18: warder.v1.ListDatabasesResponse.roles:type_name -> warder.v1.DatabaseRole
+	3,  // 19: warder.v1.RotateDatabasePasswordResponse.database:type_name -> warder.v1.Database
+	30, // 20: warder.v1.PutDatabaseRoleRequest.ttl:type_name -> google.protobuf.Duration
+	30, // 21: warder.v1.PutDatabaseRoleRequest.max_ttl:type_name -> google.protobuf.Duration
+	4,  // 22: warder.v1.PutDatabaseRoleResponse.role:type_name -> warder.v1.DatabaseRole
+	5,  // 23: warder.v1.DeleteDatabaseRoleResponse.unfinished:type_name -> warder.v1.DatabaseUser
+	6,  // 24: warder.v1.CreateDatabaseUserResponse.lease:type_name -> warder.v1.DatabaseLease
+	1,  // 25: warder.v1.CreateDatabaseUserResponse.engine:type_name -> warder.v1.DatabaseEngine
+	30, // 26: warder.v1.RenewDatabaseUserRequest.ttl:type_name -> google.protobuf.Duration
+	6,  // 27: warder.v1.RenewDatabaseUserResponse.lease:type_name -> warder.v1.DatabaseLease
+	5,  // 28: warder.v1.ListDatabaseUsersResponse.users:type_name -> warder.v1.DatabaseUser
+	31, // 29: warder.v1.RevokeDatabaseUsersRequest.holder:type_name -> warder.v1.Principal
+	5,  // 30: warder.v1.RevokeDatabaseUsersResponse.unfinished:type_name -> warder.v1.DatabaseUser
+	7,  // 31: warder.v1.DatabaseService.PutDatabase:input_type -> warder.v1.PutDatabaseRequest
+	9,  // 32: warder.v1.DatabaseService.ListDatabases:input_type -> warder.v1.ListDatabasesRequest
+	11, // 33: warder.v1.DatabaseService.RotateDatabasePassword:input_type -> warder.v1.RotateDatabasePasswordRequest
+	13, // 34: warder.v1.DatabaseService.DeleteDatabase:input_type -> warder.v1.DeleteDatabaseRequest
+	15, // 35: warder.v1.DatabaseService.PutDatabaseRole:input_type -> warder.v1.PutDatabaseRoleRequest
+	17, // 36: warder.v1.DatabaseService.DeleteDatabaseRole:input_type -> warder.v1.DeleteDatabaseRoleRequest
+	19, // 37: warder.v1.DatabaseService.CreateDatabaseUser:input_type -> warder.v1.CreateDatabaseUserRequest
+	21, // 38: warder.v1.DatabaseService.RenewDatabaseUser:input_type -> warder.v1.RenewDatabaseUserRequest
+	23, // 39: warder.v1.DatabaseService.ReleaseDatabaseUser:input_type -> warder.v1.ReleaseDatabaseUserRequest
+	25, // 40: warder.v1.DatabaseService.ListDatabaseUsers:input_type -> warder.v1.ListDatabaseUsersRequest
+	27, // 41: warder.v1.DatabaseService.RevokeDatabaseUsers:input_type -> warder.v1.RevokeDatabaseUsersRequest
+	8,  // 42: warder.v1.DatabaseService.PutDatabase:output_type -> warder.v1.PutDatabaseResponse
+	10, // 43: warder.v1.DatabaseService.ListDatabases:output_type -> warder.v1.ListDatabasesResponse
+	12, // 44: warder.v1.DatabaseService.RotateDatabasePassword:output_type -> warder.v1.RotateDatabasePasswordResponse
+	14, // 45: warder.v1.DatabaseService.DeleteDatabase:output_type -> warder.v1.DeleteDatabaseResponse
+	16, // 46: warder.v1.DatabaseService.PutDatabaseRole:output_type -> warder.v1.PutDatabaseRoleResponse
+	18, // 47: warder.v1.DatabaseService.DeleteDatabaseRole:output_type -> warder.v1.DeleteDatabaseRoleResponse
+	20, // 48: warder.v1.DatabaseService.CreateDatabaseUser:output_type -> warder.v1.CreateDatabaseUserResponse
+	22, // 49: warder.v1.DatabaseService.RenewDatabaseUser:output_type -> warder.v1.RenewDatabaseUserResponse
+	24, // 50: warder.v1.DatabaseService.ReleaseDatabaseUser:output_type -> warder.v1.ReleaseDatabaseUserResponse
+	26, // 51: warder.v1.DatabaseService.ListDatabaseUsers:output_type -> warder.v1.ListDatabaseUsersResponse
+	28, // 52: warder.v1.DatabaseService.RevokeDatabaseUsers:output_type -> warder.v1.RevokeDatabaseUsersResponse
+	42, // [42:53] is the sub-list for method output_type
+	31, // [31:42] is the sub-list for method input_type
+	31, // [31:31] is the sub-list for extension type_name
+	31, // [31:31] is the sub-list for extension extendee
+	0,  // [0:31] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_database_proto_init() }

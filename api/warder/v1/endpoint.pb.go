@@ -202,8 +202,14 @@ type SignInThroughEndpointResponse struct {
 	// After the session has ended, such a request fails with TOKEN_REVOKED.
 	Certificate []byte     `protobuf:"bytes,1,opt,name=certificate,proto3" json:"certificate,omitempty"`
 	Principal   *Principal `protobuf:"bytes,2,opt,name=principal,proto3" json:"principal,omitempty"`
-	// How long the session lasts.
-	Ttl           *durationpb.Duration `protobuf:"bytes,3,opt,name=ttl,proto3" json:"ttl,omitempty"`
+	// How long the session lasts without a renewal.
+	Ttl *durationpb.Duration `protobuf:"bytes,3,opt,name=ttl,proto3" json:"ttl,omitempty"`
+	// How long renewals can make it last.
+	MaxTtl *durationpb.Duration `protobuf:"bytes,4,opt,name=max_ttl,json=maxTtl,proto3" json:"max_ttl,omitempty"`
+	// The issuer's ttl if the issuer is periodic.
+	Period *durationpb.Duration `protobuf:"bytes,5,opt,name=period,proto3" json:"period,omitempty"`
+	// As in IssuerSettings.
+	NoChildTokens bool `protobuf:"varint,6,opt,name=no_child_tokens,json=noChildTokens,proto3" json:"no_child_tokens,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -259,6 +265,27 @@ func (x *SignInThroughEndpointResponse) GetTtl() *durationpb.Duration {
 	return nil
 }
 
+func (x *SignInThroughEndpointResponse) GetMaxTtl() *durationpb.Duration {
+	if x != nil {
+		return x.MaxTtl
+	}
+	return nil
+}
+
+func (x *SignInThroughEndpointResponse) GetPeriod() *durationpb.Duration {
+	if x != nil {
+		return x.Period
+	}
+	return nil
+}
+
+func (x *SignInThroughEndpointResponse) GetNoChildTokens() bool {
+	if x != nil {
+		return x.NoChildTokens
+	}
+	return false
+}
+
 type CheckSessionRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -296,7 +323,9 @@ func (*CheckSessionRequest) Descriptor() ([]byte, []int) {
 }
 
 type CheckSessionResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// How long the caller's session or certificate still lasts.
+	Ttl           *durationpb.Duration `protobuf:"bytes,1,opt,name=ttl,proto3" json:"ttl,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -331,6 +360,104 @@ func (*CheckSessionResponse) Descriptor() ([]byte, []int) {
 	return file_warder_v1_endpoint_proto_rawDescGZIP(), []int{5}
 }
 
+func (x *CheckSessionResponse) GetTtl() *durationpb.Duration {
+	if x != nil {
+		return x.Ttl
+	}
+	return nil
+}
+
+type RenewSessionRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// How long the session should last from now, which may be less than it has left. The default is the issuer's ttl. A periodic issuer
+	// ignores it.
+	Ttl           *durationpb.Duration `protobuf:"bytes,1,opt,name=ttl,proto3" json:"ttl,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RenewSessionRequest) Reset() {
+	*x = RenewSessionRequest{}
+	mi := &file_warder_v1_endpoint_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RenewSessionRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RenewSessionRequest) ProtoMessage() {}
+
+func (x *RenewSessionRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_endpoint_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RenewSessionRequest.ProtoReflect.Descriptor instead.
+func (*RenewSessionRequest) Descriptor() ([]byte, []int) {
+	return file_warder_v1_endpoint_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *RenewSessionRequest) GetTtl() *durationpb.Duration {
+	if x != nil {
+		return x.Ttl
+	}
+	return nil
+}
+
+type RenewSessionResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// How long the session now lasts.
+	Ttl           *durationpb.Duration `protobuf:"bytes,1,opt,name=ttl,proto3" json:"ttl,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RenewSessionResponse) Reset() {
+	*x = RenewSessionResponse{}
+	mi := &file_warder_v1_endpoint_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RenewSessionResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RenewSessionResponse) ProtoMessage() {}
+
+func (x *RenewSessionResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_endpoint_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RenewSessionResponse.ProtoReflect.Descriptor instead.
+func (*RenewSessionResponse) Descriptor() ([]byte, []int) {
+	return file_warder_v1_endpoint_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *RenewSessionResponse) GetTtl() *durationpb.Duration {
+	if x != nil {
+		return x.Ttl
+	}
+	return nil
+}
+
 type SecretID struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Names the secret ID, and is no secret. It is the subject of its sessions.
@@ -349,7 +476,7 @@ type SecretID struct {
 
 func (x *SecretID) Reset() {
 	*x = SecretID{}
-	mi := &file_warder_v1_endpoint_proto_msgTypes[6]
+	mi := &file_warder_v1_endpoint_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -361,7 +488,7 @@ func (x *SecretID) String() string {
 func (*SecretID) ProtoMessage() {}
 
 func (x *SecretID) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_endpoint_proto_msgTypes[6]
+	mi := &file_warder_v1_endpoint_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -374,7 +501,7 @@ func (x *SecretID) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SecretID.ProtoReflect.Descriptor instead.
 func (*SecretID) Descriptor() ([]byte, []int) {
-	return file_warder_v1_endpoint_proto_rawDescGZIP(), []int{6}
+	return file_warder_v1_endpoint_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SecretID) GetAccessor() string {
@@ -439,7 +566,7 @@ type AddSecretIDRequest struct {
 
 func (x *AddSecretIDRequest) Reset() {
 	*x = AddSecretIDRequest{}
-	mi := &file_warder_v1_endpoint_proto_msgTypes[7]
+	mi := &file_warder_v1_endpoint_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -451,7 +578,7 @@ func (x *AddSecretIDRequest) String() string {
 func (*AddSecretIDRequest) ProtoMessage() {}
 
 func (x *AddSecretIDRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_endpoint_proto_msgTypes[7]
+	mi := &file_warder_v1_endpoint_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -464,7 +591,7 @@ func (x *AddSecretIDRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddSecretIDRequest.ProtoReflect.Descriptor instead.
 func (*AddSecretIDRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_endpoint_proto_rawDescGZIP(), []int{7}
+	return file_warder_v1_endpoint_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *AddSecretIDRequest) GetNamespace() string {
@@ -542,7 +669,7 @@ type AddSecretIDResponse struct {
 
 func (x *AddSecretIDResponse) Reset() {
 	*x = AddSecretIDResponse{}
-	mi := &file_warder_v1_endpoint_proto_msgTypes[8]
+	mi := &file_warder_v1_endpoint_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -554,7 +681,7 @@ func (x *AddSecretIDResponse) String() string {
 func (*AddSecretIDResponse) ProtoMessage() {}
 
 func (x *AddSecretIDResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_endpoint_proto_msgTypes[8]
+	mi := &file_warder_v1_endpoint_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -567,7 +694,7 @@ func (x *AddSecretIDResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddSecretIDResponse.ProtoReflect.Descriptor instead.
 func (*AddSecretIDResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_endpoint_proto_rawDescGZIP(), []int{8}
+	return file_warder_v1_endpoint_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *AddSecretIDResponse) GetSecretId() *SecretID {
@@ -601,7 +728,7 @@ type ListSecretIDsRequest struct {
 
 func (x *ListSecretIDsRequest) Reset() {
 	*x = ListSecretIDsRequest{}
-	mi := &file_warder_v1_endpoint_proto_msgTypes[9]
+	mi := &file_warder_v1_endpoint_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -613,7 +740,7 @@ func (x *ListSecretIDsRequest) String() string {
 func (*ListSecretIDsRequest) ProtoMessage() {}
 
 func (x *ListSecretIDsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_endpoint_proto_msgTypes[9]
+	mi := &file_warder_v1_endpoint_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -626,7 +753,7 @@ func (x *ListSecretIDsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSecretIDsRequest.ProtoReflect.Descriptor instead.
 func (*ListSecretIDsRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_endpoint_proto_rawDescGZIP(), []int{9}
+	return file_warder_v1_endpoint_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ListSecretIDsRequest) GetNamespace() string {
@@ -652,7 +779,7 @@ type ListSecretIDsResponse struct {
 
 func (x *ListSecretIDsResponse) Reset() {
 	*x = ListSecretIDsResponse{}
-	mi := &file_warder_v1_endpoint_proto_msgTypes[10]
+	mi := &file_warder_v1_endpoint_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -664,7 +791,7 @@ func (x *ListSecretIDsResponse) String() string {
 func (*ListSecretIDsResponse) ProtoMessage() {}
 
 func (x *ListSecretIDsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_endpoint_proto_msgTypes[10]
+	mi := &file_warder_v1_endpoint_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -677,7 +804,7 @@ func (x *ListSecretIDsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSecretIDsResponse.ProtoReflect.Descriptor instead.
 func (*ListSecretIDsResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_endpoint_proto_rawDescGZIP(), []int{10}
+	return file_warder_v1_endpoint_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ListSecretIDsResponse) GetSecretIds() []*SecretID {
@@ -698,7 +825,7 @@ type RevokeSecretIDRequest struct {
 
 func (x *RevokeSecretIDRequest) Reset() {
 	*x = RevokeSecretIDRequest{}
-	mi := &file_warder_v1_endpoint_proto_msgTypes[11]
+	mi := &file_warder_v1_endpoint_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -710,7 +837,7 @@ func (x *RevokeSecretIDRequest) String() string {
 func (*RevokeSecretIDRequest) ProtoMessage() {}
 
 func (x *RevokeSecretIDRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_endpoint_proto_msgTypes[11]
+	mi := &file_warder_v1_endpoint_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -723,7 +850,7 @@ func (x *RevokeSecretIDRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeSecretIDRequest.ProtoReflect.Descriptor instead.
 func (*RevokeSecretIDRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_endpoint_proto_rawDescGZIP(), []int{11}
+	return file_warder_v1_endpoint_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *RevokeSecretIDRequest) GetNamespace() string {
@@ -755,7 +882,7 @@ type RevokeSecretIDResponse struct {
 
 func (x *RevokeSecretIDResponse) Reset() {
 	*x = RevokeSecretIDResponse{}
-	mi := &file_warder_v1_endpoint_proto_msgTypes[12]
+	mi := &file_warder_v1_endpoint_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -767,7 +894,7 @@ func (x *RevokeSecretIDResponse) String() string {
 func (*RevokeSecretIDResponse) ProtoMessage() {}
 
 func (x *RevokeSecretIDResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_endpoint_proto_msgTypes[12]
+	mi := &file_warder_v1_endpoint_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -780,7 +907,7 @@ func (x *RevokeSecretIDResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeSecretIDResponse.ProtoReflect.Descriptor instead.
 func (*RevokeSecretIDResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_endpoint_proto_rawDescGZIP(), []int{12}
+	return file_warder_v1_endpoint_proto_rawDescGZIP(), []int{14}
 }
 
 var File_warder_v1_endpoint_proto protoreflect.FileDescriptor
@@ -798,13 +925,21 @@ const file_warder_v1_endpoint_proto_rawDesc = "" +
 	"\x06issuer\x18\x04 \x01(\tB\a\xbaH\x04r\x02\x18?R\x06issuer\x12\x1c\n" +
 	"\x04role\x18\x05 \x01(\tB\b\xbaH\x05r\x03(\xff\x01R\x04role\x12\x1c\n" +
 	"\x03csr\x18\x06 \x01(\fB\n" +
-	"\xbaH\az\x05\x10@\x18\x80@R\x03csr\"\xa7\x01\n" +
+	"\xbaH\az\x05\x10@\x18\x80@R\x03csr\"\xb6\x02\n" +
 	"\x1dSignInThroughEndpointResponse\x12%\n" +
 	"\vcertificate\x18\x01 \x01(\fB\x03\x80\x01\x01R\vcertificate\x122\n" +
 	"\tprincipal\x18\x02 \x01(\v2\x14.warder.v1.PrincipalR\tprincipal\x12+\n" +
-	"\x03ttl\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\x03ttl\"\x15\n" +
-	"\x13CheckSessionRequest\"\x16\n" +
-	"\x14CheckSessionResponse\"\xa2\x02\n" +
+	"\x03ttl\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\x03ttl\x122\n" +
+	"\amax_ttl\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\x06maxTtl\x121\n" +
+	"\x06period\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\x06period\x12&\n" +
+	"\x0fno_child_tokens\x18\x06 \x01(\bR\rnoChildTokens\"\x15\n" +
+	"\x13CheckSessionRequest\"C\n" +
+	"\x14CheckSessionResponse\x12+\n" +
+	"\x03ttl\x18\x01 \x01(\v2\x19.google.protobuf.DurationR\x03ttl\"V\n" +
+	"\x13RenewSessionRequest\x12?\n" +
+	"\x03ttl\x18\x01 \x01(\v2\x19.google.protobuf.DurationB\x12\xbaH\x0f\xaa\x01\f\"\x06\b\x80\x86\xb0\x96\x012\x02\b\x01R\x03ttl\"C\n" +
+	"\x14RenewSessionResponse\x12+\n" +
+	"\x03ttl\x18\x01 \x01(\v2\x19.google.protobuf.DurationR\x03ttl\"\xa2\x02\n" +
 	"\bSecretID\x12\x1a\n" +
 	"\baccessor\x18\x01 \x01(\tR\baccessor\x129\n" +
 	"\n" +
@@ -836,11 +971,12 @@ const file_warder_v1_endpoint_proto_rawDesc = "" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12%\n" +
 	"\baccessor\x18\x03 \x01(\tB\t\xbaH\x06r\x04\x10\x01\x18 R\baccessor\"\x18\n" +
-	"\x16RevokeSecretIDResponse2\xb4\x02\n" +
+	"\x16RevokeSecretIDResponse2\x8a\x03\n" +
 	"\x0fEndpointService\x12Z\n" +
 	"\x0eGetEndpointKey\x12 .warder.v1.GetEndpointKeyRequest\x1a!.warder.v1.GetEndpointKeyResponse\"\x03\x90\x02\x02\x12o\n" +
 	"\x15SignInThroughEndpoint\x12'.warder.v1.SignInThroughEndpointRequest\x1a(.warder.v1.SignInThroughEndpointResponse\"\x03\x90\x02\x02\x12T\n" +
-	"\fCheckSession\x12\x1e.warder.v1.CheckSessionRequest\x1a\x1f.warder.v1.CheckSessionResponse\"\x03\x90\x02\x022\x8f\x02\n" +
+	"\fCheckSession\x12\x1e.warder.v1.CheckSessionRequest\x1a\x1f.warder.v1.CheckSessionResponse\"\x03\x90\x02\x02\x12T\n" +
+	"\fRenewSession\x12\x1e.warder.v1.RenewSessionRequest\x1a\x1f.warder.v1.RenewSessionResponse\"\x03\x90\x02\x022\x8f\x02\n" +
 	"\x0fSecretIDService\x12L\n" +
 	"\vAddSecretID\x12\x1d.warder.v1.AddSecretIDRequest\x1a\x1e.warder.v1.AddSecretIDResponse\x12W\n" +
 	"\rListSecretIDs\x12\x1f.warder.v1.ListSecretIDsRequest\x1a .warder.v1.ListSecretIDsResponse\"\x03\x90\x02\x02\x12U\n" +
@@ -858,7 +994,7 @@ func file_warder_v1_endpoint_proto_rawDescGZIP() []byte {
 	return file_warder_v1_endpoint_proto_rawDescData
 }
 
-var file_warder_v1_endpoint_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_warder_v1_endpoint_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
 var file_warder_v1_endpoint_proto_goTypes = []any{
 	(*GetEndpointKeyRequest)(nil),         // 0: warder.v1.GetEndpointKeyRequest
 	(*GetEndpointKeyResponse)(nil),        // 1: warder.v1.GetEndpointKeyResponse
@@ -866,44 +1002,53 @@ var file_warder_v1_endpoint_proto_goTypes = []any{
 	(*SignInThroughEndpointResponse)(nil), // 3: warder.v1.SignInThroughEndpointResponse
 	(*CheckSessionRequest)(nil),           // 4: warder.v1.CheckSessionRequest
 	(*CheckSessionResponse)(nil),          // 5: warder.v1.CheckSessionResponse
-	(*SecretID)(nil),                      // 6: warder.v1.SecretID
-	(*AddSecretIDRequest)(nil),            // 7: warder.v1.AddSecretIDRequest
-	(*AddSecretIDResponse)(nil),           // 8: warder.v1.AddSecretIDResponse
-	(*ListSecretIDsRequest)(nil),          // 9: warder.v1.ListSecretIDsRequest
-	(*ListSecretIDsResponse)(nil),         // 10: warder.v1.ListSecretIDsResponse
-	(*RevokeSecretIDRequest)(nil),         // 11: warder.v1.RevokeSecretIDRequest
-	(*RevokeSecretIDResponse)(nil),        // 12: warder.v1.RevokeSecretIDResponse
-	(*Principal)(nil),                     // 13: warder.v1.Principal
-	(*durationpb.Duration)(nil),           // 14: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil),         // 15: google.protobuf.Timestamp
+	(*RenewSessionRequest)(nil),           // 6: warder.v1.RenewSessionRequest
+	(*RenewSessionResponse)(nil),          // 7: warder.v1.RenewSessionResponse
+	(*SecretID)(nil),                      // 8: warder.v1.SecretID
+	(*AddSecretIDRequest)(nil),            // 9: warder.v1.AddSecretIDRequest
+	(*AddSecretIDResponse)(nil),           // 10: warder.v1.AddSecretIDResponse
+	(*ListSecretIDsRequest)(nil),          // 11: warder.v1.ListSecretIDsRequest
+	(*ListSecretIDsResponse)(nil),         // 12: warder.v1.ListSecretIDsResponse
+	(*RevokeSecretIDRequest)(nil),         // 13: warder.v1.RevokeSecretIDRequest
+	(*RevokeSecretIDResponse)(nil),        // 14: warder.v1.RevokeSecretIDResponse
+	(*Principal)(nil),                     // 15: warder.v1.Principal
+	(*durationpb.Duration)(nil),           // 16: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil),         // 17: google.protobuf.Timestamp
 }
 var file_warder_v1_endpoint_proto_depIdxs = []int32{
-	13, // 0: warder.v1.SignInThroughEndpointResponse.principal:type_name -> warder.v1.Principal
-	14, // 1: warder.v1.SignInThroughEndpointResponse.ttl:type_name -> google.protobuf.Duration
-	15, // 2: warder.v1.SecretID.created_at:type_name -> google.protobuf.Timestamp
-	13, // 3: warder.v1.SecretID.created_by:type_name -> warder.v1.Principal
-	15, // 4: warder.v1.SecretID.expires_at:type_name -> google.protobuf.Timestamp
-	15, // 5: warder.v1.SecretID.used_at:type_name -> google.protobuf.Timestamp
-	14, // 6: warder.v1.AddSecretIDRequest.ttl:type_name -> google.protobuf.Duration
-	6,  // 7: warder.v1.AddSecretIDResponse.secret_id:type_name -> warder.v1.SecretID
-	6,  // 8: warder.v1.ListSecretIDsResponse.secret_ids:type_name -> warder.v1.SecretID
-	0,  // 9: warder.v1.EndpointService.GetEndpointKey:input_type -> warder.v1.GetEndpointKeyRequest
-	2,  // 10: warder.v1.EndpointService.SignInThroughEndpoint:input_type -> warder.v1.SignInThroughEndpointRequest
-	4,  // 11: warder.v1.EndpointService.CheckSession:input_type -> warder.v1.CheckSessionRequest
-	7,  // 12: warder.v1.SecretIDService.AddSecretID:input_type -> warder.v1.AddSecretIDRequest
-	9,  // 13: warder.v1.SecretIDService.ListSecretIDs:input_type -> warder.v1.ListSecretIDsRequest
-	11, // 14: warder.v1.SecretIDService.RevokeSecretID:input_type -> warder.v1.RevokeSecretIDRequest
-	1,  // 15: warder.v1.EndpointService.GetEndpointKey:output_type -> warder.v1.GetEndpointKeyResponse
-	3,  // 16: warder.v1.EndpointService.SignInThroughEndpoint:output_type -> warder.v1.SignInThroughEndpointResponse
-	5,  // 17: warder.v1.EndpointService.CheckSession:output_type -> warder.v1.CheckSessionResponse
-	8,  // 18: warder.v1.SecretIDService.AddSecretID:output_type -> warder.v1.AddSecretIDResponse
-	10, // 19: warder.v1.SecretIDService.ListSecretIDs:output_type -> warder.v1.ListSecretIDsResponse
-	12, // 20: warder.v1.SecretIDService.RevokeSecretID:output_type -> warder.v1.RevokeSecretIDResponse
-	15, // [15:21] is the sub-list for method output_type
-	9,  // [9:15] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	15, // 0: warder.v1.SignInThroughEndpointResponse.principal:type_name -> warder.v1.Principal
+	16, // 1: warder.v1.SignInThroughEndpointResponse.ttl:type_name -> google.protobuf.Duration
+	16, // 2: warder.v1.SignInThroughEndpointResponse.max_ttl:type_name -> google.protobuf.Duration
+	16, // 3: warder.v1.SignInThroughEndpointResponse.period:type_name -> google.protobuf.Duration
+	16, // 4: warder.v1.CheckSessionResponse.ttl:type_name -> google.protobuf.Duration
+	16, // 5: warder.v1.RenewSessionRequest.ttl:type_name -> google.protobuf.Duration
+	16, // 6: warder.v1.RenewSessionResponse.ttl:type_name -> google.protobuf.Duration
+	17, // 7: warder.v1.SecretID.created_at:type_name -> google.protobuf.Timestamp
+	15, // 8: warder.v1.SecretID.created_by:type_name -> warder.v1.Principal
+	17, // 9: warder.v1.SecretID.expires_at:type_name -> google.protobuf.Timestamp
+	17, // 10: warder.v1.SecretID.used_at:type_name -> google.protobuf.Timestamp
+	16, // 11: warder.v1.AddSecretIDRequest.ttl:type_name -> google.protobuf.Duration
+	8,  // 12: warder.v1.AddSecretIDResponse.secret_id:type_name -> warder.v1.SecretID
+	8,  // 13: warder.v1.ListSecretIDsResponse.secret_ids:type_name -> warder.v1.SecretID
+	0,  // 14: warder.v1.EndpointService.GetEndpointKey:input_type -> warder.v1.GetEndpointKeyRequest
+	2,  // 15: warder.v1.EndpointService.SignInThroughEndpoint:input_type -> warder.v1.SignInThroughEndpointRequest
+	4,  // 16: warder.v1.EndpointService.CheckSession:input_type -> warder.v1.CheckSessionRequest
+	6,  // 17: warder.v1.EndpointService.RenewSession:input_type -> warder.v1.RenewSessionRequest
+	9,  // 18: warder.v1.SecretIDService.AddSecretID:input_type -> warder.v1.AddSecretIDRequest
+	11, // 19: warder.v1.SecretIDService.ListSecretIDs:input_type -> warder.v1.ListSecretIDsRequest
+	13, // 20: warder.v1.SecretIDService.RevokeSecretID:input_type -> warder.v1.RevokeSecretIDRequest
+	1,  // 21: warder.v1.EndpointService.GetEndpointKey:output_type -> warder.v1.GetEndpointKeyResponse
+	3,  // 22: warder.v1.EndpointService.SignInThroughEndpoint:output_type -> warder.v1.SignInThroughEndpointResponse
+	5,  // 23: warder.v1.EndpointService.CheckSession:output_type -> warder.v1.CheckSessionResponse
+	7,  // 24: warder.v1.EndpointService.RenewSession:output_type -> warder.v1.RenewSessionResponse
+	10, // 25: warder.v1.SecretIDService.AddSecretID:output_type -> warder.v1.AddSecretIDResponse
+	12, // 26: warder.v1.SecretIDService.ListSecretIDs:output_type -> warder.v1.ListSecretIDsResponse
+	14, // 27: warder.v1.SecretIDService.RevokeSecretID:output_type -> warder.v1.RevokeSecretIDResponse
+	21, // [21:28] is the sub-list for method output_type
+	14, // [14:21] is the sub-list for method input_type
+	14, // [14:14] is the sub-list for extension type_name
+	14, // [14:14] is the sub-list for extension extendee
+	0,  // [0:14] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_endpoint_proto_init() }
@@ -912,7 +1057,7 @@ func file_warder_v1_endpoint_proto_init() {
 		return
 	}
 	file_warder_v1_common_proto_init()
-	file_warder_v1_endpoint_proto_msgTypes[7].OneofWrappers = []any{
+	file_warder_v1_endpoint_proto_msgTypes[9].OneofWrappers = []any{
 		(*AddSecretIDRequest_Ttl)(nil),
 		(*AddSecretIDRequest_NeverExpires)(nil),
 	}
@@ -922,7 +1067,7 @@ func file_warder_v1_endpoint_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_endpoint_proto_rawDesc), len(file_warder_v1_endpoint_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   13,
+			NumMessages:   15,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -68,7 +68,13 @@ type IssuerSettings struct {
 	// For people: linked operators sign in only here. They lose their certificates, and their factors count only as second factors.
 	ProviderOnly bool `protobuf:"varint,17,opt,name=provider_only,json=providerOnly,proto3" json:"provider_only,omitempty"`
 	// For the preset "approle": what programs send as role_id. Empty means the issuer's name.
-	RoleId        string `protobuf:"bytes,18,opt,name=role_id,json=roleId,proto3" json:"role_id,omitempty"`
+	RoleId string `protobuf:"bytes,18,opt,name=role_id,json=roleId,proto3" json:"role_id,omitempty"`
+	// At an endpoint: the age up to which renewals extend a session. It is at least ttl. Absent means ttl, or no limit if periodic is set.
+	MaxTtl *durationpb.Duration `protobuf:"bytes,19,opt,name=max_ttl,json=maxTtl,proto3" json:"max_ttl,omitempty"`
+	// For the preset "approle": each renewal gives a session ttl again, whatever it asks for, until its secret ID expires.
+	Periodic bool `protobuf:"varint,20,opt,name=periodic,proto3" json:"periodic,omitempty"`
+	// At an endpoint: refuse auth/token/create, as Vault does unless a policy allows it.
+	NoChildTokens bool `protobuf:"varint,21,opt,name=no_child_tokens,json=noChildTokens,proto3" json:"no_child_tokens,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -227,6 +233,27 @@ func (x *IssuerSettings) GetRoleId() string {
 		return x.RoleId
 	}
 	return ""
+}
+
+func (x *IssuerSettings) GetMaxTtl() *durationpb.Duration {
+	if x != nil {
+		return x.MaxTtl
+	}
+	return nil
+}
+
+func (x *IssuerSettings) GetPeriodic() bool {
+	if x != nil {
+		return x.Periodic
+	}
+	return false
+}
+
+func (x *IssuerSettings) GetNoChildTokens() bool {
+	if x != nil {
+		return x.NoChildTokens
+	}
+	return false
 }
 
 // GroupMapping gives a group to the sessions of the people who are in one of the provider's groups.
@@ -811,9 +838,11 @@ func (x *OtherSignIn) GetLinked() bool {
 }
 
 type AccountLink struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Account       string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
-	Principal     *Principal             `protobuf:"bytes,2,opt,name=principal,proto3" json:"principal,omitempty"`
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Account   string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
+	Principal *Principal             `protobuf:"bytes,2,opt,name=principal,proto3" json:"principal,omitempty"`
+	// See LinkAccountRequest.
+	Audiences     []string `protobuf:"bytes,3,rep,name=audiences,proto3" json:"audiences,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -858,6 +887,13 @@ func (x *AccountLink) GetAccount() string {
 func (x *AccountLink) GetPrincipal() *Principal {
 	if x != nil {
 		return x.Principal
+	}
+	return nil
+}
+
+func (x *AccountLink) GetAudiences() []string {
+	if x != nil {
+		return x.Audiences
 	}
 	return nil
 }
@@ -1016,7 +1052,10 @@ type LinkAccountRequest struct {
 	Name      string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	Principal *Principal             `protobuf:"bytes,3,opt,name=principal,proto3" json:"principal,omitempty"`
 	// The exact value of the issuer's account claim; for a workload, that of the claim "sub".
-	Account       string `protobuf:"bytes,4,opt,name=account,proto3" json:"account,omitempty"`
+	Account string `protobuf:"bytes,4,opt,name=account,proto3" json:"account,omitempty"`
+	// For a workload: at an endpoint, its token needs one of these audiences in place of the issuer's. One can be that of Kubernetes'
+	// API server, which a pod's default token has.
+	Audiences     []string `protobuf:"bytes,5,rep,name=audiences,proto3" json:"audiences,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1077,6 +1116,13 @@ func (x *LinkAccountRequest) GetAccount() string {
 		return x.Account
 	}
 	return ""
+}
+
+func (x *LinkAccountRequest) GetAudiences() []string {
+	if x != nil {
+		return x.Audiences
+	}
+	return nil
 }
 
 type LinkAccountResponse struct {
@@ -1520,7 +1566,7 @@ var File_warder_v1_issuer_proto protoreflect.FileDescriptor
 
 const file_warder_v1_issuer_proto_rawDesc = "" +
 	"\n" +
-	"\x16warder/v1/issuer.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\x1a\x18warder/v1/identity.proto\"\xe0\x06\n" +
+	"\x16warder/v1/issuer.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\x1a\x18warder/v1/identity.proto\"\xec\a\n" +
 	"\x0eIssuerSettings\x12\x1f\n" +
 	"\x06preset\x18\x01 \x01(\tB\a\xbaH\x04r\x02\x18 R\x06preset\x12\x1a\n" +
 	"\x03url\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\x04R\x03url\x12$\n" +
@@ -1544,7 +1590,10 @@ const file_warder_v1_issuer_proto_rawDesc = "" +
 	"\x06groups\x18\x0f \x03(\v2\x17.warder.v1.GroupMappingB\t\xbaH\x06\x92\x01\x03\x10\x80\x02R\x06groups\x122\n" +
 	"\x10people_namespace\x18\x10 \x01(\tB\a\xbaH\x04r\x02\x18?R\x0fpeopleNamespace\x12#\n" +
 	"\rprovider_only\x18\x11 \x01(\bR\fproviderOnly\x12!\n" +
-	"\arole_id\x18\x12 \x01(\tB\b\xbaH\x05r\x03(\xff\x01R\x06roleIdB\r\n" +
+	"\arole_id\x18\x12 \x01(\tB\b\xbaH\x05r\x03(\xff\x01R\x06roleId\x12F\n" +
+	"\amax_ttl\x18\x13 \x01(\v2\x19.google.protobuf.DurationB\x12\xbaH\x0f\xaa\x01\f\"\x06\b\x80\x86\xb0\x96\x012\x02\b<R\x06maxTtl\x12\x1a\n" +
+	"\bperiodic\x18\x14 \x01(\bR\bperiodic\x12&\n" +
+	"\x0fno_child_tokens\x18\x15 \x01(\bR\rnoChildTokensB\r\n" +
 	"\v_single_use\"E\n" +
 	"\fGroupMapping\x12\x1c\n" +
 	"\x04from\x18\x01 \x01(\tB\b\xbaH\x05r\x03(\xff\x01R\x04from\x12\x17\n" +
@@ -1581,10 +1630,11 @@ const file_warder_v1_issuer_proto_rawDesc = "" +
 	"\vOtherSignIn\x122\n" +
 	"\tprincipal\x18\x01 \x01(\v2\x14.warder.v1.PrincipalR\tprincipal\x12\x12\n" +
 	"\x04ways\x18\x02 \x03(\tR\x04ways\x12\x16\n" +
-	"\x06linked\x18\x03 \x01(\bR\x06linked\"[\n" +
+	"\x06linked\x18\x03 \x01(\bR\x06linked\"y\n" +
 	"\vAccountLink\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x122\n" +
-	"\tprincipal\x18\x02 \x01(\v2\x14.warder.v1.PrincipalR\tprincipal\"m\n" +
+	"\tprincipal\x18\x02 \x01(\v2\x14.warder.v1.PrincipalR\tprincipal\x12\x1c\n" +
+	"\taudiences\x18\x03 \x03(\tR\taudiences\"m\n" +
 	"\fRefusedProof\x12.\n" +
 	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x17\n" +
 	"\anode_id\x18\x02 \x01(\tR\x06nodeId\x12\x14\n" +
@@ -1592,12 +1642,13 @@ const file_warder_v1_issuer_proto_rawDesc = "" +
 	"\x13RemoveIssuerRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\"\x16\n" +
-	"\x14RemoveIssuerResponse\"\xec\x01\n" +
+	"\x14RemoveIssuerResponse\"\x9d\x02\n" +
 	"\x12LinkAccountRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12:\n" +
 	"\tprincipal\x18\x03 \x01(\v2\x14.warder.v1.PrincipalB\x06\xbaH\x03\xc8\x01\x01R\tprincipal\x12\"\n" +
-	"\aaccount\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\xff\x01R\aaccount\"\x15\n" +
+	"\aaccount\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\xff\x01R\aaccount\x12/\n" +
+	"\taudiences\x18\x05 \x03(\tB\x11\xbaH\x0e\x92\x01\v\x10\b\"\ar\x05\x10\x01(\xff\x01R\taudiences\"\x15\n" +
 	"\x13LinkAccountResponse\"\xca\x01\n" +
 	"\x14UnlinkAccountRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
@@ -1685,43 +1736,44 @@ var file_warder_v1_issuer_proto_depIdxs = []int32{
 	23, // 1: warder.v1.IssuerSettings.identity:type_name -> warder.v1.Principal
 	24, // 2: warder.v1.IssuerSettings.ttl:type_name -> google.protobuf.Duration
 	1,  // 3: warder.v1.IssuerSettings.groups:type_name -> warder.v1.GroupMapping
-	0,  // 4: warder.v1.Issuer.settings:type_name -> warder.v1.IssuerSettings
-	23, // 5: warder.v1.Issuer.added_by:type_name -> warder.v1.Principal
-	25, // 6: warder.v1.Issuer.added_at:type_name -> google.protobuf.Timestamp
-	0,  // 7: warder.v1.AddIssuerRequest.settings:type_name -> warder.v1.IssuerSettings
-	3,  // 8: warder.v1.AddIssuerResponse.issuer:type_name -> warder.v1.Issuer
-	3,  // 9: warder.v1.ListIssuersResponse.issuers:type_name -> warder.v1.Issuer
-	3,  // 10: warder.v1.GetIssuerResponse.issuer:type_name -> warder.v1.Issuer
-	11, // 11: warder.v1.GetIssuerResponse.links:type_name -> warder.v1.AccountLink
-	12, // 12: warder.v1.GetIssuerResponse.refusals:type_name -> warder.v1.RefusedProof
-	10, // 13: warder.v1.GetIssuerResponse.without_provider:type_name -> warder.v1.OtherSignIn
-	23, // 14: warder.v1.OtherSignIn.principal:type_name -> warder.v1.Principal
-	23, // 15: warder.v1.AccountLink.principal:type_name -> warder.v1.Principal
-	25, // 16: warder.v1.RefusedProof.time:type_name -> google.protobuf.Timestamp
-	23, // 17: warder.v1.LinkAccountRequest.principal:type_name -> warder.v1.Principal
-	23, // 18: warder.v1.UnlinkAccountRequest.principal:type_name -> warder.v1.Principal
-	26, // 19: warder.v1.ExchangeProofResponse.certificate:type_name -> warder.v1.Certificate
-	23, // 20: warder.v1.ExchangeProofResponse.principal:type_name -> warder.v1.Principal
-	22, // 21: warder.v1.LoginProviders.providers:type_name -> warder.v1.LoginProvider
-	4,  // 22: warder.v1.IssuerService.AddIssuer:input_type -> warder.v1.AddIssuerRequest
-	6,  // 23: warder.v1.IssuerService.ListIssuers:input_type -> warder.v1.ListIssuersRequest
-	8,  // 24: warder.v1.IssuerService.GetIssuer:input_type -> warder.v1.GetIssuerRequest
-	13, // 25: warder.v1.IssuerService.RemoveIssuer:input_type -> warder.v1.RemoveIssuerRequest
-	15, // 26: warder.v1.IssuerService.LinkAccount:input_type -> warder.v1.LinkAccountRequest
-	17, // 27: warder.v1.IssuerService.UnlinkAccount:input_type -> warder.v1.UnlinkAccountRequest
-	19, // 28: warder.v1.IssuerService.ExchangeProof:input_type -> warder.v1.ExchangeProofRequest
-	5,  // 29: warder.v1.IssuerService.AddIssuer:output_type -> warder.v1.AddIssuerResponse
-	7,  // 30: warder.v1.IssuerService.ListIssuers:output_type -> warder.v1.ListIssuersResponse
-	9,  // 31: warder.v1.IssuerService.GetIssuer:output_type -> warder.v1.GetIssuerResponse
-	14, // 32: warder.v1.IssuerService.RemoveIssuer:output_type -> warder.v1.RemoveIssuerResponse
-	16, // 33: warder.v1.IssuerService.LinkAccount:output_type -> warder.v1.LinkAccountResponse
-	18, // 34: warder.v1.IssuerService.UnlinkAccount:output_type -> warder.v1.UnlinkAccountResponse
-	20, // 35: warder.v1.IssuerService.ExchangeProof:output_type -> warder.v1.ExchangeProofResponse
-	29, // [29:36] is the sub-list for method output_type
-	22, // [22:29] is the sub-list for method input_type
-	22, // [22:22] is the sub-list for extension type_name
-	22, // [22:22] is the sub-list for extension extendee
-	0,  // [0:22] is the sub-list for field type_name
+	24, // 4: warder.v1.IssuerSettings.max_ttl:type_name -> google.protobuf.Duration
+	0,  // 5: warder.v1.Issuer.settings:type_name -> warder.v1.IssuerSettings
+	23, // 6: warder.v1.Issuer.added_by:type_name -> warder.v1.Principal
+	25, // 7: warder.v1.Issuer.added_at:type_name -> google.protobuf.Timestamp
+	0,  // 8: warder.v1.AddIssuerRequest.settings:type_name -> warder.v1.IssuerSettings
+	3,  // 9: warder.v1.AddIssuerResponse.issuer:type_name -> warder.v1.Issuer
+	3,  // 10: warder.v1.ListIssuersResponse.issuers:type_name -> warder.v1.Issuer
+	3,  // 11: warder.v1.GetIssuerResponse.issuer:type_name -> warder.v1.Issuer
+	11, // 12: warder.v1.GetIssuerResponse.links:type_name -> warder.v1.AccountLink
+	12, // 13: warder.v1.GetIssuerResponse.refusals:type_name -> warder.v1.RefusedProof
+	10, // 14: warder.v1.GetIssuerResponse.without_provider:type_name -> warder.v1.OtherSignIn
+	23, // 15: warder.v1.OtherSignIn.principal:type_name -> warder.v1.Principal
+	23, // 16: warder.v1.AccountLink.principal:type_name -> warder.v1.Principal
+	25, // 17: warder.v1.RefusedProof.time:type_name -> google.protobuf.Timestamp
+	23, // 18: warder.v1.LinkAccountRequest.principal:type_name -> warder.v1.Principal
+	23, // 19: warder.v1.UnlinkAccountRequest.principal:type_name -> warder.v1.Principal
+	26, // 20: warder.v1.ExchangeProofResponse.certificate:type_name -> warder.v1.Certificate
+	23, // 21: warder.v1.ExchangeProofResponse.principal:type_name -> warder.v1.Principal
+	22, // 22: warder.v1.LoginProviders.providers:type_name -> warder.v1.LoginProvider
+	4,  // 23: warder.v1.IssuerService.AddIssuer:input_type -> warder.v1.AddIssuerRequest
+	6,  // 24: warder.v1.IssuerService.ListIssuers:input_type -> warder.v1.ListIssuersRequest
+	8,  // 25: warder.v1.IssuerService.GetIssuer:input_type -> warder.v1.GetIssuerRequest
+	13, // 26: warder.v1.IssuerService.RemoveIssuer:input_type -> warder.v1.RemoveIssuerRequest
+	15, // 27: warder.v1.IssuerService.LinkAccount:input_type -> warder.v1.LinkAccountRequest
+	17, // 28: warder.v1.IssuerService.UnlinkAccount:input_type -> warder.v1.UnlinkAccountRequest
+	19, // 29: warder.v1.IssuerService.ExchangeProof:input_type -> warder.v1.ExchangeProofRequest
+	5,  // 30: warder.v1.IssuerService.AddIssuer:output_type -> warder.v1.AddIssuerResponse
+	7,  // 31: warder.v1.IssuerService.ListIssuers:output_type -> warder.v1.ListIssuersResponse
+	9,  // 32: warder.v1.IssuerService.GetIssuer:output_type -> warder.v1.GetIssuerResponse
+	14, // 33: warder.v1.IssuerService.RemoveIssuer:output_type -> warder.v1.RemoveIssuerResponse
+	16, // 34: warder.v1.IssuerService.LinkAccount:output_type -> warder.v1.LinkAccountResponse
+	18, // 35: warder.v1.IssuerService.UnlinkAccount:output_type -> warder.v1.UnlinkAccountResponse
+	20, // 36: warder.v1.IssuerService.ExchangeProof:output_type -> warder.v1.ExchangeProofResponse
+	30, // [30:37] is the sub-list for method output_type
+	23, // [23:30] is the sub-list for method input_type
+	23, // [23:23] is the sub-list for extension type_name
+	23, // [23:23] is the sub-list for extension extendee
+	0,  // [0:23] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_issuer_proto_init() }

@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"fmt"
+	"net/http"
 	"strconv"
 	"strings"
 	"time"
@@ -41,12 +42,16 @@ func ChildTTL(r *Request) (time.Duration, error) {
 		Lease       seconds // the former name of TTL
 		MaxTTL      seconds `json:"explicit_max_ttl"`
 		Uses        int     `json:"num_uses"`
+		NoParent    bool    `json:"no_parent"`
 	}
 	if err := r.Decode(&body); err != nil {
 		return 0, err
 	}
-	if r.Operation != Write || r.Path != "" || body.ID != "" || len(body.Policies) > 0 || body.Period != 0 || body.Uses != 0 {
-		return 0, Unsupported("create tokens with a role, id, policies, period or num_uses; a child has all rights of its parent")
+	switch {
+	case body.ID != "", body.Period != 0, body.NoParent:
+		return 0, Errorf(http.StatusBadRequest, "root or sudo privileges required to create a token with id, period or no_parent")
+	case r.Operation != Write, r.Path != "", len(body.Policies) > 0, body.Uses != 0:
+		return 0, Unsupported("create tokens with a role, policies or num_uses; a child has all rights of its parent")
 	}
 	ttl := seconds(defaultTTL)
 	for _, limit := range []seconds{body.TTL, body.Lease, body.MaxTTL} {
@@ -54,7 +59,7 @@ func ChildTTL(r *Request) (time.Duration, error) {
 			ttl = min(ttl, limit)
 		}
 	}
-	return time.Duration(ttl) * time.Second, nil
+	return ttl.duration(), nil
 }
 
 // createChild serves clients that work with a short-lived token, such as OpenTofu's provider.
@@ -69,27 +74,4 @@ func (s *Server) createChild(_ context.Context, r *Request) (*Response, error) {
 	}
 	child, _ := s.findToken(s.signChild(fmt.Sprintf("wvc.%d.%d.%s", now, now+ttl, rand.Text())))
 	return child.issued(ttl), nil
-}
-
-// seconds is a duration as Vault's API takes it: a number of seconds, or a text such as "90m" or "2d".
-type seconds int64
-
-func (s *seconds) UnmarshalJSON(data []byte) error {
-	text, unit := strings.Trim(string(data), `"`), int64(1)
-	if text == "" || text == "null" {
-		return nil
-	}
-	if days, inDays := strings.CutSuffix(text, "d"); inDays {
-		text, unit = days, 24*60*60
-	}
-	if number, err := strconv.ParseUint(text, 10, 32); err == nil {
-		*s = seconds(int64(number) * unit)
-		return nil
-	}
-	duration, err := time.ParseDuration(text)
-	if err != nil || unit != 1 || duration < 0 {
-		return fmt.Errorf("invalid duration %s", data)
-	}
-	*s = seconds((duration + time.Second - 1) / time.Second)
-	return nil
 }

@@ -38,10 +38,12 @@ func TestAChildTokenEndsAndNeverShowsItsParent(t *testing.T) {
 		call("", "approle/login", `{"secret_id":"`+child+`"}`, 403)
 		call(child[:len(child)-1], "token/lookup-self", "", 403)
 		call(strings.Replace(child, ".946686000.", ".946689000.", 1), "token/lookup-self", "", 403) // a later end
-		for _, restriction := range []string{`{"policies":["default"]}`, `{"num_uses":1}`, `{"period":"1h"}`, `{"id":"mine"}`} {
+		for _, restriction := range []string{`{"policies":["default"]}`, `{"num_uses":1}`} {
 			call("the-token", "token/create", restriction, 405)
 		}
-		call("the-token", "token/create", `{"ttl":"soon"}`, 400)
+		for _, refused := range []string{`{"ttl":"soon"}`, `{"period":"1h"}`, `{"id":"mine"}`, `{"no_parent":true}`} {
+			call("the-token", "token/create", refused, 400)
+		}
 
 		time.Sleep(1199 * time.Second)
 		call(short, "token/lookup-self", "", 403)

@@ -3,11 +3,9 @@ package vault
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"net/http"
 	"path"
-	"strconv"
 	"strings"
 	"time"
 
@@ -22,6 +20,7 @@ const maxIncrement = 30 * 24 * time.Hour
 type DatabaseUsers interface {
 	CreateDatabaseUser(ctx context.Context, role string) (*warderv1.CreateDatabaseUserResponse, error)
 	RenewDatabaseUser(ctx context.Context, role, user string, ttl time.Duration) (*warderv1.DatabaseLease, error)
+	LookUpDatabaseUser(ctx context.Context, role, user string) (*warderv1.DatabaseLease, error)
 	ReleaseDatabaseUser(ctx context.Context, role, user string) error
 }
 
@@ -50,19 +49,16 @@ func CutDatabasePath(path string) (mount, name string, isStatic bool) {
 
 // MountDatabases serves users of databases. roles maps the paths of [CutDatabasePath] to the full names of roles or of secrets.
 func (s *Server) MountDatabases(users DatabaseUsers, secret func(string) (client.TaggedSecret, error), roles map[string]string) error {
-	d := databases{users, func(_ context.Context, name string) (client.TaggedSecret, error) { return secret(name) }, roles}
-	if err := s.mountDatabases(d); err != nil {
-		return err
-	}
+	kept := func(_ context.Context, name string) (client.TaggedSecret, error) { return secret(name) }
+	return s.mountDatabases(databases{users, kept, roles})
+}
+
+func (s *Server) mountDatabases(d databases) error {
 	for _, folder := range []string{"sys/leases/", "sys/"} { // older clients use the second
 		s.Handle(folder+"renew", d.aboutLease(d.renew))
 		s.Handle(folder+"revoke", d.aboutLease(d.revoke))
 	}
 	s.Handle("sys/leases/lookup", d.aboutLease(d.lookUp))
-	return nil
-}
-
-func (s *Server) mountDatabases(d databases) error {
 	mounts := map[string][]string{}
 	for path := range d.roles {
 		mount, _, _ := CutDatabasePath(path)
@@ -93,6 +89,9 @@ func (m databaseMount) Serve(ctx context.Context, r *Request) (*Response, error)
 		return m.staticCredentials(ctx, role)
 	}
 	user, err := m.users.CreateDatabaseUser(ctx, role)
+	if errors.Is(err, client.ErrNotFound) {
+		return nil, Errorf(http.StatusBadRequest, "unknown role: %s; Warder has no database role %s", name, role)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -133,7 +132,7 @@ func (d databases) aboutLease(answer func(context.Context, leaseRequest) (*Respo
 	return func(ctx context.Context, r *Request) (*Response, error) {
 		var body struct {
 			LeaseID   string `json:"lease_id"`
-			Increment json.RawMessage
+			Increment seconds
 		}
 		if r.Operation != Write {
 			return nil, Unsupported("list leases")
@@ -142,39 +141,17 @@ func (d databases) aboutLease(answer func(context.Context, leaseRequest) (*Respo
 			return nil, err
 		}
 		id := cmp.Or(body.LeaseID, r.Path)
-		increment, err := parseIncrement(body.Increment)
-		switch lease := (leaseRequest{id, d.roles[path.Dir(id)], path.Base(id), increment}); {
-		case err != nil:
-			return nil, err
-		case lease.role == "", !strings.Contains(id, "/creds/"):
+		role := d.roles[path.Dir(id)]
+		if role == "" || !strings.Contains(id, "/creds/") {
 			return nil, errNoLease
-		default:
-			response, err := answer(ctx, lease)
-			if errors.Is(err, client.ErrNotFound) {
-				err = errNoLease
-			}
-			return response, err
 		}
+		increment := min(cmp.Or(body.Increment.duration(), maxIncrement), maxIncrement) // without one, as much as the role allows
+		response, err := answer(ctx, leaseRequest{id, role, path.Base(id), increment})
+		if errors.Is(err, client.ErrNotFound) {
+			return nil, errNoLease
+		}
+		return response, err
 	}
-}
-
-// parseIncrement parses seconds or a duration such as "1h". If there is none, a lease gets as much as its role allows.
-func parseIncrement(value json.RawMessage) (time.Duration, error) {
-	text := strings.Trim(string(value), `"`)
-	if text == "" || text == "null" {
-		return maxIncrement, nil
-	}
-	increment, err := time.ParseDuration(text)
-	number, isDays := strings.CutSuffix(text, "d")
-	if count, notNumber := strconv.ParseUint(number, 10, 32); notNumber == nil && isDays {
-		increment, err = time.Duration(min(count, 30))*24*time.Hour, nil
-	} else if notNumber == nil {
-		increment, err = time.Duration(count)*time.Second, nil
-	}
-	if err != nil || increment < 0 {
-		return 0, Errorf(http.StatusBadRequest, `Field validation failed: "increment" must be seconds, or a duration such as 1h`)
-	}
-	return min(max(cmp.Or(increment, maxIncrement), time.Second), maxIncrement), nil
 }
 
 func (d databases) renew(ctx context.Context, r leaseRequest) (*Response, error) {
@@ -183,9 +160,10 @@ func (d databases) renew(ctx context.Context, r leaseRequest) (*Response, error)
 }
 
 func (d databases) lookUp(ctx context.Context, r leaseRequest) (*Response, error) {
-	lease, err := d.users.RenewDatabaseUser(ctx, r.role, r.user, time.Second) // no renewal shortens a user
+	lease, err := d.users.LookUpDatabaseUser(ctx, r.role, r.user)
 	return &Response{Data: map[string]any{
-		"id": r.id, "ttl": secondsOf(lease), "expire_time": time.Now().UTC().Add(lease.GetExpiresIn().AsDuration()), "renewable": true, "issue_time": nil, "last_renewal": nil,
+		"id": r.id, "ttl": secondsOf(lease), "renewable": true, "last_renewal": nil,
+		"issue_time": lease.GetCreatedAt().AsTime(), "expire_time": time.Now().UTC().Add(lease.GetExpiresIn().AsDuration()),
 	}}, err
 }
 

@@ -128,7 +128,7 @@ func useKey[Request keyRequest, Reply any](
 	return call(ctx, request)
 }
 
-// MountAll adds the engines of a configuration to a server. Its Databases must have only static credentials.
+// MountAll adds the engines of a configuration to a server.
 func (d Direct) MountAll(server *Server, engines Engines) error {
 	for mount, engine := range engines.KV {
 		engine.direct = &d
@@ -142,7 +142,7 @@ func (d Direct) MountAll(server *Server, engines Engines) error {
 			return err
 		}
 	}
-	return server.mountDatabases(databases{roles: engines.Databases, secret: d.login})
+	return server.mountDatabases(databases{users: d.Client, secret: d.login, roles: engines.Databases})
 }
 
 func (d Direct) login(ctx context.Context, fullName string) (client.TaggedSecret, error) {

@@ -191,6 +191,8 @@ func (a *authenticator) explain(err error) error {
 			"permission denied: the request %s needs an approval; repeat it after: warder approval approve %[1]s", remote.Approval)
 	case remote.Reason == warderv1.Reason_REASON_OUTCOME_UNKNOWN:
 		return vault.Errorf(http.StatusServiceUnavailable, "the cluster has not answered, and may have made the change")
+	case remote.Reason == warderv1.Reason_REASON_DATABASE_UNAVAILABLE: // the cluster itself is well
+		return err
 	case remote.Reason == warderv1.Reason_REASON_CANCELED: // the client has gone
 		return errOutage
 	}

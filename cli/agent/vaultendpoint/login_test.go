@@ -20,6 +20,7 @@ import (
 const (
 	readDB     = "GET secret/data/db"
 	lookUpSelf = "GET auth/token/lookup-self"
+	renewSelf  = "PUT auth/token/renew-self"
 	badToken   = `^403 \{"errors":\["permission denied: invalid token"\]\}`
 	badLogin   = `^400 .*invalid role or secret ID`
 )
@@ -98,6 +99,7 @@ func TestEachRevocationEndsTheSessionsOfItsSecretIDs(t *testing.T) {
 			sibling := f.addSecretID("web", "")
 			token, siblings := r.logIn(first), r.logIn(sibling)
 			f.Warder(strings.Replace(c.command, "ACCESSOR", first.accessor, 1))
+			r.expect(token, renewSelf, badToken)
 			r.expect(token, readDB, badToken)
 			r.expect("", "POST auth/approle/login "+first.body(), badLogin)
 			if got := r.ask(siblings, readDB); strings.HasPrefix(got, "403") != c.endsSibling {
@@ -117,7 +119,7 @@ func TestEachRevocationEndsTheSessionsOfItsSecretIDs(t *testing.T) {
 		r.expect(untouched, lookUpSelf, badToken)
 		r.expect("", "POST auth/approle/login "+bystander.body(), badLogin)
 		f.Warder("identity enable workload:shop/web-1")
-		r.expect(untouched, lookUpSelf, badToken)
+		r.expect(untouched, renewSelf, badToken)
 		token := r.logIn(bystander)
 
 		// A refused endpoint is an outage to its clients, and its tokens stay ended.
@@ -171,6 +173,10 @@ func TestASessionWorksOnlyThroughItsEndpoint(t *testing.T) {
 		if _, err := service(own).GetEndpointKey(inSession, &warderv1.GetEndpointKeyRequest{}); err == nil {
 			t.Error("a session of an endpoint can be an endpoint")
 		}
+		_, err = service(own).RenewSession(t.Context(), &warderv1.RenewSessionRequest{})
+		if client.Reason(err) != warderv1.Reason_REASON_PERMISSION_DENIED {
+			t.Errorf("a renewal without a session: %v", err)
+		}
 		chain := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: session.GetCertificate()}))
 		direct := n.Caller(t, testnode.CertificateOf(t, chain, key))
 		n.CheckReason(t, "the session's own key", direct, "/warder.v1.EndpointService/CheckSession", "{}", "SESSION_ENDED")
@@ -189,28 +195,41 @@ func TestLoginsWithAJWT(t *testing.T) {
 		f.Warder("issuer add shop/k8s --preset kubernetes" + common)
 		f.Warder("issuer link shop/k8s workload:shop/web system:serviceaccount:shop:web")
 		f.Warder("issuer add ci --preset jwt --identity workload:shop/web --require sub=job" + common)
-		r := f.start(mounts + " --vault-auth jwt=shop --vault-auth teams/k8s=shop/k8s --vault-auth-any-role flux=shop/k8s")
+		r := f.start(mounts + " --vault-auth jwt=shop --vault-auth teams/k8s=bank/k8s --vault-auth teams/k8s=shop/k8s" +
+			" --vault-auth-any-role flux=shop/k8s --vault-auth default=shop --vault-default-role default=ci")
 		login := func(mount, role, audience, subject string) string {
 			token := stub.Token(audience, stubissuer.Claims{"iss": "https://issuer.example", "sub": subject})
 			return fmt.Sprintf(`POST auth/%s/login {"role":%q,"jwt":%q}`, mount, role, token)
 		}
-		const pod = "system:serviceaccount:shop:web"
+		const pod, apiServer = "system:serviceaccount:shop:web", "https://kubernetes.default.svc"
 		once := login("jwt", "ci", "warder", "job")
 		for _, line := range []string{
 			once, login("teams/k8s", "web", "warder", pod), login("teams/k8s", "k8s", "warder", pod), login("flux", "any", "warder", pod),
+			login("teams/k8s", "", "warder", pod), login("default", "", "warder", "job"),
 		} {
 			r.expect(r.tokenFrom("", line), readDB, "^200")
 		}
 		for _, line := range []string{
 			once, login("jwt", "k8s", "warder", "job"), login("jwt", "No Name", "warder", "job"), login("jwt", "web", "warder", "job"),
-			login("teams/k8s", "admin", "warder", pod), login("teams/k8s", "web", "https://kubernetes.default.svc", pod),
+			login("jwt", "ci", "warder", "other"), login("default", "", "warder", pod),
 		} {
-			r.expect("", line, "^403 .*projected token.*--single-use=false")
+			r.expect("", line, "^400 .*audience.*--single-use=false")
 		}
+		r.expect("", login("teams/k8s", "admin", "warder", pod), "^403 .*permission denied")
+		r.expect("", login("teams/k8s", "web", apiServer, pod), "^403 .*permission denied")
 		f.Warder("issuer show shop/k8s", `the login has the role "admin"`)
-		r.expect("", login("teams/k8s", "", "warder", pod), "^400 .*missing role")
+		r.expect("", login("jwt", "", "warder", pod), "^400 .*missing role")
 		r.expect("", login("other", "web", "warder", pod), "^403 .*--vault-auth")
 		r.expect("", `POST auth/teams/k8s/login `+f.addSecretID("web", "").body(), "^400 .*missing jwt")
+
+		// A link can accept a pod's default token. Unlinking ends its sessions with their renewals.
+		f.Warder("identity create workload:shop/jobs")
+		f.Warder("issuer link shop/k8s workload:shop/jobs system:serviceaccount:shop:jobs --audience " + apiServer)
+		f.Warder("issuer show shop/k8s", "workload:shop/jobs; at an endpoint, with the audience "+apiServer)
+		token := r.tokenFrom("", login("teams/k8s", "jobs", apiServer, "system:serviceaccount:shop:jobs"))
+		r.expect(token, renewSelf, "^200")
+		f.Warder("issuer unlink shop/k8s workload:shop/jobs --yes")
+		r.expect(token, renewSelf, badToken)
 
 		// In Kubernetes, the replicas sign in too, each with a session of its own.
 		f.Warder("identity create workload:shop/endpoint")
@@ -248,12 +267,14 @@ func TestAStoredSecretIDNeedsAnEndAndIsNamedBeforeIt(t *testing.T) {
 
 		stored.SecretID = uuid
 		r := f.start(mounts)
-		r.logIn(stored)
+		token := r.logIn(stored)
+		r.expect(token, renewSelf, `"lease_duration":(5\d|60),`)
 		r.logIn(generated)
 		f.Says("status", "the secret ID "+stored.accessor+" of workload:shop/web is in use, and expires", "!"+generated.accessor)
 		f.Says("identity exposure workload:shop/web", "secret ID.*"+stored.accessor, "secret-id revoke shop/web "+generated.accessor)
 		time.Sleep(61 * time.Second)
 		r.expect("", "POST auth/approle/login "+stored.body(), badLogin)
+		r.expect(token, readDB, badToken)
 		f.Warder("issuer show shop/web", stored.accessor+" has expired")
 		r.stop()
 

@@ -21,14 +21,14 @@ func TestTheEndpointRefusesToStartWithMistakes(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFixture(t)
 		for flags, want := range map[string]string{
-			mounts + " --listen :8200":                              "without TLS",
-			mounts + " --listen 192.0.2.1:8200":                     "without TLS",
-			mounts + " --tls-cert $DIR/none --tls-key $DIR/none":    "TLS certificate",
-			mounts + " --proxy-from balancer":                       "invalid --proxy-from",
-			mounts + " --vault-auth approle=bank":                   "name each mount once",
-			mounts + " --vault-auth-any-role jwt=shop":              "name the issuer",
-			mounts + " --vault-database database/creds/app=shop/db": "only static-creds",
-			" --vault-path secret/=shop":                            "needs --vault-auth",
+			mounts + " --listen :8200":                           "without TLS",
+			mounts + " --listen 192.0.2.1:8200":                  "without TLS",
+			mounts + " --tls-cert $DIR/none --tls-key $DIR/none": "TLS certificate",
+			mounts + " --proxy-from balancer":                    "invalid --proxy-from",
+			mounts + " --vault-auth approle=shop":                "give each value once",
+			mounts + " --vault-auth-any-role jwt=shop":           "name the issuer",
+			mounts + " --vault-default-role jwt=ci":              "name a mount of --vault-auth",
+			" --vault-path secret/=shop":                         "needs --vault-auth",
 		} {
 			f.Fails("agent vault --context $DIR/edge/context.yaml"+flags, want)
 		}

@@ -1,8 +1,13 @@
 package vaultendpoint
 
 import (
+	"cmp"
 	"context"
+	"fmt"
+	"net/http"
 	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
@@ -10,12 +15,15 @@ import (
 	"warder/cli/agent/vaulttoken"
 )
 
+// maxIncrement is the longest renewal that a node accepts.
+const maxIncrement = 10 * 365 * 24 * time.Hour
+
 // tokenPolicies is what clients see as a token's policies. Warder's policies have no such names.
 var tokenPolicies = []string{"default"}
 
 func (a *authenticator) handleTokens(routes *vault.Server) {
-	routes.Handle("auth/token/lookup-self", lookUpSelf)
-	routes.Handle("auth/token/renew-self", onlyWrite(renewSelf))
+	routes.Handle("auth/token/lookup-self", a.lookUpSelf)
+	routes.Handle("auth/token/renew-self", onlyWrite(a.renewSelf))
 	routes.Handle("auth/token/revoke-self", onlyWrite(a.revokeSelf))
 	routes.Handle("auth/token/create", onlyWrite(a.createChild))
 }
@@ -33,30 +41,78 @@ func metadataOf(t vaulttoken.Token) map[string]string {
 	return map[string]string{"role": t.Role, "role_name": t.Role, "identity": "workload:" + t.Namespace + "/" + t.Workload}
 }
 
-// authResponse returns the response that hands a token's text to a client.
-func authResponse(t vaulttoken.Token, text string) *vault.Response {
+func seconds(d time.Duration) int64 { return int64(d.Round(time.Second) / time.Second) }
+
+// firstTTL returns how long a token had when it was created, in seconds. A token from release 0.9.0 has no TTL.
+func firstTTL(t vaulttoken.Token) int64 { return cmp.Or(t.TTL, seconds(t.Ends.Sub(t.Created))) }
+
+// authResponse returns the response that hands a token's text to a client. ttl is in seconds.
+func authResponse(t vaulttoken.Token, text string, ttl int64) *vault.Response {
 	return &vault.Response{Auth: map[string]any{
 		"client_token": text, "accessor": t.Accessor(), "token_type": "service", "policies": tokenPolicies, "token_policies": tokenPolicies,
 		"entity_id": "", "metadata": metadataOf(t), "num_uses": 0, "orphan": !t.IsChild, "renewable": true,
-		"lease_duration": t.SecondsLeft(), "mfa_requirement": nil,
+		"lease_duration": ttl, "mfa_requirement": nil,
 	}}
 }
 
-func lookUpSelf(ctx context.Context, _ *vault.Request) (*vault.Response, error) {
-	c := callerOf(ctx)
-	lifetime := int64(c.Ends.Sub(c.Created) / time.Second)
-	return &vault.Response{Data: map[string]any{
-		"id": c.text, "accessor": c.Accessor(), "display_name": c.Mount + "-" + c.Workload, "type": "service", "policies": tokenPolicies,
-		"path": "auth/" + c.Mount + "/login", "entity_id": "", "meta": metadataOf(c.Token), "num_uses": 0, "orphan": !c.IsChild,
-		"renewable": true, "creation_time": c.Created.Unix(), "issue_time": c.Created, "expire_time": c.Ends,
-		"creation_ttl": lifetime, "explicit_max_ttl": lifetime, "ttl": c.SecondsLeft(),
-	}}, nil
+// timeLeft asks a node how long the caller's token lasts, because another replica may have renewed it.
+func (a *authenticator) timeLeft(ctx context.Context) (time.Duration, error) {
+	reply, err := a.endpoints.CheckSession(client.Linearizable(ctx), &warderv1.CheckSessionRequest{})
+	return min(reply.GetTtl().AsDuration(), time.Until(callerOf(ctx).Ends)), err
 }
 
-// renewSelf returns the time that is left, as Vault does for a token at its max_ttl. Clients then log in again before the end.
-func renewSelf(ctx context.Context, _ *vault.Request) (*vault.Response, error) {
+func (a *authenticator) lookUpSelf(ctx context.Context, _ *vault.Request) (*vault.Response, error) {
 	c := callerOf(ctx)
-	return authResponse(c.Token, c.text), nil
+	left, err := a.timeLeft(ctx)
+	if err != nil {
+		return nil, err
+	}
+	data := map[string]any{
+		"id": c.text, "accessor": c.Accessor(), "display_name": c.Mount + "-" + c.Workload, "type": "service", "policies": tokenPolicies,
+		"path": "auth/" + c.Mount + "/login", "entity_id": "", "meta": metadataOf(c.Token), "num_uses": 0, "orphan": !c.IsChild,
+		"renewable": true, "creation_time": c.Created.Unix(), "issue_time": c.Created, "expire_time": time.Now().UTC().Add(left),
+		"creation_ttl": firstTTL(c.Token), "explicit_max_ttl": 0, "ttl": seconds(left),
+	}
+	if c.IsChild {
+		data["explicit_max_ttl"] = firstTTL(c.Token)
+	}
+	if c.Period != 0 {
+		data["period"] = c.Period
+	}
+	return &vault.Response{Data: data}, nil
+}
+
+// renewSelf returns less than the client has asked for when the token nears its maximum. Clients then log in again before the end.
+func (a *authenticator) renewSelf(ctx context.Context, r *vault.Request) (*vault.Response, error) {
+	c := callerOf(ctx)
+	increment, err := vault.Increment(r)
+	if err != nil {
+		return nil, err
+	}
+	left, err := a.renew(ctx, increment)
+	if err != nil {
+		return nil, err
+	}
+	response := authResponse(c.Token, c.text, seconds(left))
+	if wanted := cmp.Or(c.Period, seconds(increment), firstTTL(c.Token)); seconds(left) < wanted {
+		const warning = "TTL of %ds exceeded the effective max_ttl of %ds; TTL value is capped accordingly"
+		response.Warnings = []string{fmt.Sprintf(warning, wanted, seconds(left))}
+	}
+	return response, nil
+}
+
+// renew returns how long the caller's token lasts after a renewal. An increment of 0 asks for the issuer's ttl.
+func (a *authenticator) renew(ctx context.Context, increment time.Duration) (time.Duration, error) {
+	c := callerOf(ctx)
+	if c.IsChild { // its session is that of its parent, which it must neither extend nor shorten
+		return a.timeLeft(ctx)
+	}
+	request := &warderv1.RenewSessionRequest{}
+	if increment > 0 {
+		request.Ttl = durationpb.New(min(increment, maxIncrement))
+	}
+	reply, err := a.endpoints.RenewSession(client.Linearizable(ctx), request)
+	return reply.GetTtl().AsDuration(), err
 }
 
 func (a *authenticator) revokeSelf(ctx context.Context, _ *vault.Request) (*vault.Response, error) {
@@ -70,13 +126,19 @@ func (a *authenticator) revokeSelf(ctx context.Context, _ *vault.Request) (*vaul
 // createChild returns a token for the same session, which may end earlier. OpenTofu's provider works with one.
 func (a *authenticator) createChild(ctx context.Context, r *vault.Request) (*vault.Response, error) {
 	child := callerOf(ctx).Token
+	if child.NoChildren {
+		return nil, vault.Errorf(http.StatusForbidden, "permission denied: the token's issuer has the setting no_child_tokens")
+	}
 	ttl, err := vault.ChildTTL(r)
 	if err != nil {
 		return nil, err
 	}
-	child.IsChild, child.Created = true, time.Now().UTC()
-	if ends := child.Created.Add(ttl); ends.Before(child.Ends) {
-		child.Ends = ends
+	left, err := a.timeLeft(ctx)
+	if err != nil {
+		return nil, err
 	}
-	return authResponse(child, a.sealer.Load().Seal(child)), nil
+	child.IsChild, child.Created, child.Period = true, time.Now().UTC(), 0
+	ttl = min(ttl, child.Ends.Sub(child.Created))
+	child.Ends, child.TTL = child.Created.Add(ttl), seconds(ttl)
+	return authResponse(child, a.sealer.Load().Seal(child), seconds(min(ttl, left))), nil
 }

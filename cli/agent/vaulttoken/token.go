@@ -27,7 +27,13 @@ type Token struct {
 	Mount     string    `json:"mount"`
 	Role      string    `json:"role"`
 	Created   time.Time `json:"created"`
-	Ends      time.Time `json:"ends"`
+	// Ends is the latest end. The session's record says whether the token has ended earlier.
+	Ends time.Time `json:"ends"`
+	// TTL is how long the token had when it was created, and Period is that of a periodic issuer. Both are in seconds.
+	TTL    int64 `json:"ttl,omitempty"`
+	Period int64 `json:"period,omitempty"`
+	// NoChildren means that the token may not call auth/token/create.
+	NoChildren bool `json:"no_children,omitempty"`
 	// IsChild means that the token has the session of another one, which may last longer.
 	IsChild bool `json:"child,omitempty"`
 
@@ -74,6 +80,3 @@ func (t Token) Accessor() string {
 	hash := sha256.Sum256(t.Certificate)
 	return hex.EncodeToString(hash[:12])
 }
-
-// SecondsLeft returns the time until the token ends.
-func (t Token) SecondsLeft() int64 { return int64(time.Until(t.Ends).Round(time.Second) / time.Second) }

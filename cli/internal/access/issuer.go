@@ -77,7 +77,7 @@ The command asks all nodes of the context.`,
 			return c.ShowResponse(reply, err, func(t *output.Table) {
 				addIssuerRows(t, reply.GetIssuer())
 				for _, link := range reply.GetLinks() {
-					t.Row("link", link.GetAccount()+" is "+output.Principal(link.GetPrincipal()))
+					t.Row("link", describeLink(link))
 				}
 				for _, other := range reply.GetWithoutProvider() {
 					t.Row("without provider", output.Principal(other.GetPrincipal())+" can sign in by "+strings.Join(other.GetWays(), ", "))
@@ -88,6 +88,14 @@ The command asks all nodes of the context.`,
 			})
 		}),
 	}
+}
+
+func describeLink(link *warderv1.AccountLink) string {
+	text := link.GetAccount() + " is " + output.Principal(link.GetPrincipal())
+	if len(link.GetAudiences()) > 0 {
+		text += "; at an endpoint, with the audience " + strings.Join(link.GetAudiences(), " or ")
+	}
+	return text
 }
 
 // addRefusalsOfAllNodes replaces the refusals in one node's reply with those that the context's nodes remember, the newest first.
@@ -131,7 +139,8 @@ func newIssuerRemoveCmd(sess *session.Session) *cobra.Command {
 }
 
 func newIssuerLinkCmd(sess *session.Session) *cobra.Command {
-	return &cobra.Command{
+	var audiences []string
+	cmd := &cobra.Command{
 		Use: "link NAME IDENTITY ACCOUNT", Short: "Let an issuer's account sign in as an operator or a workload",
 		Long: `Let an issuer's account sign in as a registered operator or workload. You must hold all rights of that identity.
 
@@ -144,12 +153,15 @@ capital letters. After the person's first attempt, "warder issuer show" prints t
   warder issuer link sso operator:system/alice alice@example.com`,
 		RunE: sess.CallWithIdentity(1, func(c *session.Client, who *warderv1.Principal) error {
 			namespace, name := issuerOfLink(c.Args[0], who)
-			request := &warderv1.LinkAccountRequest{Namespace: namespace, Name: name, Principal: who, Account: c.Args[2]}
+			request := &warderv1.LinkAccountRequest{Namespace: namespace, Name: name, Principal: who, Account: c.Args[2], Audiences: audiences}
 			reply, err := c.Issuers.LinkAccount(c.Context(), request)
 			err = failure.WithHint(err, client.ErrAlreadyExists, "remove that link first: warder issuer unlink NAME IDENTITY")
 			return c.ShowResponse(reply, err, func(t *output.Table) { t.Row(c.Args[2] + " signs in as " + output.Principal(who)) })
 		}),
 	}
+	cmd.Flags().StringArrayVar(&audiences, "audience", nil,
+		`at "warder agent vault", accept this audience in place of the issuer's; may be repeated`)
+	return cmd
 }
 
 func newIssuerUnlinkCmd(sess *session.Session) *cobra.Command {
@@ -204,6 +216,15 @@ func addIssuerRows(t *output.Table, i *warderv1.Issuer) {
 	t.Row("signs in as", signsInAs(i))
 	addPeopleRows(t, s)
 	t.Row("ttl", durationtext.Format(s.GetTtl().AsDuration()))
+	if s.GetMaxTtl() != nil {
+		t.Row("max ttl", durationtext.Format(s.GetMaxTtl().AsDuration()))
+	}
+	if s.GetPeriodic() {
+		t.Row("periodic", true)
+	}
+	if s.GetNoChildTokens() {
+		t.Row("child tokens", "refused")
+	}
 	t.Row("single use", s.GetSingleUse())
 	t.Row("added", output.Time(i.GetAddedAt())+" by "+output.Principal(i.GetAddedBy()))
 }

@@ -58,7 +58,7 @@ type issuerAddOptions struct {
 	settings                   warderv1.IssuerSettings
 	identity, keysFile, caFile string
 	conditions, groups         []string
-	ttl                        time.Duration
+	ttl, maxTTL                time.Duration
 	singleUse, replace         bool
 }
 
@@ -87,6 +87,9 @@ func newIssuerAddCmd(sess *session.Session) *cobra.Command {
 	f.StringVar(&o.settings.KeysUrl, "keys-url", "", "HTTPS address of a JWK set or a SPIFFE bundle endpoint")
 	f.StringVar(&o.caFile, "issuer-ca", "", "file with the CA certificates of the issuer's HTTPS server (default the system's)")
 	command.DurationVar(f, &o.ttl, "ttl", 0, "validity period of the certificates (default 15m for CI jobs, 1h for other workloads, 10h for people)")
+	command.DurationVar(f, &o.maxTTL, "max-ttl", 0, "age up to which renewals extend a token (default --ttl)")
+	f.BoolVar(&o.settings.Periodic, "periodic", false, "for the preset approle: renewals extend a token by --ttl until its secret ID expires")
+	f.BoolVar(&o.settings.NoChildTokens, "no-child-tokens", false, "refuse auth/token/create, which OpenTofu calls")
 	f.BoolVar(&o.singleUse, "single-use", false, "accept each token for one key only (default true for github-actions, aws, jwt and oidc)")
 	f.StringVar(&o.settings.Audience, "client-id", "", "Warder's client ID at the provider")
 	f.StringVar(&o.settings.AccountClaim, "account-claim", "", "claim that names an account: email, sub or oid (default email)")
@@ -104,6 +107,7 @@ func newIssuerAddCmd(sess *session.Session) *cobra.Command {
 	command.GroupFlags(cmd, "people",
 		"client-id account-claim public-client-secret map-group groups-claim scope people-namespace provider-only")
 	command.GroupFlags(cmd, "the issuer's keys", "keys-file keys-url issuer-ca")
+	command.GroupFlags(cmd, "tokens of warder agent vault", "max-ttl periodic no-child-tokens")
 	command.GroupFlags(cmd, "workloads", "identity require audience role-id")
 	command.CompleteFlagValues(cmd, "preset",
 		"kubernetes", "github-actions", "gitlab", "aws", "google", "azure", "spiffe-jwt", "spiffe-x509", "jwt", "approle", "oidc")
@@ -112,7 +116,7 @@ func newIssuerAddCmd(sess *session.Session) *cobra.Command {
 }
 
 func addIssuer(sess *session.Session, name string, o *issuerAddOptions) (err error) {
-	o.settings.Ttl = optionalDuration(o.ttl)
+	o.settings.Ttl, o.settings.MaxTtl = optionalDuration(o.ttl), optionalDuration(o.maxTTL)
 	if sess.Cmd.Flags().Changed("single-use") {
 		o.settings.SingleUse = &o.singleUse
 	}

@@ -3,12 +3,12 @@ package agent
 import (
 	"context"
 	"net/netip"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"warder/cli/agent/vault"
 	"warder/cli/agent/vaultendpoint"
 	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
@@ -21,6 +21,7 @@ type endpointOptions struct {
 	config                          vaultendpoint.Config
 	engines                         engineOptions
 	logins, anyRoleLogins, networks []string
+	defaultRoles                    []string
 	tlsContext                      string
 }
 
@@ -35,8 +36,9 @@ Whoever controls the endpoint can act as every program that logs in there.
 
 --vault-auth MOUNT=NAMESPACE serves that namespace's AppRoles and issuers: a login's role names the issuer. MOUNT=NAMESPACE/ISSUER serves
 one issuer, and the role names it or the linked workload. --vault-auth-any-role does the same, and ignores the role.
+Repeat a mount to serve several namespaces or issuers there; a login tries them in turn.
 
-The endpoint serves KV reads and writes, transit, and static-creds. It keeps no value, so clients get status 503 during an outage.
+The endpoint serves KV reads and writes, transit, and database users. It keeps no value, so clients get status 503 during an outage.
 Beyond a loopback address, it needs TLS. See docs/guides/serve-vault.md.`,
 		Example: `  warder agent vault --listen :8200 --tls-cert tls.crt --tls-key tls.key \
       --vault-auth approle=shop --vault-auth kubernetes=shop/k8s --vault-path secret/=shop`,
@@ -66,14 +68,14 @@ Beyond a loopback address, it needs TLS. See docs/guides/serve-vault.md.`,
 	f.StringArrayVar(&o.logins, "vault-auth", nil, "auth mount, as `MOUNT=NAMESPACE` or MOUNT=NAMESPACE/ISSUER; may be repeated")
 	f.StringArrayVar(&o.anyRoleLogins, "vault-auth-any-role", nil,
 		"auth mount that ignores the role, as `MOUNT=NAMESPACE/ISSUER`; may be repeated")
+	f.StringArrayVar(&o.defaultRoles, "vault-default-role", nil, "role of a login that names none, as `MOUNT=ROLE`; may be repeated")
 	o.engines.addFlags(cmd)
-	f.Lookup("vault-database").Usage = "path in Vault and the secret behind it, as `MOUNT/static-creds/NAME=SECRET`; may be repeated"
-	command.NotList(cmd, "vault-auth", "vault-auth-any-role")
+	command.NotList(cmd, "vault-auth", "vault-auth-any-role", "vault-default-role")
 	cmd.MarkFlagsRequiredTogether("tls-cert", "tls-key")
 	cmd.MarkFlagsMutuallyExclusive("tls-cert", "tls-context")
 	command.GroupFlags(cmd, "the network", "listen tls-cert tls-key tls-context proxy-from metrics-listen drain")
 	command.GroupFlags(cmd, "Vault's mounts",
-		"vault-auth vault-auth-any-role vault-path vault-mount vault-key vault-signing-key vault-database")
+		"vault-auth vault-auth-any-role vault-default-role vault-path vault-mount vault-key vault-signing-key vault-database")
 	return cmd
 }
 
@@ -85,17 +87,14 @@ func (o *endpointOptions) parse(c *session.Client) (err error) {
 	if o.config.Engines, _, err = o.engines.parse(c.Settings.Namespace); err != nil {
 		return err
 	}
-	for path := range o.config.Engines.Databases {
-		if _, _, isStatic := vault.CutDatabasePath(path); !isStatic {
-			return failure.New("serve it with warder agent secrets, beside the program",
-				"the endpoint serves only static-creds, and not %s", path)
-		}
-	}
 	o.config.Logins = map[string]vaultendpoint.AuthMount{}
 	if err := o.addLogins("--vault-auth", o.logins, false); err != nil {
 		return err
 	}
 	if err := o.addLogins("--vault-auth-any-role", o.anyRoleLogins, true); err != nil {
+		return err
+	}
+	if err := o.addDefaultRoles(); err != nil {
 		return err
 	}
 	for _, text := range o.networks {
@@ -108,19 +107,41 @@ func (o *endpointOptions) parse(c *session.Client) (err error) {
 	return o.readTLSContext(c.Session)
 }
 
+// cutAuthMount splits MOUNT=VALUE. The mount may be written as auth/MOUNT/.
+func cutAuthMount(text string) (path, value string) {
+	path, value = cutAtLastEquals(text)
+	return strings.TrimSuffix(strings.TrimPrefix(path, "auth/"), "/"), value
+}
+
 func (o *endpointOptions) addLogins(flag string, values []string, ignoresRole bool) error {
 	for _, text := range values {
-		path, target := cutAtLastEquals(text)
-		path = strings.TrimSuffix(strings.TrimPrefix(path, "auth/"), "/")
-		namespace, issuer, hasIssuer := strings.Cut(target, "/")
-		_, isRepeated := o.config.Logins[path]
+		path, value := cutAuthMount(text)
+		namespace, issuer, hasIssuer := strings.Cut(value, "/")
+		mount := o.config.Logins[path]
+		isRepeated := slices.ContainsFunc(mount.Targets, func(other vaultendpoint.LoginTarget) bool {
+			return other.Namespace == namespace && other.Issuer == issuer
+		})
 		switch {
 		case !vaultPath().MatchString(path), isRepeated, !namespaceName().MatchString(namespace):
-			return failure.New("name each mount once, as in "+flag+" kubernetes=shop/k8s", "invalid %s %q", flag, text)
+			return failure.New("give each value once, as in "+flag+" kubernetes=shop/k8s", "invalid %s %q", flag, text)
 		case (hasIssuer || ignoresRole) && !namespaceName().MatchString(issuer):
 			return failure.New("name the issuer, as in "+flag+" kubernetes=shop/k8s", "invalid %s %q", flag, text)
 		}
-		o.config.Logins[path] = vaultendpoint.AuthMount{Namespace: namespace, Issuer: issuer, IgnoresRole: ignoresRole}
+		mount.Targets = append(mount.Targets, vaultendpoint.LoginTarget{Namespace: namespace, Issuer: issuer, IgnoresRole: ignoresRole})
+		o.config.Logins[path] = mount
+	}
+	return nil
+}
+
+func (o *endpointOptions) addDefaultRoles() error {
+	for _, text := range o.defaultRoles {
+		path, role := cutAuthMount(text)
+		mount, isKnown := o.config.Logins[path]
+		if !isKnown || mount.DefaultRole != "" || !namespaceName().MatchString(role) {
+			return failure.New("name a mount of --vault-auth once, as in --vault-default-role jwt=ci", "invalid --vault-default-role %q", text)
+		}
+		mount.DefaultRole = role
+		o.config.Logins[path] = mount
 	}
 	return nil
 }

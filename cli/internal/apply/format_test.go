@@ -17,6 +17,7 @@ func FuzzFile(f *testing.F) {
 	f.Add("a/issuers/b.yaml", "preset: jwt\nidentity: workload:c\nsingle_use: false\nkeys: \"\\n\\t{\\r\\n}\"\nconditions: [{claim: '~', values: ['', ' a: #', \"a\\n \\n\"]}]")
 	f.Add("a/device-profiles/b.yaml", "{ca: c, subject: 'CN={name}', lifetime: 1d12h, server: true}")
 	f.Add("a/links/b.operator.a.c.yaml", "account: &a [*a]")
+	f.Add("a/workloads/b.yaml", "links: {k8s: {account: system:serviceaccount:a:b, audiences: ['https://a', 'null']}, ci: {account: a}}")
 	f.Add("a/workloads/b.yaml", "groups: [a]\nlinks: {k8s: system:serviceaccount:a:b, 'null': '~', 007: 1e3}")
 	f.Fuzz(func(t *testing.T, file, text string) {
 		r, ok := parsePath(file)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"go.yaml.in/yaml/v3"
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	warderv1 "warder/api/warder/v1"
@@ -24,19 +25,36 @@ func (r ref) workloadOfLink() (ref, bool) {
 	return who, who.kind == workload
 }
 
-// cutLinks removes the links from a workload's settings, and returns them.
-func cutLinks(settings *yaml.Node) (links map[string]string, _ error) {
+// cutLinks removes the links from a workload's settings, and returns them. A link is its subject, or has the keys account and audiences:
+//
+//	links:
+//	  ci: "repo:shop/web:ref:refs/heads/main"
+//	  k8s: {account: "system:serviceaccount:shop:web", audiences: ["https://kubernetes.default.svc"]}
+func cutLinks(settings *yaml.Node) (links map[string]*warderv1.AccountLink, _ error) {
 	for at := 0; at < len(settings.Content) && settings.Kind == yaml.MappingNode; at += 2 {
 		key, value := settings.Content[at], settings.Content[at+1]
 		if key.Value != linksKey {
 			continue
 		}
-		isValid := value.Kind == yaml.MappingNode && value.Decode(&links) == nil
-		for name, subject := range links {
-			isValid = isValid && isName(name) && subject != ""
+		errForm := fmt.Errorf(`line %d: write links as {k8s: "system:serviceaccount:shop:web"}, without the issuer's namespace`, key.Line)
+		var nodes map[string]yaml.Node
+		if value.Kind != yaml.MappingNode || value.Decode(&nodes) != nil {
+			return nil, errForm
 		}
-		if !isValid {
-			return nil, fmt.Errorf(`line %d: write links as {k8s: "system:serviceaccount:shop:web"}, without the issuer's namespace`, key.Line)
+		links = map[string]*warderv1.AccountLink{}
+		for name, node := range nodes {
+			one := &warderv1.AccountLink{}
+			if node.Kind == yaml.MappingNode {
+				if err := parseMessage(&node, one.ProtoReflect(), ""); err != nil {
+					return nil, err
+				}
+			} else if node.Decode(&one.Account) != nil {
+				return nil, errForm
+			}
+			if !isName(name) || one.GetAccount() == "" {
+				return nil, errForm
+			}
+			links[name] = one
 		}
 		settings.Content = slices.Delete(settings.Content, at, at+2)
 		break
@@ -45,23 +63,27 @@ func cutLinks(settings *yaml.Node) (links map[string]string, _ error) {
 }
 
 // renderLinks appends the links to a workload's settings.
-func renderLinks(settings *yaml.Node, links map[string]string) {
+func renderLinks(settings *yaml.Node, links map[string]*warderv1.AccountLink) {
 	node := &yaml.Node{Kind: yaml.MappingNode}
 	for _, name := range slices.Sorted(maps.Keys(links)) {
-		for _, text := range []string{name, links[name]} {
-			node.Content = append(node.Content, renderValue(nil, protoreflect.ValueOfString(text)))
+		value := renderValue(nil, protoreflect.ValueOfString(links[name].GetAccount()))
+		if len(links[name].GetAudiences()) > 0 {
+			value = renderMessage(links[name].ProtoReflect())
 		}
+		node.Content = append(node.Content, renderValue(nil, protoreflect.ValueOfString(name)), value)
 	}
 	if len(links) > 0 {
 		settings.Content = append(settings.Content, &yaml.Node{Kind: yaml.ScalarNode, Value: linksKey}, node)
 	}
 }
 
+func isSameLink(a, b *warderv1.AccountLink) bool { return proto.Equal(a, b) }
+
 // separateLinks turns the links in workloads' files into objects.
 func (all objects) separateLinks() {
 	for r, o := range maps.Clone(all) {
-		for name, subject := range o.links {
-			all[ref{link, r.namespace, name, output.Principal(r.principal())}] = &object{settings: &warderv1.AccountLink{Account: subject}}
+		for name, one := range o.links {
+			all[ref{link, r.namespace, name, output.Principal(r.principal())}] = &object{settings: one}
 		}
 		o.links = nil
 	}
@@ -77,7 +99,7 @@ func (all objects) joinLinks() {
 		delete(all, r)
 		if owner := all[who]; owner != nil { // it may be newer than the list of workloads
 			owner.links = maps.Collect(maps.All(owner.links))
-			owner.links[r.name] = settingsOf[*warderv1.AccountLink](o).GetAccount()
+			owner.links[r.name] = settingsOf[*warderv1.AccountLink](o)
 		}
 	}
 }

@@ -183,8 +183,10 @@ func normalizeLimit(l *warderv1.TradingLimit) error {
 // matches reports whether the cluster has what a file says. A file may leave out what the node finds out itself: a limit's currency, the
 // address of an issuer's keys, the fields of a database's source, and the defaults of a database role.
 func matches(file, stored *object) bool {
-	return stored != nil && !stored.isHalfRemoved && maps.Equal(file.links, stored.links) &&
-		proto.Equal(file.settings, withoutDerived(stored, file).settings)
+	if stored == nil || stored.isHalfRemoved {
+		return false
+	}
+	return maps.EqualFunc(file.links, stored.links, isSameLink) && proto.Equal(file.settings, withoutDerived(stored, file).settings)
 }
 
 // withoutDerived returns stored without the settings that the node has found out and that file leaves out. If the file has the explicit

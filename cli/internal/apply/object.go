@@ -164,7 +164,7 @@ func parsePath(file string) (r ref, ok bool) {
 type object struct {
 	settings proto.Message // in the form of [normalize]
 
-	links map[string]string // in a workload's file: its subjects, by the names of their issuers
+	links map[string]*warderv1.AccountLink // in a workload's file, by the names of their issuers
 
 	// Only from a folder:
 	file              string

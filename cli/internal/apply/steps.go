@@ -180,7 +180,9 @@ func (ch *change) put() step {
 			Namespace: r.namespace, Name: r.name, Settings: s, Replace: ch.Action == replace && !ch.needsRemoval(),
 		}}
 	case *warderv1.AccountLink:
-		request := &warderv1.LinkAccountRequest{Namespace: r.namespace, Name: r.name, Principal: r.principal(), Account: s.GetAccount()}
+		request := &warderv1.LinkAccountRequest{
+			Namespace: r.namespace, Name: r.name, Principal: r.principal(), Account: s.GetAccount(), Audiences: s.GetAudiences(),
+		}
 		put.stage, put.request.Request = putLinks, &warderv1.PlanStep_LinkAccount{LinkAccount: request}
 	}
 	return put

@@ -31,6 +31,13 @@ func (s Session) wasEnded(tx *kv.Tx, holder identity.Principal, now time.Time) (
 	return !isSignedIn && err == nil, err
 }
 
+func (u User) hasLostEndpointSession(tx *kv.Tx, now time.Time) (bool, error) {
+	if u.EndpointSession == (registry.KeyHash{}) {
+		return false, nil
+	}
+	return session.HasEnded(tx, u.Holder, u.EndpointSession, now)
+}
+
 // EndUnpermitted marks the users whose holders may no longer connect, so that [Store.Sweep] ends them. In doubt, mayConnect must
 // report true. The leader calls it every few seconds.
 func (s *Store) EndUnpermitted(ctx context.Context, mayConnect func(holder identity.Principal, role ID) bool) error {

@@ -46,6 +46,9 @@ func mustEnd(tx *kv.Tx, u User, now time.Time) (bool, error) {
 	if wasEnded, err := u.Session.wasEnded(tx, u.Holder, now); wasEnded || err != nil {
 		return wasEnded, err
 	}
+	if hasEnded, err := u.hasLostEndpointSession(tx, now); hasEnded || err != nil {
+		return hasEnded, err
+	}
 	holder, err := registry.GetTx(tx, u.Holder)
 	if err == nil {
 		_, err = roleTx(tx, u.roleID())

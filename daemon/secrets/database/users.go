@@ -10,8 +10,10 @@ import (
 
 	"warder/daemon/core/authorization/registry"
 	"warder/daemon/core/base/identity"
+	"warder/daemon/core/lifecycle/upgrade"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/secrets/database/engine"
+	"warder/internal/version"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -43,6 +45,8 @@ type User struct {
 	Expires  time.Time          `json:"expires"`
 	Failure  string             `json:"failure,omitempty"` // of the last attempt to end it
 	Session  Session            `json:"session,omitzero"`  // in which a person has got or last renewed it
+	// EndpointSession is the key of the session with which the user ends. It is zero unless the holder has got the user at an endpoint.
+	EndpointSession registry.KeyHash `json:"endpoint_session,omitzero"`
 	// SignIn is how the holder had signed in when it got the user.
 	SignIn identity.SignInSource `json:"sign_in,omitzero"`
 	Origin
@@ -66,6 +70,8 @@ type Holder struct {
 	NotAfter time.Time // the latest expiry of the user; zero if only the role limits it
 	Session  Session
 	SignIn   identity.SignInSource
+	// EndpointSession is as in [User].
+	EndpointSession registry.KeyHash
 }
 
 // limit returns the earlier of an expiry and the holder's latest one.
@@ -78,6 +84,7 @@ func (h Holder) limit(expires time.Time) time.Time {
 
 // Lease tells a holder how long its user lasts.
 type Lease struct {
+	Created     time.Time
 	ExpiresIn   time.Duration
 	RenewWithin time.Duration
 	Replace     bool     // the user cannot be extended far enough, or has another address
@@ -97,7 +104,9 @@ type NewUser struct {
 const failoverNotice = 10 * time.Second
 
 func (s *Store) lease(r Role, d Database, u User) Lease {
-	lease := Lease{ExpiresIn: u.Expires.Sub(s.cfg.Clock()), RenewWithin: r.renewBelow() - r.SurvivesOutage(), Addresses: r.addresses(d)}
+	lease := Lease{
+		Created: u.Created, ExpiresIn: u.Expires.Sub(s.cfg.Clock()), RenewWithin: r.renewBelow() - r.SurvivesOutage(), Addresses: r.addresses(d),
+	}
 	if len(d.Standbys) > 0 {
 		lease.RenewWithin = min(lease.RenewWithin, failoverNotice)
 	}
@@ -133,6 +142,11 @@ func (s *Store) storeNew(ctx context.Context, u User, limit int64) error {
 		if _, err := databaseTx(tx, u.Database); err != nil {
 			return err
 		}
+		if u.EndpointSession != (registry.KeyHash{}) {
+			if err := upgrade.Require(tx, version.Release0100, "a database user at warder agent vault"); err != nil {
+				return err
+			}
+		}
 		tx.Add(u.countKey(), 1, limit)
 		return kvjson.Put(tx, u.key(), u)
 	})
@@ -157,7 +171,7 @@ func (s *Store) CreateUser(ctx context.Context, role ID, holder Holder, name str
 	err = s.withConn(ctx, &d, ErrUnavailable, func(conn engine.Conn) error {
 		u, password := s.newUser(r, holder.Identity, name), rand.Text()
 		u.Expires, u.Session, u.SignIn = holder.limit(u.Expires), holder.Session, holder.SignIn
-		u.Address, u.Origin = strings.Join(r.addresses(d), ","), origin
+		u.Address, u.Origin, u.EndpointSession = strings.Join(r.addresses(d), ","), origin, holder.EndpointSession
 		if err := s.admit(ctx, conn, u, int(r.MaxUsers)); err != nil {
 			return err
 		}
@@ -208,24 +222,48 @@ func (s *Store) changeUser(ctx context.Context, d Database, u User, modify func(
 	})
 }
 
-// Renew extends a holder's user to ttl from now, within the role's limits. If ttl is 0, it extends the user only when that is due.
-func (s *Store) Renew(ctx context.Context, role ID, holder Holder, name string, ttl time.Duration) (Lease, error) {
+// findOwn returns a holder's active user with its role and its database, or [ErrNoUser].
+func (s *Store) findOwn(ctx context.Context, role ID, holder Holder, name string) (r Role, d Database, u User, err error) {
 	if err := s.cfg.DB.Barrier(ctx); err != nil { // another node may just have created the user
-		return Lease{}, err
+		return r, d, u, err
 	}
-	r, d, err := s.role(ctx, role)
+	if r, d, err = s.role(ctx, role); err != nil {
+		return r, d, u, err
+	}
+	err = s.cfg.DB.View(ctx, func(tx *kv.Tx) (err error) {
+		if u, err = kvread.Require[User](tx, User{Database: d.ID, Name: name}.key(), ErrNoUser); err != nil {
+			return err
+		}
+		now := s.cfg.Clock()
+		isOwn := u.Role == r.Name && u.Holder == holder.Principal && u.Epoch == holder.Epoch
+		if !isOwn || u.State != Active || !now.Before(u.Expires) {
+			return ErrNoUser
+		}
+		hasEnded, err := u.hasLostEndpointSession(tx, now)
+		if hasEnded {
+			return ErrNoUser
+		}
+		return err
+	})
+	return r, d, u, err
+}
+
+// LookUp returns the lease of a holder's user.
+func (s *Store) LookUp(ctx context.Context, role ID, holder Holder, name string) (Lease, error) {
+	r, d, u, err := s.findOwn(ctx, role, holder, name)
 	if err != nil {
 		return Lease{}, err
 	}
-	u, _, err := kvread.Find[User](ctx, s.cfg.DB, User{Database: d.ID, Name: name}.key())
+	return s.lease(r, d, u), nil
+}
+
+// Renew extends a holder's user to ttl from now, within the role's limits. If ttl is 0, it extends the user only when that is due.
+func (s *Store) Renew(ctx context.Context, role ID, holder Holder, name string, ttl time.Duration) (Lease, error) {
+	r, d, u, err := s.findOwn(ctx, role, holder, name)
 	if err != nil {
 		return Lease{}, err
 	}
 	now := s.cfg.Clock()
-	isOwn := u.Role == r.Name && u.Holder == holder.Principal && u.Epoch == holder.Epoch
-	if !isOwn || u.State != Active || !now.Before(u.Expires) {
-		return Lease{}, ErrNoUser
-	}
 	if !u.Session.Ends.IsZero() && u.Session.Key != holder.Session.Key { // she has signed in again
 		if err := s.changeUser(ctx, d, u, func(u *User) { u.Session = holder.Session }); err != nil {
 			return Lease{}, err

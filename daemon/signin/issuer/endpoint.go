@@ -23,7 +23,12 @@ var errSecretIDRefused = problem.Public(problem.Unauthenticated, "the role ID or
 type Login struct {
 	Identity registry.Identity
 	SignIn   identity.SignIn
-	TTL      time.Duration
+	// TTL is how long the session lasts without a renewal, and Limit is the latest end that renewals can give it.
+	TTL   time.Duration
+	Limit time.Time
+	AtEndpoint
+	// SecretID is the hash of an AppRole's secret ID, for [Store.RenewedEnd].
+	SecretID string
 	// Redeem must be committed with the session.
 	Redeem func(*kv.Tx) error
 }
@@ -34,7 +39,7 @@ func (s *Store) VerifyWorkloadToken(ctx context.Context, id ID, token, role stri
 	if err != nil {
 		return nil, err
 	}
-	v, err := s.VerifyToken(ctx, id, token, presented.key)
+	v, err := s.verify(ctx, id, attempt{proof: token, key: presented.key, isAtEndpoint: true})
 	if err != nil {
 		return nil, err
 	}
@@ -45,7 +50,26 @@ func (s *Store) VerifyWorkloadToken(ctx context.Context, id ID, token, role stri
 	if !slices.Contains([]string{"", id.Name.String(), who.Name.String()}, role) {
 		return nil, s.noteRefusal(v.issuer, refusef("the token is that of %s, but the login has the role %.63q", who, role))
 	}
-	return &Login{Identity: v.Identity, SignIn: v.SignIn, TTL: v.TTL, Redeem: v.Redeem}, nil
+	login := v.issuer.newLogin(v.Identity, v.SignIn)
+	login.Redeem = v.Redeem
+	return login, nil
+}
+
+func (i *Issuer) newLogin(who registry.Identity, signIn identity.SignIn) *Login {
+	return &Login{Identity: who, SignIn: signIn, TTL: i.TTL, Limit: signIn.Time.Add(i.maxAge()), AtEndpoint: i.AtEndpoint}
+}
+
+// checkAudienceAtEndpoint demands one of the link's audiences, or else the issuer's. As in Vault, the token may have further ones.
+func (v *Verified) checkAudienceAtEndpoint() error {
+	wanted := v.link.Audiences
+	if len(wanted) == 0 {
+		wanted = []string{v.issuer.Audience}
+	}
+	audiences := v.claims.values("aud")
+	if !slices.ContainsFunc(audiences, func(audience string) bool { return slices.Contains(wanted, audience) }) {
+		return refusef("the token of %q has the audience %q; want one of %q", v.SignIn.Subject, audiences, wanted)
+	}
+	return nil
 }
 
 // VerifySecretID checks an AppRole's login. Its errors do not say what was wrong.
@@ -103,5 +127,10 @@ func (s *Store) redeemSecretID(tx *kv.Tx, key kv.Key, now time.Time) (*Login, er
 		}
 	}
 	signIn := identity.SignIn{Method: identity.MethodAppRole, Issuer: role.ID.String(), Subject: found.Accessor, Time: now}
-	return &Login{Identity: known, SignIn: signIn, TTL: role.TTL}, nil
+	login := role.newLogin(known, signIn)
+	login.SecretID = found.Hash
+	if found.HasExpired(login.Limit) {
+		login.Limit = found.Expires
+	}
+	return login, nil
 }

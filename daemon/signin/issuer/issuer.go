@@ -68,6 +68,7 @@ type Issuer struct {
 	RoleID             string             `json:"role_id,omitempty"`
 	AddedBy            identity.Principal `json:"added_by"`
 	People             People             `json:"people,omitzero"`
+	AtEndpoint         AtEndpoint         `json:"at_endpoint,omitzero"`
 
 	// The store sets the following fields.
 
@@ -120,6 +121,9 @@ func (i *Issuer) setDefaults(audience string) {
 func (i *Issuer) validate() error {
 	if _, known := presets()[i.Preset]; !known {
 		return fmt.Errorf("the preset must be one of %v", presetNames())
+	}
+	if err := i.validateAtEndpoint(); err != nil {
+		return err
 	}
 	if i.Preset == AppRole {
 		return i.validateAppRole()

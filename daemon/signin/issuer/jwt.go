@@ -26,8 +26,9 @@ func signatureAlgorithms() []jose.SignatureAlgorithm {
 }
 
 // verifyJWT checks a token's signature, origin, audience and times. It ignores the headers jku, jwk, x5u and x5c.
-func (s *Store) verifyJWT(ctx context.Context, issuer *Issuer, token string) (found claims, hash string, err error) {
-	signed, err := jose.ParseSignedCompact(token, signatureAlgorithms())
+// At an endpoint, the audience depends on the token's link, so the caller checks it.
+func (s *Store) verifyJWT(ctx context.Context, issuer *Issuer, presented attempt) (found claims, hash string, err error) {
+	signed, err := jose.ParseSignedCompact(presented.proof, signatureAlgorithms())
 	if err != nil {
 		return nil, "", refusef("the proof is not a JWT with an RSA, ECDSA or Ed25519 signature")
 	}
@@ -63,10 +64,13 @@ func (s *Store) verifyJWT(ctx context.Context, issuer *Issuer, token string) (fo
 	if err := found.checkOrigin(issuer); err != nil {
 		return found, hash, err
 	}
+	if presented.isAtEndpoint {
+		return found, hash, found.checkTimes(found.endAtEndpoint(), s.cfg.Clock(), s.cfg.Leeway)
+	}
 	if err := found.checkAudience(issuer); err != nil {
 		return found, hash, err
 	}
-	return found, hash, found.checkTimes(s.cfg.Clock(), s.cfg.Leeway)
+	return found, hash, found.checkTimes(found.time("exp"), s.cfg.Clock(), s.cfg.Leeway)
 }
 
 // hashToken returns the hash under which a used token is recorded. The hash is the same for all registered issuers that accept the token.
@@ -116,8 +120,19 @@ func (c claims) issued() time.Time {
 	return c.time("exp").Add(-maxTokenLife)
 }
 
-func (c claims) checkTimes(now time.Time, leeway time.Duration) error {
-	switch expires := c.time("exp"); {
+// endAtEndpoint returns when an endpoint stops accepting a token. Kubernetes extends a pod's default token to a year, and puts the
+// expiry that the kubelet has asked for into the claim warnafter. The kubelet replaces the token before that time.
+func (c claims) endAtEndpoint() time.Time {
+	pod, _ := c["kubernetes.io"].(map[string]any)
+	expires, warnAfter := c.time("exp"), claims(pod).time("warnafter")
+	if !warnAfter.IsZero() && warnAfter.Before(expires) {
+		return warnAfter
+	}
+	return expires
+}
+
+func (c claims) checkTimes(expires, now time.Time, leeway time.Duration) error {
+	switch {
 	case expires.IsZero() || expires.Sub(now) > maxTokenLife:
 		return refusef("the token does not expire within %s", maxTokenLife)
 	case !now.Before(expires.Add(leeway)):

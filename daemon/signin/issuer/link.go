@@ -11,9 +11,11 @@ import (
 	"warder/daemon/core/authorization/registry"
 	"warder/daemon/core/base/identity"
 	"warder/daemon/core/custody/backup"
+	"warder/daemon/core/lifecycle/upgrade"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/core/storage/kvwrite"
 	"warder/internal/lazy"
+	"warder/internal/version"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -31,6 +33,8 @@ type Link struct {
 	Subject string `json:"subject,omitempty"`
 	// Registration is random, and only a workload has it. With it, exchanged tokens end with their link.
 	Registration string `json:"registration,omitempty"`
+	// Audiences, if set, replace the issuer's audience for a workload's logins at an endpoint.
+	Audiences []string `json:"audiences,omitempty"`
 }
 
 func linksKey(id ID) kv.Key { return kv.K(linkPrefix, id.Namespace.String(), id.Name.String()) }
@@ -39,7 +43,7 @@ func linkKey(id ID, account string) kv.Key { return kv.K(append(linksKey(id).Par
 
 // Link links an account to a registered identity. It returns [ErrLinked] if either already has a link at this issuer.
 // This check ignores the letter case of accounts.
-func (s *Store) Link(ctx context.Context, id ID, account string, who identity.Principal) error {
+func (s *Store) Link(ctx context.Context, id ID, account string, who identity.Principal, audiences ...string) error {
 	if !isSubject(account) || strings.TrimSpace(account) != account {
 		return fmt.Errorf("%w: an account has 1 to %d printable ASCII characters, without spaces around them", ErrInvalid, maxSubject)
 	}
@@ -50,6 +54,9 @@ func (s *Store) Link(ctx context.Context, id ID, account string, who identity.Pr
 		}
 		if err := issuer.checkLink(account, who); err != nil {
 			return fmt.Errorf("%w: %w", ErrInvalid, err)
+		}
+		if err := issuer.checkLinkAudiences(tx, audiences); err != nil {
+			return err
 		}
 		if err := checkEnabled(tx, who); err != nil {
 			return err
@@ -69,7 +76,7 @@ func (s *Store) Link(ctx context.Context, id ID, account string, who identity.Pr
 				return fmt.Errorf("%w: %s signs in as %s", ErrLinked, link.Account, link.Identity)
 			}
 		}
-		link := Link{Account: account, Identity: who}
+		link := Link{Account: account, Identity: who, Audiences: audiences}
 		if issuer.isShared() {
 			link.Registration = rand.Text()
 		}
@@ -104,6 +111,16 @@ func (i *Issuer) checkLink(account string, who identity.Principal) error {
 		return errors.New("write the subject as system:serviceaccount:NAMESPACE:NAME")
 	}
 	return i.checkTenant(Condition{Claim: "sub", Values: []string{account}})
+}
+
+func (i *Issuer) checkLinkAudiences(tx *kv.Tx, audiences []string) error {
+	if len(audiences) == 0 {
+		return nil
+	}
+	if !i.Preset.worksAtEndpoint() {
+		return fmt.Errorf("%w: a link has audiences only for warder agent vault, which does not serve the preset %s", ErrInvalid, i.Preset)
+	}
+	return upgrade.Require(tx, version.Release0100, "a link with audiences")
 }
 
 // Unlink removes an identity's link, and ends its sessions from this issuer.
@@ -187,7 +204,7 @@ func (v *Verified) redeemLink(tx *kv.Tx) error {
 		return v.redeemPerson(tx)
 	case link == nil:
 		return refusef("the link of %q was removed", v.link.Account)
-	case link.Identity != v.Identity.Principal:
+	case link.Identity != v.Identity.Principal, link.Registration != v.link.Registration:
 		return refusef("the link of %q has changed", link.Account)
 	case v.issuer.isShared(): // the account is the subject
 		return nil

@@ -60,6 +60,9 @@ func presetNames() []Preset { return slices.Sorted(maps.Keys(presets())) }
 // SingleUse returns the preset's default for [Issuer.SingleUse].
 func (p Preset) SingleUse() bool { return issuerpreset.Of(string(p)).SingleUse }
 
+// worksAtEndpoint reports whether the preset's proofs can sign in through an endpoint.
+func (p Preset) worksAtEndpoint() bool { return p != OIDC && p != SPIFFEX509 }
+
 // keyUse returns the parameter "use" of the keys that verify the preset's proofs (RFC 7517, section 4.2; SPIFFE Trust Domain and Bundle,
 // section 4.2.2).
 func (p Preset) keyUse() string {

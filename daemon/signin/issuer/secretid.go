@@ -81,7 +81,7 @@ func (i *Issuer) validateAppRole() error {
 	hasRules := len(i.Conditions) > 0 || i.SingleUse || !i.People.IsZero()
 	switch {
 	case hasRules || strings.Join(others, "") != "":
-		return errors.New("the preset approle has only an identity, a role ID and a ttl")
+		return errors.New("the preset approle has only an identity, a role ID, and the settings of its tokens")
 	case i.Identity.Kind != identity.Workload:
 		return errors.New("the preset approle needs a workload as its identity")
 	case i.Identity.Namespace != i.ID.Namespace:

@@ -15,9 +15,11 @@ import (
 	"warder/daemon/core/authorization/registry"
 	"warder/daemon/core/base/identity"
 	"warder/daemon/core/custody/backup"
+	"warder/daemon/core/lifecycle/upgrade"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/core/storage/kvwrite"
 	"warder/internal/sockets"
+	"warder/internal/version"
 	"warder/keystore/kv"
 	"warder/keystore/kvjson"
 )
@@ -87,6 +89,11 @@ func (s *Store) put(ctx context.Context, issuer Issuer, update func(tx *kv.Tx, s
 	issuer.AddedAt, issuer.Registration = s.cfg.Clock().UTC(), rand.Text()
 	var stored *Issuer
 	err := kvwrite.Update(ctx, s.cfg.DB, func(tx *kv.Tx) error {
+		if issuer.AtEndpoint != (AtEndpoint{}) {
+			if err := upgrade.Require(tx, version.Release0100, "an issuer with max_ttl, periodic or no_child_tokens"); err != nil {
+				return err
+			}
+		}
 		others, err := kvjson.List[*Issuer](tx, kv.K(issuerPrefix, issuer.ID.Namespace.String()))
 		if err != nil {
 			return err
@@ -130,6 +137,9 @@ func (i *Issuer) takeKeysOf(next Issuer) error {
 		i.SingleUse != next.SingleUse || i.AccountClaim != next.AccountClaim || i.PublicClientSecret != next.PublicClientSecret ||
 		!slices.EqualFunc(i.Conditions, next.Conditions, isSame) {
 		return fmt.Errorf("%w: %s; only its keys can be replaced, so repeat its other settings, or add --replace", ErrExists, i.ID)
+	}
+	if i.AtEndpoint != next.AtEndpoint {
+		return fmt.Errorf("%w: %s, with other settings for Vault's tokens; repeat them, or add --replace", ErrExists, i.ID)
 	}
 	if i.Preset == AppRole {
 		return fmt.Errorf("%w: %s; to change its role ID, add --replace", ErrExists, i.ID)

@@ -15,7 +15,7 @@ import (
 func TestWhichTimesATokenMayState(t *testing.T) {
 	const now = 1_000_000
 	in := func(seconds int) json.Number { return json.Number(fmt.Sprint(now + seconds)) }
-	check := func(c claims) error { return c.checkTimes(time.Unix(now, 0), time.Minute) }
+	check := func(c claims) error { return c.checkTimes(c.time("exp"), time.Unix(now, 0), time.Minute) }
 	ruletest.Accepted(t, map[string]error{
 		"it ends in 48 hours":        check(claims{"exp": in(48 * 3600)}),
 		"it ended within the leeway": check(claims{"exp": in(-59)}),

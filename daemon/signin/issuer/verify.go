@@ -45,6 +45,8 @@ type attempt struct {
 	proof string
 	key   registry.KeyHash
 	csr   *x509.CertificateRequest // nil for [Store.VerifyToken]; its signature is not checked yet
+	// isAtEndpoint means that one of Vault's clients has sent the token. Many of them can send only a pod's default token.
+	isAtEndpoint bool
 }
 
 // Verify checks a token or an X.509-SVID, with which the caller asks for a certificate. csr is a PKCS #10 request in DER. For a wrong proof, the
@@ -65,7 +67,7 @@ func newAttempt(proof string, csr []byte) (attempt, error) {
 	if err != nil {
 		return attempt{}, ErrRefused
 	}
-	return attempt{proof, sha256.Sum256(request.RawSubjectPublicKeyInfo), request}, nil
+	return attempt{proof: proof, key: sha256.Sum256(request.RawSubjectPublicKeyInfo), csr: request}, nil
 }
 
 // VerifyToken is like Verify for a caller that wants no certificate, as in a token exchange (RFC 8693). It accepts only workloads' tokens.
@@ -91,6 +93,11 @@ func (s *Store) verify(ctx context.Context, id ID, presented attempt) (*Verified
 		err = s.cfg.DB.View(ctx, func(tx *kv.Tx) error {
 			if err := v.findIdentity(tx); err != nil {
 				return err
+			}
+			if presented.isAtEndpoint {
+				if err := v.checkAudienceAtEndpoint(); err != nil {
+					return err
+				}
 			}
 			if err := v.checkIssuedAfterRevocation(s.cfg.Leeway); err != nil {
 				return err
@@ -130,7 +137,7 @@ func (s *Store) checkProof(ctx context.Context, v *Verified, presented attempt) 
 		v.SignIn.Method = identity.MethodX509SVID
 		v.claims, err = s.verifySVID(ctx, v.issuer, presented)
 	default:
-		v.claims, v.tokenHash, err = s.verifyJWT(ctx, v.issuer, presented.proof)
+		v.claims, v.tokenHash, err = s.verifyJWT(ctx, v.issuer, presented)
 	}
 	if err != nil {
 		return err

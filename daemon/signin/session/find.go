@@ -21,17 +21,23 @@ type cachedRecord struct {
 	changes uint64 // the watcher's count before the record was read
 }
 
-// Find returns the sign-in of the session with the given key and ID, and the identity's epoch at the sign-in.
-// It returns [ErrEnded] if this node has no such session. The caller checks the epoch and the certificate's validity period.
-func (s *Store) Find(ctx context.Context, cache *Cache, p identity.Principal, key registry.KeyHash, id string) (_ identity.SignIn, epoch uint64, _ error) {
+// Found is a stored session.
+type Found struct {
+	SignIn identity.SignIn
+	Epoch  uint64 // of the identity, at the sign-in
+	Ends   time.Time
+}
+
+// Find returns the session with the given key and ID, or [ErrEnded] if this node has none. The caller checks its epoch and its end.
+func (s *Store) Find(ctx context.Context, cache *Cache, p identity.Principal, key registry.KeyHash, id string) (Found, error) {
 	found, err := s.read(ctx, cache, s.sessions, func() kv.Key { return recordKey(sessionPrefix, p, key) })
 	if err != nil {
-		return identity.SignIn{}, 0, err
+		return Found{}, err
 	}
 	if !found.exists() || found.ID != id {
-		return identity.SignIn{}, 0, ErrEnded
+		return Found{}, ErrEnded
 	}
-	return found.SignIn, found.Epoch, nil
+	return Found{found.SignIn, found.Epoch, found.Ends}, nil
 }
 
 // FindForRegisteredKey returns the sign-in of an ordinary certificate, with the second factor that [Store.AddFactor] has recorded for its key.

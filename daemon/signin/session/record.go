@@ -25,6 +25,7 @@ type record struct {
 	Epoch     uint64             `json:"epoch"`
 	Ends      time.Time          `json:"ends"`
 	SignIn    identity.SignIn    `json:"sign_in"`
+	Renewal   Renewal            `json:"renewal,omitzero"`
 }
 
 func recordKey(prefix string, p identity.Principal, key registry.KeyHash) kv.Key {

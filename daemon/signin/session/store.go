@@ -77,6 +77,8 @@ type Request struct {
 	TTL       time.Duration // from one minute to MaxTTL
 	// SignIn describes the proof. A zero Time means that its age is unknown.
 	SignIn identity.SignIn
+	// Renewal is set only if an endpoint holds the session.
+	Renewal Renewal
 	// InTransaction, if set, runs in the transaction that stores the session, possibly several times.
 	// If it returns an error, no session starts.
 	InTransaction func(*kv.Tx) error
@@ -133,7 +135,7 @@ func (s *Store) startTx(tx *kv.Tx, r Request, key kv.Key) (pki.Certificate, erro
 		return pki.Certificate{}, err
 	}
 	// Each new session gets a random ID. So the certificates of an ended session stay invalid, even if the same key signs in again.
-	next := record{ID: rand.Text(), Principal: r.Principal, Epoch: r.Epoch, SignIn: r.SignIn}
+	next := record{ID: rand.Text(), Principal: r.Principal, Epoch: r.Epoch, SignIn: r.SignIn, Renewal: r.Renewal}
 	if old.isValid(r.Epoch, s.cfg.Clock()) {
 		// A CSR is not secret. Another caller who submits a copy must not overwrite the session of the key's owner.
 		if !isSameCaller(old.SignIn, r.SignIn) {
@@ -151,6 +153,9 @@ func (s *Store) startTx(tx *kv.Tx, r Request, key kv.Key) (pki.Certificate, erro
 	}
 	if certificate.NotAfter.After(next.Ends) {
 		next.Ends = certificate.NotAfter
+	}
+	if !r.Renewal.Limit.IsZero() {
+		next.Ends = r.Renewal.FirstEnd(r.SignIn, r.TTL)
 	}
 	return certificate, kvjson.Put(tx, key, next)
 }

@@ -158,11 +158,12 @@ type DatabaseServiceClient interface {
 	PutDatabaseRole(context.Context, *v1.PutDatabaseRoleRequest) (*v1.PutDatabaseRoleResponse, error)
 	// DeleteDatabaseRole deletes a role, and ends its users.
 	DeleteDatabaseRole(context.Context, *v1.DeleteDatabaseRoleRequest) (*v1.DeleteDatabaseRoleResponse, error)
-	// CreateDatabaseUser creates a user for the caller.
+	// CreateDatabaseUser creates a user for the caller. If an endpoint holds the caller's session, the user ends with that session.
 	CreateDatabaseUser(context.Context, *v1.CreateDatabaseUserRequest) (*v1.CreateDatabaseUserResponse, error)
 	// RenewDatabaseUser extends a user of the caller. The error is NOT_FOUND if the user has ended.
 	RenewDatabaseUser(context.Context, *v1.RenewDatabaseUserRequest) (*v1.RenewDatabaseUserResponse, error)
 	// ReleaseDatabaseUser ends a user of the caller. It succeeds if the user is gone, or can no longer log in and has no session.
+	// The error is NOT_FOUND if the user belongs to another identity.
 	ReleaseDatabaseUser(context.Context, *v1.ReleaseDatabaseUserRequest) (*v1.ReleaseDatabaseUserResponse, error)
 	// ListDatabaseUsers returns the users of a namespace, in pages.
 	ListDatabaseUsers(context.Context, *v1.ListDatabaseUsersRequest) (*v1.ListDatabaseUsersResponse, error)
@@ -190,11 +191,12 @@ type DatabaseServiceHandler interface {
 	PutDatabaseRole(context.Context, *v1.PutDatabaseRoleRequest) (*v1.PutDatabaseRoleResponse, error)
 	// DeleteDatabaseRole deletes a role, and ends its users.
 	DeleteDatabaseRole(context.Context, *v1.DeleteDatabaseRoleRequest) (*v1.DeleteDatabaseRoleResponse, error)
-	// CreateDatabaseUser creates a user for the caller.
+	// CreateDatabaseUser creates a user for the caller. If an endpoint holds the caller's session, the user ends with that session.
 	CreateDatabaseUser(context.Context, *v1.CreateDatabaseUserRequest) (*v1.CreateDatabaseUserResponse, error)
 	// RenewDatabaseUser extends a user of the caller. The error is NOT_FOUND if the user has ended.
 	RenewDatabaseUser(context.Context, *v1.RenewDatabaseUserRequest) (*v1.RenewDatabaseUserResponse, error)
 	// ReleaseDatabaseUser ends a user of the caller. It succeeds if the user is gone, or can no longer log in and has no session.
+	// The error is NOT_FOUND if the user belongs to another identity.
 	ReleaseDatabaseUser(context.Context, *v1.ReleaseDatabaseUserRequest) (*v1.ReleaseDatabaseUserResponse, error)
 	// ListDatabaseUsers returns the users of a namespace, in pages.
 	ListDatabaseUsers(context.Context, *v1.ListDatabaseUsersRequest) (*v1.ListDatabaseUsersResponse, error)

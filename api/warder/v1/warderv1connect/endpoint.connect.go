@@ -37,6 +37,9 @@ const (
 	// EndpointServiceCheckSessionProcedure is the procedure name of the EndpointService's CheckSession
 	// RPC.
 	EndpointServiceCheckSessionProcedure = "/warder.v1.EndpointService/CheckSession"
+	// EndpointServiceRenewSessionProcedure is the procedure name of the EndpointService's RenewSession
+	// RPC.
+	EndpointServiceRenewSessionProcedure = "/warder.v1.EndpointService/RenewSession"
 	// SecretIDServiceAddSecretIDProcedure is the procedure name of the SecretIDService's AddSecretID
 	// RPC.
 	SecretIDServiceAddSecretIDProcedure = "/warder.v1.SecretIDService/AddSecretID"
@@ -73,6 +76,14 @@ var (
 			IdempotencyLevel: connect.IdempotencyIdempotent,
 		}
 	})
+	endpointServiceRenewSessionSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_endpoint_proto.Services().ByName("EndpointService").Methods().ByName("RenewSession"),
+			Procedure:        EndpointServiceRenewSessionProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
 )
 
 // EndpointServiceClient is a client for the warder.v1.EndpointService service.
@@ -85,6 +96,9 @@ type EndpointServiceClient interface {
 	SignInThroughEndpoint(context.Context, *v1.SignInThroughEndpointRequest) (*v1.SignInThroughEndpointResponse, error)
 	// CheckSession succeeds if the caller is authenticated.
 	CheckSession(context.Context, *v1.CheckSessionRequest) (*v1.CheckSessionResponse, error)
+	// RenewSession sets the end of the session in the header Warder-Session, within its issuer's max_ttl and the life of its secret ID.
+	// The certificate stays the same, and works after its own expiry.
+	RenewSession(context.Context, *v1.RenewSessionRequest) (*v1.RenewSessionResponse, error)
 }
 
 // NewEndpointServiceClient constructs a client for the warder.v1.EndpointService service. Multiple
@@ -103,6 +117,9 @@ type EndpointServiceHandler interface {
 	SignInThroughEndpoint(context.Context, *v1.SignInThroughEndpointRequest) (*v1.SignInThroughEndpointResponse, error)
 	// CheckSession succeeds if the caller is authenticated.
 	CheckSession(context.Context, *v1.CheckSessionRequest) (*v1.CheckSessionResponse, error)
+	// RenewSession sets the end of the session in the header Warder-Session, within its issuer's max_ttl and the life of its secret ID.
+	// The certificate stays the same, and works after its own expiry.
+	RenewSession(context.Context, *v1.RenewSessionRequest) (*v1.RenewSessionResponse, error)
 }
 
 // RegisterEndpointServiceHandler registers svc as the warder.v1.EndpointService implementation on
@@ -113,6 +130,7 @@ func RegisterEndpointServiceHandler(server *connect.Server, svc EndpointServiceH
 		connect.Method{Spec: endpointServiceGetEndpointKeySpec(), Handler: adapter.getEndpointKey},
 		connect.Method{Spec: endpointServiceSignInThroughEndpointSpec(), Handler: adapter.signInThroughEndpoint},
 		connect.Method{Spec: endpointServiceCheckSessionSpec(), Handler: adapter.checkSession},
+		connect.Method{Spec: endpointServiceRenewSessionSpec(), Handler: adapter.renewSession},
 	)
 }
 
@@ -129,6 +147,10 @@ func (UnimplementedEndpointServiceHandler) SignInThroughEndpoint(context.Context
 
 func (UnimplementedEndpointServiceHandler) CheckSession(context.Context, *v1.CheckSessionRequest) (*v1.CheckSessionResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.EndpointService.CheckSession is not implemented")
+}
+
+func (UnimplementedEndpointServiceHandler) RenewSession(context.Context, *v1.RenewSessionRequest) (*v1.RenewSessionResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.EndpointService.RenewSession is not implemented")
 }
 
 type endpointServiceClient struct {
@@ -154,6 +176,14 @@ func (c *endpointServiceClient) SignInThroughEndpoint(ctx context.Context, req *
 func (c *endpointServiceClient) CheckSession(ctx context.Context, req *v1.CheckSessionRequest) (*v1.CheckSessionResponse, error) {
 	var res v1.CheckSessionResponse
 	if err := c.client.CallUnary(ctx, endpointServiceCheckSessionSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *endpointServiceClient) RenewSession(ctx context.Context, req *v1.RenewSessionRequest) (*v1.RenewSessionResponse, error) {
+	var res v1.RenewSessionResponse
+	if err := c.client.CallUnary(ctx, endpointServiceRenewSessionSpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -191,6 +221,18 @@ func (h endpointServiceHandler) checkSession(ctx context.Context, _ connect.Spec
 		return err
 	}
 	res, err := h.svc.CheckSession(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h endpointServiceHandler) renewSession(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.RenewSessionRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.RenewSession(ctx, &req)
 	if err != nil {
 		return err
 	}

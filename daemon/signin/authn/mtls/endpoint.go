@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"slices"
 	"sync"
+	"time"
 
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/storage/cache"
@@ -57,12 +58,20 @@ func (c *forwardedCache) put(header string, session *Connection) {
 
 // parseSessionHeader returns a connection without a certificate if the header has none.
 func parseSessionHeader(header string) *Connection {
-	return NewConnection(func() (state tls.ConnectionState) {
-		if der, err := base64.StdEncoding.DecodeString(header); err == nil {
-			state.PeerCertificates, _ = x509.ParseCertificates(der) // nil after an error
-		}
-		return state
-	})
+	var state tls.ConnectionState
+	if der, err := base64.StdEncoding.DecodeString(header); err == nil {
+		state.PeerCertificates, _ = x509.ParseCertificates(der) // nil after an error
+	}
+	return NewConnection(func() tls.ConnectionState { return state })
+}
+
+// timeOfCheck returns the time at which a forwarded certificate must be valid. Renewals extend its session beyond its own expiry, so
+// only the session's record decides whether it has expired. Its authority must still be trusted.
+func timeOfCheck(session *Connection, now time.Time) time.Time {
+	if chain := session.state().PeerCertificates; len(chain) > 0 && now.After(chain[0].NotAfter) {
+		return chain[0].NotAfter
+	}
+	return now
 }
 
 func (a *Authenticator) authenticateForwarded(ctx context.Context, presented forwarded) (access.Caller, error) {
@@ -78,7 +87,7 @@ func (a *Authenticator) authenticateForwarded(ctx context.Context, presented for
 	if !isCached {
 		session = parseSessionHeader(header)
 	}
-	caller, err := a.authenticate(ctx, session)
+	caller, err := a.authenticate(ctx, session, timeOfCheck(session, a.cfg.Clock()))
 	if !isCached && session.Verified() {
 		a.forwarded.put(header, session)
 	}

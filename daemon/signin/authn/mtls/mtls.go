@@ -113,7 +113,7 @@ func (a *Authenticator) Authenticate(ctx context.Context, evidence access.Eviden
 	case forwarded:
 		return a.authenticateForwarded(ctx, presented)
 	case *Connection:
-		caller, err := a.authenticate(ctx, presented)
+		caller, err := a.authenticate(ctx, presented, a.cfg.Clock())
 		if caller.SignIn.IsThroughEndpoint() {
 			return access.Caller{}, session.ErrEnded
 		}
@@ -122,8 +122,9 @@ func (a *Authenticator) Authenticate(ctx context.Context, evidence access.Eviden
 	return access.Caller{}, ErrNoCertificate
 }
 
-func (a *Authenticator) authenticate(ctx context.Context, connection *Connection) (access.Caller, error) {
-	now, found := a.cfg.Clock(), connection.verified.Load()
+// authenticate demands a certificate that is valid at the time now.
+func (a *Authenticator) authenticate(ctx context.Context, connection *Connection, now time.Time) (access.Caller, error) {
+	found := connection.verified.Load()
 	if found == nil {
 		var err error
 		if found, err = a.verify(ctx, connection.state(), now); err != nil {

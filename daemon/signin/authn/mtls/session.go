@@ -35,13 +35,22 @@ func (a *Authenticator) authenticateSession(ctx context.Context, found *verified
 }
 
 func (a *Authenticator) findSession(ctx context.Context, found *verifiedCertificate) (access.Caller, error) {
-	signIn, epoch, err := a.cfg.Sessions.Find(ctx, &found.cache, found.principal, found.key, found.session.ID)
+	stored, err := a.cfg.Sessions.Find(ctx, &found.cache, found.principal, found.key, found.session.ID)
 	if err != nil {
 		return access.Caller{}, err
 	}
 	known, _ := a.cfg.Registry.Lookup(found.principal)
-	if known.State != registry.Enabled || known.Epoch != epoch {
+	if known.State != registry.Enabled || known.Epoch != stored.Epoch {
 		return access.Caller{}, session.ErrEnded
 	}
-	return access.Caller{Identity: known, Method: method, Certificate: found.leaf, CertificateHash: found.hash, SignIn: signIn}, nil
+	caller := access.Caller{Identity: known, Method: method, Certificate: found.leaf, CertificateHash: found.hash, SignIn: stored.SignIn}
+	if stored.SignIn.IsThroughEndpoint() {
+		if a.cfg.Clock().After(stored.Ends) {
+			return access.Caller{}, session.ErrEnded
+		}
+		// Tokens and other things that a caller gets end with its certificate, so the caller's copy has the end that renewals have set.
+		caller.Certificate = new(*found.leaf)
+		caller.Certificate.NotAfter = stored.Ends
+	}
+	return caller, nil
 }
