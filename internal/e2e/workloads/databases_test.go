@@ -230,7 +230,7 @@ func TestPlainExecRenewsItsUser(t *testing.T) {
 // prepareDatabaseRoles gives Vault and Warder the same role. The script reads the server's address from a secret.
 func prepareDatabaseRoles(t *testing.T, vault *programs.Vault, cluster *testcluster.Cluster) []string {
 	pg := programs.StartPostgres(t, programs.DebianPostgres(t))
-	pg.SQL(t, "postgres", "CREATE ROLE app; CREATE ROLE warder LOGIN CREATEROLE PASSWORD 'first'")
+	pg.SQL(t, "postgres", "CREATE ROLE app; CREATE ROLE warder LOGIN CREATEROLE PASSWORD 'first'; GRANT app TO warder WITH ADMIN OPTION")
 	vault.Call(t, "POST", "sys/mounts/database", `{"type": "database"}`)
 	vault.Call(t, "POST", "database/config/main", map[string]string{
 		"plugin_name": "postgresql-database-plugin", "allowed_roles": "app", "connection_url": "postgresql://postgres@" + pg.Address + "/postgres?sslmode=disable",
