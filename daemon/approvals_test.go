@@ -33,6 +33,7 @@ func TestEveryRPCCanNeedApproval(t *testing.T) {
 		bodies["CloseService/ClosePositions"] = strings.Replace(bodies["CloseService/ClosePositions"], "true", "false", 1) // no dry run
 		bodies["KeyService/CreateKey"] = strings.Replace(bodies["KeyService/CreateKey"], "TELEMETRY", "FIRMWARE", 1)
 		addSigners(t, n, bodies)
+		n.CallJSON(t, "VaultSecretService/AnnotateVaultSecret", bodies["VaultSecretService/AnnotateVaultSecret"]) // the path must exist
 		n.WantOutput(t, 0, strings.Fields("identity create workload:default/role"))
 		n.WantOutput(t, 0, strings.Fields("issuer add default/role --preset approle --identity workload:default/role"))
 		bodies["SecretIDService/AddSecretID"] = `{"namespace":"default","name":"role"}`

@@ -157,6 +157,7 @@ func TestNoRPCLoosensWithoutTheFactor(t *testing.T) {
 			strings.Fields("OfferProbe ReportProbe"), // they only say whether the caller's program works
 			// These are like a new version.
 			strings.Fields("StartRotation ChangeRotation WaitForRotationStep ReportRotationStep"),
+			strings.Fields("AnnotateVaultSecret DeleteVaultSecret UndeleteVaultSecret"), // a secret keeps its path, and so its readers
 			strings.Fields("IssueToken IssueDelegatedToken CreateLease RenewLease RenewCertificate SignWithKey SignImage CreateSigningGrant "+
 				"SignWithGrant Encrypt GenerateDataKey Rewrap"), // they use a right, and policies decide about each use of a token or a lease
 			strings.Fields("ProveFactor ConfirmInvitation SignInWithFactor FinishBrokerLogin"), // they need a proof

@@ -92,6 +92,7 @@ func TestEveryRequestIsRecordedOnce(t *testing.T) {
 					"IdentityService/RenewCertificate", "LeaseService/ListBrokers", "AlertService/ReportAgent", "TurnService/TakeTurn",
 					"ConsumerService/ReportUse", "ConsumerService/ReportMember", "ConsumerService/ReportTrial",
 					"ProbeService/OfferProbe", "ProbeService/ReportProbe", "EndpointService/GetEndpointKey", "EndpointService/CheckSession",
+					"VaultSecretService/ListVaultRights",
 				}, procedure)
 				if permitted := c.known && needsNoRights && got.Status == http.StatusOK; !permitted && !slices.Contains(c.reasons, got.Reason) {
 					t.Errorf("%s, %s: %d %s; want a refusal with one of %v", procedure, c.name, got.Status, got.Body, c.reasons)

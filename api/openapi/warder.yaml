@@ -777,6 +777,60 @@ components:
           $ref: '#/components/schemas/warder.v1.Credential'
       title: AnnotateSecretResponse
       additionalProperties: false
+    warder.v1.AnnotateVaultSecretRequest:
+      type: object
+      properties:
+        namespace:
+          type: string
+          title: namespace
+          maxLength: 63
+          pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
+        name:
+          type: string
+          title: name
+          maxLength: 63
+          pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
+        mount:
+          type: string
+          title: mount
+          description: |
+            Such as "secret".
+            string.max_bytes = 1024
+            string.min_bytes = 1
+        path:
+          type: string
+          title: path
+          description: |
+            Below the mount, such as "prod/db".
+            string.max_bytes = 3071
+            string.min_bytes = 1
+        casRequired:
+          type:
+            - boolean
+            - "null"
+          title: cas_required
+          description: Absent leaves the setting as it is.
+        labels:
+          type: array
+          items:
+            $ref: '#/components/schemas/warder.v1.VaultLabel'
+          title: labels
+          maxItems: 128
+          description: A label with an empty value is removed. A path has at most 64.
+        replaceLabels:
+          type: boolean
+          title: replace_labels
+          description: Remove all other labels.
+        mustExist:
+          type: boolean
+          title: must_exist
+          description: Fail with NOT_FOUND if the path is new.
+      title: AnnotateVaultSecretRequest
+      additionalProperties: false
+    warder.v1.AnnotateVaultSecretResponse:
+      type: object
+      title: AnnotateVaultSecretResponse
+      additionalProperties: false
     warder.v1.AnswerShape:
       type: object
       properties:
@@ -4115,6 +4169,45 @@ components:
           description: The source is removed, but a program's unfinished rotation has left values that somebody must revoke.
       title: DeleteSourceResponse
       additionalProperties: false
+    warder.v1.DeleteVaultSecretRequest:
+      type: object
+      properties:
+        namespace:
+          type: string
+          title: namespace
+          maxLength: 63
+          pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
+        name:
+          type: string
+          title: name
+          maxLength: 63
+          pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
+        vaultPath:
+          type: string
+          title: vault_path
+          description: |
+            Such as "secret/prod/db".
+            string.max_bytes = 4096
+            string.min_bytes = 1
+        deletion:
+          not:
+            enum:
+              - VAULT_DELETION_UNSPECIFIED
+          title: deletion
+          $ref: '#/components/schemas/warder.v1.VaultDeletion'
+        versions:
+          type: array
+          items:
+            type: integer
+          title: versions
+          maxItems: 1000
+          description: Unknown numbers are ignored.
+      title: DeleteVaultSecretRequest
+      additionalProperties: false
+    warder.v1.DeleteVaultSecretResponse:
+      type: object
+      title: DeleteVaultSecretResponse
+      additionalProperties: false
     warder.v1.Dependent:
       type: object
       properties:
@@ -6679,6 +6772,50 @@ components:
           title: searching_nodes
           description: The nodes that are still searching their audit logs for such requests. The feature waits for them too.
       title: GetUpgradeStatusResponse
+      additionalProperties: false
+    warder.v1.GetVaultSecretRequest:
+      type: object
+      properties:
+        namespace:
+          type: string
+          title: namespace
+          maxLength: 63
+          pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
+        name:
+          type: string
+          title: name
+          maxLength: 63
+          pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
+        vaultPath:
+          type: string
+          title: vault_path
+          description: |
+            Such as "secret/prod/db". If it is empty, the credential must exist, and may have any path or none.
+            string.max_bytes = 4096
+      title: GetVaultSecretRequest
+      additionalProperties: false
+    warder.v1.GetVaultSecretResponse:
+      type: object
+      properties:
+        versions:
+          type: array
+          items:
+            $ref: '#/components/schemas/warder.v1.VaultVersion'
+          title: versions
+          description: The oldest first. The last one is the current version. Empty if the path has only metadata.
+        labels:
+          type: array
+          items:
+            $ref: '#/components/schemas/warder.v1.VaultLabel'
+          title: labels
+        casRequired:
+          type: boolean
+          title: cas_required
+          description: Each write must name the version that it replaces.
+        createdAt:
+          title: created_at
+          $ref: '#/components/schemas/google.protobuf.Timestamp'
+      title: GetVaultSecretResponse
       additionalProperties: false
     warder.v1.Grant:
       type: object
@@ -9452,6 +9589,33 @@ components:
           title: next_page_token
       title: ListVaultFolderResponse
       additionalProperties: false
+    warder.v1.ListVaultRightsRequest:
+      type: object
+      properties:
+        resource:
+          title: resource
+          $ref: '#/components/schemas/warder.v1.Resource'
+        vaultPath:
+          type: string
+          title: vault_path
+          description: |
+            What policies see as context.vault_path.
+            string.max_bytes = 4096
+      title: ListVaultRightsRequest
+      required:
+        - resource
+      additionalProperties: false
+    warder.v1.ListVaultRightsResponse:
+      type: object
+      properties:
+        actions:
+          type: array
+          items:
+            type: string
+          title: actions
+          description: Such as "credential.reveal".
+      title: ListVaultRightsResponse
+      additionalProperties: false
     warder.v1.ListedSecret:
       type: object
       properties:
@@ -10808,6 +10972,12 @@ components:
         copiedFrom:
           title: copied_from
           $ref: '#/components/schemas/warder.v1.CopySource'
+        ifVault:
+          title: if_vault
+          description: |-
+            Makes the request a write of a client of Vault: see VaultSecretService. If the path has metadata or deleted versions, the secret
+             continues them, and the request needs credential.rotate instead of credential.write.
+          $ref: '#/components/schemas/warder.v1.VaultCondition'
       title: PutCredentialRequest
       additionalProperties: false
     warder.v1.PutCredentialResponse:
@@ -10829,6 +10999,12 @@ components:
           title: vault_offset
           format: int64
           description: What Vault's clients see added to the numbers of its versions.
+        vaultLabels:
+          type: array
+          items:
+            $ref: '#/components/schemas/warder.v1.VaultLabel'
+          title: vault_labels
+          description: With if_vault.
       title: PutCredentialResponse
       additionalProperties: false
     warder.v1.PutDatabaseRequest:
@@ -12522,6 +12698,14 @@ components:
           type: boolean
           title: for_copy
           description: Asks for the tag, which a CopySource needs.
+        vaultVersion:
+          type:
+            - integer
+            - "null"
+          title: vault_version
+          description: |-
+            Instead of version: the number that Vault's clients see, or 0 for their current version. If that version is deleted or destroyed,
+             the response has only vault_version and vault_labels.
       title: RevealCredentialRequest
       additionalProperties: false
     warder.v1.RevealCredentialResponse:
@@ -12553,6 +12737,15 @@ components:
           title: created_at
           description: When the version was stored. It comes with the tag.
           $ref: '#/components/schemas/google.protobuf.Timestamp'
+        vaultVersion:
+          title: vault_version
+          description: These two answer a request with vault_version.
+          $ref: '#/components/schemas/warder.v1.VaultVersion'
+        vaultLabels:
+          type: array
+          items:
+            $ref: '#/components/schemas/warder.v1.VaultLabel'
+          title: vault_labels
       title: RevealCredentialResponse
       additionalProperties: false
     warder.v1.ReviewAccessRequest:
@@ -13060,6 +13253,14 @@ components:
           type: boolean
           title: with_sharing_versions
           description: 'With a grace of 0: see DestroyCredentialVersionRequest.'
+        vaultPatch:
+          type: string
+          title: vault_patch
+          maxLength: 1048576
+          format: byte
+          description: |-
+            With if_vault, instead of fields: a JSON merge patch (RFC 7386) for the data that Vault's clients see. The caller need not be able
+             to read that data.
       title: RotateCredentialRequest
       additionalProperties: false
     warder.v1.RotateCredentialResponse:
@@ -13093,6 +13294,12 @@ components:
           title: ending
           description: With a grace of 0.
           $ref: '#/components/schemas/warder.v1.Ending'
+        vaultLabels:
+          type: array
+          items:
+            $ref: '#/components/schemas/warder.v1.VaultLabel'
+          title: vault_labels
+          description: With if_vault.
       title: RotateCredentialResponse
       additionalProperties: false
     warder.v1.RotateDataRequest:
@@ -15719,6 +15926,39 @@ components:
       title: TriedSecret
       additionalProperties: false
       description: TriedSecret is a switch between two versions that reads have returned to the caller. They may be the same.
+    warder.v1.UndeleteVaultSecretRequest:
+      type: object
+      properties:
+        namespace:
+          type: string
+          title: namespace
+          maxLength: 63
+          pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
+        name:
+          type: string
+          title: name
+          maxLength: 63
+          pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
+        vaultPath:
+          type: string
+          title: vault_path
+          description: |
+            Such as "secret/prod/db".
+            string.max_bytes = 4096
+            string.min_bytes = 1
+        versions:
+          type: array
+          items:
+            type: integer
+          title: versions
+          maxItems: 1000
+          description: The numbers of versions that are unknown, destroyed or not deleted are ignored.
+      title: UndeleteVaultSecretRequest
+      additionalProperties: false
+    warder.v1.UndeleteVaultSecretResponse:
+      type: object
+      title: UndeleteVaultSecretResponse
+      additionalProperties: false
     warder.v1.UndoneRevocation:
       type: object
       properties:
@@ -15851,10 +16091,60 @@ components:
             type: integer
           title: versions
           maxItems: 1000
-          description: 'Optional: the request fails with CONFLICT unless Vault''s clients see one of these numbers for the active version.'
+          description: |-
+            Optional: the request fails with CONFLICT unless Vault's clients see one of these numbers for the current version.
+             That number is 0 if the path has no version.
       title: VaultCondition
       additionalProperties: false
       description: VaultCondition says which secret a client of Vault means.
+    warder.v1.VaultDeletion:
+      type: string
+      title: VaultDeletion
+      enum:
+        - VAULT_DELETION_UNSPECIFIED
+        - VAULT_DELETION_VERSIONS
+        - VAULT_DELETION_DESTROY_VERSIONS
+        - VAULT_DELETION_PATH
+      description: |-
+        VaultDeletion is one of Vault's ways to delete. The last two destroy values for good only if the policies permit credential.destroy,
+         and credential.delete with context.destroys. They then fail with ILLEGAL_STATE if a value would live on: see Ending.holders.
+    warder.v1.VaultLabel:
+      type: object
+      properties:
+        key:
+          type: string
+          title: key
+          description: |
+            string.max_bytes = 128
+            string.min_bytes = 1
+        value:
+          type: string
+          title: value
+          description: |
+            string.max_bytes = 512
+      title: VaultLabel
+      additionalProperties: false
+      description: VaultLabel is one pair of what Vault calls custom_metadata. It is not secret.
+    warder.v1.VaultVersion:
+      type: object
+      properties:
+        number:
+          type: integer
+          title: number
+        createdAt:
+          title: created_at
+          $ref: '#/components/schemas/google.protobuf.Timestamp'
+        deletedAt:
+          title: deleted_at
+          description: When a client of Vault has deleted it.
+          $ref: '#/components/schemas/google.protobuf.Timestamp'
+        destroyed:
+          type: boolean
+          title: destroyed
+          description: No client of Vault can get its value any more.
+      title: VaultVersion
+      additionalProperties: false
+      description: VaultVersion is a version as Vault's clients see it.
     warder.v1.VerifiedBackup:
       type: object
       properties:
@@ -24942,6 +25232,190 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/warder.v1.SetUpgradeHoldResponse'
+  /warder.v1.VaultSecretService/AnnotateVaultSecret:
+    post:
+      tags:
+        - VaultSecretService
+      summary: AnnotateVaultSecret
+      description: AnnotateVaultSecret changes a path's metadata. It needs credential.rotate, or credential.write if the path is new.
+      operationId: VaultSecretService_AnnotateVaultSecret
+      parameters:
+        - name: Connect-Protocol-Version
+          in: header
+          required: true
+          schema:
+            $ref: '#/components/schemas/connect-protocol-version'
+        - name: Connect-Timeout-Ms
+          in: header
+          schema:
+            $ref: '#/components/schemas/connect-timeout-header'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/warder.v1.AnnotateVaultSecretRequest'
+        required: true
+      responses:
+        default:
+          description: Error
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/connect.error'
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/warder.v1.AnnotateVaultSecretResponse'
+  /warder.v1.VaultSecretService/DeleteVaultSecret:
+    post:
+      tags:
+        - VaultSecretService
+      summary: DeleteVaultSecret
+      description: |-
+        DeleteVaultSecret deletes some versions, or the whole path. It needs credential.delete. With its current version, the credential
+         is deleted for all other clients. Values are kept for the recovery window, unless the request destroys them.
+      operationId: VaultSecretService_DeleteVaultSecret
+      parameters:
+        - name: Connect-Protocol-Version
+          in: header
+          required: true
+          schema:
+            $ref: '#/components/schemas/connect-protocol-version'
+        - name: Connect-Timeout-Ms
+          in: header
+          schema:
+            $ref: '#/components/schemas/connect-timeout-header'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/warder.v1.DeleteVaultSecretRequest'
+        required: true
+      responses:
+        default:
+          description: Error
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/connect.error'
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/warder.v1.DeleteVaultSecretResponse'
+  /warder.v1.VaultSecretService/GetVaultSecret:
+    post:
+      tags:
+        - VaultSecretService
+      summary: GetVaultSecret
+      description: GetVaultSecret returns a path's metadata and versions, without values. It needs credential.read.
+      operationId: VaultSecretService_GetVaultSecret
+      parameters:
+        - name: Connect-Protocol-Version
+          in: header
+          required: true
+          schema:
+            $ref: '#/components/schemas/connect-protocol-version'
+        - name: Connect-Timeout-Ms
+          in: header
+          schema:
+            $ref: '#/components/schemas/connect-timeout-header'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/warder.v1.GetVaultSecretRequest'
+        required: true
+      responses:
+        default:
+          description: Error
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/connect.error'
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/warder.v1.GetVaultSecretResponse'
+  /warder.v1.VaultSecretService/ListVaultRights:
+    post:
+      tags:
+        - VaultSecretService
+      summary: ListVaultRights
+      description: |-
+        ListVaultRights tells any caller which of the actions behind Vault's API the policies may permit it on a resource, which need not
+         exist. It needs no permit.
+      operationId: VaultSecretService_ListVaultRights
+      parameters:
+        - name: Connect-Protocol-Version
+          in: header
+          required: true
+          schema:
+            $ref: '#/components/schemas/connect-protocol-version'
+        - name: Connect-Timeout-Ms
+          in: header
+          schema:
+            $ref: '#/components/schemas/connect-timeout-header'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/warder.v1.ListVaultRightsRequest'
+        required: true
+      responses:
+        default:
+          description: Error
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/connect.error'
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/warder.v1.ListVaultRightsResponse'
+  /warder.v1.VaultSecretService/UndeleteVaultSecret:
+    post:
+      tags:
+        - VaultSecretService
+      summary: UndeleteVaultSecret
+      description: UndeleteVaultSecret undoes VAULT_DELETION_VERSIONS, and no other deletion. It needs credential.rotate and credential.delete.
+      operationId: VaultSecretService_UndeleteVaultSecret
+      parameters:
+        - name: Connect-Protocol-Version
+          in: header
+          required: true
+          schema:
+            $ref: '#/components/schemas/connect-protocol-version'
+        - name: Connect-Timeout-Ms
+          in: header
+          schema:
+            $ref: '#/components/schemas/connect-timeout-header'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/warder.v1.UndeleteVaultSecretRequest'
+        required: true
+      responses:
+        default:
+          description: Error
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/connect.error'
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/warder.v1.UndeleteVaultSecretResponse'
 tags:
   - name: ACMEService
     description: ACMEService admits the ACME clients (RFC 8555) of servers. They get their certificates from a device CA, at /acme/NAMESPACE/PROFILE/directory.
@@ -25099,3 +25573,8 @@ tags:
     description: TurnService lets the replicas of a program restart one after another.
   - name: UpgradeService
     description: UpgradeService shows which releases the nodes run, and controls when the features of a new release switch on.
+  - name: VaultSecretService
+    description: |-
+      VaultSecretService has what version 2 of Vault's key-value engine adds to a secret: metadata, and versions that are deleted one by one.
+       Warder's agents call it. A request names a path and a credential; a credential with another path counts as missing. Policies see the
+       path as context.vault_path. All numbers of versions are those that Vault's clients see.

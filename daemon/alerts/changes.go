@@ -130,6 +130,8 @@ func credentialJudges(clock func() time.Time) map[string]access.Judge {
 		warderv1connect.CredentialServiceRotateCredentialProcedure:         judgeReceiverCredential,
 		warderv1connect.CredentialServiceDestroyCredentialVersionProcedure: judgeReceiverCredential,
 		warderv1connect.CredentialServiceDeleteCredentialProcedure:         judgeReceiverCredential,
+		warderv1connect.VaultSecretServiceDeleteVaultSecretProcedure:       judgeReceiverCredential,
+		warderv1connect.VaultSecretServiceUndeleteVaultSecretProcedure:     judgeReceiverCredential,
 		warderv1connect.SecretServiceRestoreSecretProcedure:                judgeReceiverCredential,
 		warderv1connect.ExchangeServiceSetCredentialProfileProcedure:       judgeReceiverCredential,
 	}

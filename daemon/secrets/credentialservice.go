@@ -23,6 +23,7 @@ import (
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/keycheck"
 	"warder/daemon/secrets/rotation"
+	"warder/internal/vaultorigin"
 	"warder/keystore"
 	"warder/keystore/kv"
 )
@@ -67,7 +68,7 @@ func NewCredentialService(
 		"PutCredential": {
 			Action: policy.CredentialWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.newSecretTarget,
 			OmitsUnreadFacts: true, Asks: access.Asks{access.Shows: {policy.CredentialRead}, access.MayNeed: {policy.CredentialWrite}},
-			Judge: access.Both(judgeProfile, judgeVaultPath), JudgedFields: 17,
+			Judge: access.Both(judgeProfile, judgeVaultPath), JudgedFields: 20,
 		},
 		"ListCredentials": {
 			Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: rpc.NamespaceTarget,
@@ -86,7 +87,7 @@ func NewCredentialService(
 		},
 		"RotateCredential": {
 			Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.conditionalTarget,
-			Judge: access.Both(access.Both(rotatesSecret, judgeKeptExpiry(clock)), withPresent(clock, judgeReplacement)), JudgedFields: 26,
+			Judge: access.Both(access.Both(rotatesSecret, judgeKeptExpiry(clock)), withPresent(clock, judgeReplacement)), JudgedFields: 27,
 			OmitsUnreadFacts: true, Asks: access.Asks{
 				access.Shows: {policy.CredentialRead}, access.Prepares: {policy.CredentialReveal}, access.MayNeed: {policy.CredentialRotate},
 			},
@@ -129,10 +130,6 @@ func (s credentialService) PutCredential(ctx context.Context, request *warderv1.
 		return nil, err
 	}
 	defer values.Wipe()
-	offset, err := s.succeedOrigin(ctx, values)
-	if err != nil {
-		return nil, err
-	}
 	h := AuthorizedCredential(ctx)
 	first := credential.Change{Values: values, By: rpc.CallerOf(ctx).Principal, Metadata: toMetadata(request.GetMetadata())}
 	first.CopiedFrom, err = s.readOriginal(ctx, request.GetCopiedFrom())
@@ -141,6 +138,13 @@ func (s credentialService) PutCredential(ctx context.Context, request *warderv1.
 	}
 	if source := request.GetCopiedFrom(); len(source.GetPresentTag()) > 0 {
 		return &warderv1.PutCredentialResponse{}, s.recordCopy(ctx, source, first)
+	}
+	if request.GetIfVault() != nil {
+		return s.putForVault(ctx, conditionOf(request), first)
+	}
+	offset, err := s.succeedOrigin(ctx, values)
+	if err != nil {
+		return nil, err
 	}
 	first.EndedGrants = new([]grant.Grant)
 	stored, err := s.credentials.CreateIn(ctx, h, request.GetProfile(), request.GetEnvironment(), first, s.clock())
@@ -245,15 +249,17 @@ func (s credentialService) RotateCredential(ctx context.Context, request *warder
 	if source := request.GetCopiedFrom(); len(source.GetPresentTag()) > 0 {
 		return &warderv1.RotateCredentialResponse{}, s.recordCopy(ctx, source, change)
 	}
-	var offset int64
+	var origin vaultorigin.Origin
 	if request.GetIfVault() != nil {
-		if offset, err = s.continueOrigin(ctx, values, conditionOf(request)); err != nil {
+		if origin, err = s.continueOrigin(ctx, request, &change); err != nil {
 			return nil, err
 		}
 	}
 	var rotated keycheck.Rotation
 	switch {
-	case len(values)+len(change.Remove) == 0 && change.From == 0:
+	case len(request.GetVaultPatch()) > 0 && request.GetIfVault() == nil:
+		err = fmt.Errorf("%w: vault_patch needs if_vault", rpc.ErrField)
+	case len(values)+len(change.Remove)+len(change.VaultPatch) == 0 && change.From == 0:
 		err = fmt.Errorf("%w: fields must not be empty", rpc.ErrField)
 	case len(change.Remove) > 0 && !change.Keep:
 		err = fmt.Errorf("%w: remove_fields needs keep_other_fields", rpc.ErrField)
@@ -279,7 +285,8 @@ func (s credentialService) RotateCredential(ctx context.Context, request *warder
 		response.Ending = describeEnding(ctx, change.Ending)
 	}
 	if request.GetIfVault() != nil {
-		response.VaultVersion = int64(stored.ActiveVersion()) + offset
+		response.VaultVersion = int64(stored.ActiveVersion()) + origin.Offset()
+		response.VaultLabels = fromVaultLabels(origin.CustomMetadata)
 	}
 	return response, nil
 }

@@ -17,6 +17,7 @@ import (
 	"warder/daemon/secrets/consumer"
 	"warder/daemon/secrets/credential"
 	"warder/daemon/secrets/recentuse"
+	"warder/keystore"
 	"warder/keystore/kv"
 )
 
@@ -51,6 +52,9 @@ func (s credentialService) revealTarget(ctx context.Context, caller access.Calle
 		return target, err
 	}
 	read := &secretRead{request: message.(*warderv1.RevealCredentialRequest), versions: s.consumers.Versions}
+	if read.request.VaultVersion != nil && read.request.GetVersion() != 0 { // policies would see the path of another version
+		return target, fmt.Errorf("%w: set either version or vault_version", rpc.ErrField)
+	}
 	header := rpc.HeaderOf(ctx, consumerHeader)
 	read.Read, err = consumer.NewRead(caller.Principal, credential.Handle{Namespace: resource.Namespace, Name: resource.Name}, header)
 	if err != nil {
@@ -92,16 +96,17 @@ func (r *secretRead) Load(tx *kv.Tx) map[string]string {
 func (r *secretRead) Abandon() { r.end() }
 
 func (r *secretRead) newResponse(tx *kv.Tx) (*warderv1.RevealCredentialResponse, error) {
-	values, version, err := r.found.Reveal(tx, r.request.GetVersion(), r.Time)
+	response := &warderv1.RevealCredentialResponse{}
+	values, version, err := r.reveal(tx, response)
+	defer values.Wipe()
 	if err != nil {
 		return nil, err
 	}
-	defer values.Wipe()
-	if path := r.request.GetVaultPath(); path != "" && path != values.Origin().FullPath() {
-		return nil, fmt.Errorf("%w: %s", credential.ErrNotFound, r.Secret)
+	if values == nil { // a client of Vault learns that the version is deleted
+		return response, nil
 	}
 	r.Version = consumer.NewVersion(version.Number, version.Created)
-	response := &warderv1.RevealCredentialResponse{Version: version.Number, State: versionStates.Wire(version.State)}
+	response.Version, response.State = version.Number, versionStates.Wire(version.State)
 	if r.getsTag {
 		tags, err := r.versions.TagsOf(r.Identity)
 		if err != nil {
@@ -116,6 +121,21 @@ func (r *secretRead) newResponse(tx *kv.Tx) (*warderv1.RevealCredentialResponse,
 	return response, nil
 }
 
+// reveal returns the version that the request names. If that is by Vault's number, it describes the version in the response.
+func (r *secretRead) reveal(tx *kv.Tx, response *warderv1.RevealCredentialResponse) (credential.Values, keystore.Version, error) {
+	path := r.request.GetVaultPath()
+	if r.request.VaultVersion != nil {
+		read, err := r.found.RevealForVault(tx, path, r.request.GetVaultVersion(), r.Time)
+		response.VaultVersion, response.VaultLabels = fromVaultVersion(read.Version), fromVaultLabels(read.Labels)
+		return read.Values, read.Stored, err
+	}
+	values, version, err := r.found.Reveal(tx, r.request.GetVersion(), r.Time)
+	if err == nil && path != "" && path != values.Origin().FullPath() {
+		err = fmt.Errorf("%w: %s", credential.ErrNotFound, r.Secret)
+	}
+	return values, version, err
+}
+
 // RevealCredential returns what [secretRead.Load] has read. The audit log has that version by now.
 func (s credentialService) RevealCredential(
 	ctx context.Context, _ *warderv1.RevealCredentialRequest,
@@ -124,6 +144,9 @@ func (s credentialService) RevealCredential(
 	defer read.end()
 	if read.err != nil {
 		return nil, read.err
+	}
+	if len(read.response.GetFields()) == 0 {
+		return read.response, nil
 	}
 	s.consumers.Note(read.Read)
 	if read.atEndpoint != nil {

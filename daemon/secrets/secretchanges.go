@@ -119,7 +119,7 @@ func judgeAnnotation(history *credential.History, change *access.Change) {
 func judgeKeptExpiry(clock func() time.Time) access.Judge {
 	return func(_ context.Context, tx *kv.Tx, change *access.Change) error {
 		request := change.Message.(*warderv1.RotateCredentialRequest)
-		if !request.GetKeepOtherFields() {
+		if !request.GetKeepOtherFields() && len(request.GetVaultPatch()) == 0 {
 			return nil
 		}
 		next := credential.Change{
@@ -130,8 +130,13 @@ func judgeKeptExpiry(clock func() time.Time) access.Judge {
 		for _, field := range request.GetFields() {
 			next.Values[field.GetName()] = keystore.NewSecret(bytes.Clone(field.GetValue()))
 		}
-		at := change.Target.Resource
-		if credential.DelaysKeptExpiry(tx, credential.Handle{Namespace: at.Namespace, Name: at.Name}, next, clock()) {
+		h := credential.Handle{Namespace: change.Target.Resource.Namespace, Name: change.Target.Resource.Name}
+		if patch := request.GetVaultPatch(); len(patch) > 0 {
+			next.VaultPatch = patch
+			next, _ = next.WithVaultPatch(tx, h) // the handler returns the error
+			defer next.Values.Wipe()
+		}
+		if credential.DelaysKeptExpiry(tx, h, next, clock()) {
 			change.AddQuoting("", delaysReminders)
 		}
 		return nil

@@ -87,9 +87,12 @@ func secretParts(
 		},
 	}
 	return feature.Parts{
-		Name:     "secret-recovery",
-		Services: []*rpc.Service{rpc.NewService[warderv1connect.SecretServiceHandler](warderv1connect.RegisterSecretServiceHandler, s, rows)},
-		Jobs:     []feature.Job{s.datingJob()},
+		Name: "secret-recovery",
+		Services: []*rpc.Service{
+			rpc.NewService[warderv1connect.SecretServiceHandler](warderv1connect.RegisterSecretServiceHandler, s, rows),
+			newVaultSecretService(s),
+		},
+		Jobs: []feature.Job{s.datingJob()},
 		Attention: attention.Sources{
 			{For: attention.Status | attention.Diagnosis, Check: warderv1.Check_CHECK_KEYS, Most: rpc.MaxNotices, Find: s.expiring},
 			{For: attention.Messages, Find: s.newlyExpiring},

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"warder/api/client"
+	warderv1 "warder/api/warder/v1"
 	"warder/internal/testkit/testnode"
 )
 
@@ -37,5 +39,20 @@ func TestImportFromVaultLeavesTheFieldsOfASource(t *testing.T) {
 		run("teams/kv", 2, "conflict +it was changed in Warder")
 		run("teams/kv --existing replace", 0, "1 updated", "1 equal")
 		f.Warder("credential export shop/app --type env", "host=four", "password="+rotated+"", "!port")
+
+		// A client of Vault can patch the other fields too.
+		patch := func(text string) error {
+			_, err := f.Node.Client.Credentials.RotateCredential(t.Context(), &warderv1.RotateCredentialRequest{
+				Namespace: "shop", Name: "app", IfVault: &warderv1.VaultCondition{Path: "teams/kv/app"}, VaultPatch: []byte(text),
+			})
+			return err
+		}
+		f.Check(patch(`{"host":"five"}`))
+		for _, text := range []string{`{"password":"` + rotated + `"}`, `{"password":null}`} {
+			if err := patch(text); client.Reason(err) != warderv1.Reason_REASON_ILLEGAL_STATE {
+				t.Errorf("a patch of the source's field gives %v", err)
+			}
+		}
+		f.Warder("credential export shop/app --type env", "host=five", "password="+rotated)
 	})
 }

@@ -2,7 +2,7 @@ package secrets
 
 import (
 	"context"
-	"encoding/json"
+	"fmt"
 
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/authorization/policy"
@@ -11,7 +11,6 @@ import (
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/secrets/credential"
 	"warder/internal/vaultorigin"
-	"warder/keystore"
 	"warder/keystore/kv"
 )
 
@@ -30,7 +29,46 @@ func (s credentialService) newSecretTarget(ctx context.Context, caller access.Ca
 		target.Context = map[string]any{policy.VaultPathAttribute: origin.FullPath()}
 		target.Check = func(caller access.Caller) error { return s.checkPart(ctx, caller, target.Resource, origin.FullPath()) }
 	}
+	condition := conditionOf(message)
+	if err != nil || condition.Path == "" {
+		return target, err
+	}
+	if condition.Path != origin.FullPath() || message.(*warderv1.PutCredentialRequest).GetProfile() != credential.Static {
+		return access.Target{}, fmt.Errorf("%w: if_vault needs the profile static, and its path in %s", rpc.ErrField, vaultorigin.Field)
+	}
+	return s.vaultWriteTarget(ctx, target.Resource, origin, condition)
+}
+
+// vaultWriteTarget resolves a write to a path that may be new. As in Vault, a path with only metadata or deleted versions is not new, and
+// needs the right to update. The object says whether that is so.
+func (s credentialService) vaultWriteTarget(
+	ctx context.Context, secret policy.Resource, origin vaultorigin.Origin, condition credential.VaultCondition,
+) (access.Target, error) {
+	h := credential.Handle{Namespace: secret.Namespace, Name: secret.Name}
+	isUpdate, err := s.credentials.HasVaultPath(ctx, h.Namespace, origin)
+	target := access.Target{Resource: secret, Context: credential.ContextOfPath(origin.FullPath()), Object: isUpdate}
+	target.Action = policy.CredentialWrite
+	if isUpdate {
+		target.Action = policy.CredentialRotate
+	}
+	target.Check = func(caller access.Caller) error {
+		if err := s.credentials.View(ctx, func(tx *kv.Tx) error { return condition.CheckNew(tx, h, origin) }); err != nil {
+			return err
+		}
+		return s.checkPart(ctx, caller, secret, origin.FullPath())
+	}
 	return target, err
+}
+
+// putForVault serves a PutCredential with if_vault.
+func (s credentialService) putForVault(
+	ctx context.Context, condition credential.VaultCondition, first credential.Change,
+) (*warderv1.PutCredentialResponse, error) {
+	write := credential.VaultWrite{Condition: condition, IsUpdate: rpc.AuthorizedObject[bool](ctx)}
+	stored, origin, err := s.credentials.CreateForVault(ctx, AuthorizedCredential(ctx), write, first, s.clock())
+	return &warderv1.PutCredentialResponse{
+		Credential: s.fromCredential(ctx, stored), VaultOffset: origin.Offset(), VaultLabels: fromVaultLabels(origin.CustomMetadata),
+	}, err
 }
 
 var errOtherPart = problem.Public(problem.PermissionDenied, "the secret would also be in a part that is not yours",
@@ -52,7 +90,8 @@ func conditionOf(message any) credential.VaultCondition {
 	condition := message.(interface {
 		GetIfVault() *warderv1.VaultCondition
 	}).GetIfVault()
-	return credential.VaultCondition{Path: condition.GetPath(), Versions: condition.GetVersions()}
+	_, isDeletion := message.(*warderv1.DeleteCredentialRequest)
+	return credential.VaultCondition{Path: condition.GetPath(), Versions: condition.GetVersions(), IsWrite: !isDeletion}
 }
 
 // conditionalTarget resolves a change of a credential. If the request has a condition, policies see its path, and nobody is asked to
@@ -63,7 +102,7 @@ func (s credentialService) conditionalTarget(ctx context.Context, caller access.
 		h := credential.Handle{Namespace: target.Resource.Namespace, Name: target.Resource.Name}
 		target.Context = map[string]any{policy.VaultPathAttribute: condition.Path}
 		target.Check = func(access.Caller) error {
-			return s.credentials.ReadEntry(ctx, h, func(tx *kv.Tx, _ keystore.Entry) error { return condition.Check(tx, h) })
+			return s.credentials.View(ctx, func(tx *kv.Tx) error { return condition.Check(tx, h) })
 		}
 	}
 	return target, err
@@ -96,20 +135,23 @@ func withCondition(ctx context.Context, message any) context.Context {
 	return kv.WithCheck(ctx, func(tx *kv.Tx) error { return conditionOf(message).Check(tx, AuthorizedCredential(ctx)) })
 }
 
-// continueOrigin gives the values the active version's origin, and returns what Vault's clients see added to a version's number.
+// continueOrigin adapts the change of a request with if_vault, so that it keeps the active version's origin. It returns that origin.
 func (s credentialService) continueOrigin(
-	ctx context.Context, values credential.Values, condition credential.VaultCondition,
-) (offset int64, _ error) {
-	origin, err := s.credentials.OriginFor(ctx, AuthorizedCredential(ctx), values)
+	ctx context.Context, request *warderv1.RotateCredentialRequest, change *credential.Change,
+) (vaultorigin.Origin, error) {
+	origin, err := s.credentials.OriginFor(ctx, AuthorizedCredential(ctx), change.Values)
 	if err != nil {
-		return 0, err
+		return origin, err
 	}
-	if origin.RequiresCAS && len(condition.Versions) == 0 {
-		return 0, credential.ErrNoVaultVersion
+	if len(request.GetVaultPatch()) == 0 {
+		return origin, change.Values.SetOrigin(origin)
 	}
-	record, err := json.Marshal(origin)
-	values[vaultorigin.Field] = keystore.NewSecret(record)
-	return origin.Offset(), err
+	if len(change.Values) > 0 || change.Keep {
+		return origin, fmt.Errorf("%w: vault_patch replaces fields and keep_other_fields", rpc.ErrField)
+	}
+	mayRead, _ := mayReveal(ctx, s.credentials, AuthorizedCredential(ctx), 0)
+	change.VaultPatch, change.CannotRead = request.GetVaultPatch(), !mayRead
+	return origin, nil
 }
 
 // succeedOrigin lets a new secret continue the numbers of a deleted one, and returns what Vault's clients see added to a version's number.
@@ -125,7 +167,5 @@ func (s credentialService) succeedOrigin(ctx context.Context, values credential.
 	if origin.Offset() == given.Offset() && origin.RequiresCAS == given.RequiresCAS {
 		return given.Offset(), nil
 	}
-	record, err := json.Marshal(origin)
-	values[vaultorigin.Field] = keystore.NewSecret(record)
-	return origin.Offset(), err
+	return origin.Offset(), values.SetOrigin(origin)
 }

@@ -29,7 +29,7 @@ var reservedActions = map[string]string{
 		identity.issue-certificate issuer.add issuer.remove device.import device.set-state alert.configure`,
 	"approves":                         `approval.approve approval.break-glass`,
 	"creates join or enrolment tokens": `cluster.join-token device.enrolment-token`,
-	"is not for people":                `device.renew acme.order database-role.write database-role.read plan.check`,
+	"is not for people":                `device.renew acme.order database-role.write database-role.read plan.check credential.destroy`,
 }
 
 // openActions are those that a team needs for its own secrets, keys and bots. Those for grants count only with the role owner.

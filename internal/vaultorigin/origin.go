@@ -80,21 +80,9 @@ func (o Origin) Fields(data map[string]json.RawMessage) (map[string]string, erro
 	o.Keys, o.Types = map[string]string{}, map[string]string{}
 	for _, key := range keys {
 		field := freeFieldName(key, data, fields)
-		if field != key {
-			o.Keys[field] = key
-		}
-		var text string
-		var compact bytes.Buffer
-		if err := json.Compact(&compact, data[key]); err != nil {
-			return nil, fmt.Errorf("the value of %q is not JSON", key)
-		}
-		switch kind := typeOf(compact.Bytes()); kind {
-		case "string":
-			_ = json.Unmarshal(compact.Bytes(), &text) // Compact has checked it
-		case "null":
-			o.Types[field] = kind
-		default:
-			o.Types[field], text = kind, compact.String()
+		text, err := o.describe(field, key, data[key])
+		if err != nil {
+			return nil, err
 		}
 		fields[field] = text
 	}
@@ -103,9 +91,29 @@ func (o Origin) Fields(data map[string]json.RawMessage) (map[string]string, erro
 	return fields, err
 }
 
-// freeFieldName returns the key if it can be a field's name. Otherwise it returns a name that no other key or field has.
+// describe returns the text of the field for a key's value, and notes the key and the type in o.Keys and o.Types.
+func (o Origin) describe(field, key string, value json.RawMessage) (text string, _ error) {
+	if field != key {
+		o.Keys[field] = key
+	}
+	var compact bytes.Buffer
+	if err := json.Compact(&compact, value); err != nil {
+		return "", fmt.Errorf("the value of %q is not JSON", key)
+	}
+	switch kind := typeOf(compact.Bytes()); kind {
+	case "string":
+		_ = json.Unmarshal(compact.Bytes(), &text) // Compact has checked it
+	case "null":
+		o.Types[field] = kind
+	default:
+		o.Types[field], text = kind, compact.String()
+	}
+	return text, nil
+}
+
+// freeFieldName returns the key if it can be a new field's name. Otherwise it returns a name that no other key or field has.
 func freeFieldName(key string, data map[string]json.RawMessage, fields map[string]string) string {
-	if isFieldName(key) {
+	if _, isTaken := fields[key]; isFieldName(key) && !isTaken {
 		return key
 	}
 	stem := fieldStem(key)
@@ -128,15 +136,20 @@ func (o Origin) Data(fields map[string]string) (map[string]json.RawMessage, erro
 		if !utf8.ValidString(text) { // JSON would replace the bytes
 			return nil, fmt.Errorf("field %s is not text, so Vault's API cannot return it", field)
 		}
-		key, isRenamed := o.Keys[field]
-		if !isRenamed {
-			key = field
-		}
+		key := o.keyOf(field)
 		if data[key] = o.typed(field, text); data[key] == nil {
 			data[key], _ = json.Marshal(text) // cannot fail for a string
 		}
 	}
 	return data, nil
+}
+
+// keyOf returns the key under which Vault's clients see a field.
+func (o Origin) keyOf(field string) string {
+	if key, isRenamed := o.Keys[field]; isRenamed {
+		return key
+	}
+	return field
 }
 
 // typed returns a field's text as JSON of the type that it had in Vault. It returns nil for a string, and for a text of another type.

@@ -688,9 +688,12 @@ type PutCredentialRequest struct {
 	// Optional: one of the broker's environments, see Broker.environments.
 	Environment string `protobuf:"bytes,5,opt,name=environment,proto3" json:"environment,omitempty"`
 	// After storing the key, ask the exchange about it, and add warnings. Otherwise the leader asks within minutes.
-	CheckKey      bool            `protobuf:"varint,15,opt,name=check_key,json=checkKey,proto3" json:"check_key,omitempty"`
-	Metadata      *SecretMetadata `protobuf:"bytes,6,opt,name=metadata,proto3" json:"metadata,omitempty"`
-	CopiedFrom    *CopySource     `protobuf:"bytes,7,opt,name=copied_from,json=copiedFrom,proto3" json:"copied_from,omitempty"`
+	CheckKey   bool            `protobuf:"varint,15,opt,name=check_key,json=checkKey,proto3" json:"check_key,omitempty"`
+	Metadata   *SecretMetadata `protobuf:"bytes,6,opt,name=metadata,proto3" json:"metadata,omitempty"`
+	CopiedFrom *CopySource     `protobuf:"bytes,7,opt,name=copied_from,json=copiedFrom,proto3" json:"copied_from,omitempty"`
+	// Makes the request a write of a client of Vault: see VaultSecretService. If the path has metadata or deleted versions, the secret
+	// continues them, and the request needs credential.rotate instead of credential.write.
+	IfVault       *VaultCondition `protobuf:"bytes,8,opt,name=if_vault,json=ifVault,proto3" json:"if_vault,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -781,13 +784,22 @@ func (x *PutCredentialRequest) GetCopiedFrom() *CopySource {
 	return nil
 }
 
+func (x *PutCredentialRequest) GetIfVault() *VaultCondition {
+	if x != nil {
+		return x.IfVault
+	}
+	return nil
+}
+
 type PutCredentialResponse struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	Credential *Credential            `protobuf:"bytes,1,opt,name=credential,proto3" json:"credential,omitempty"`
 	// For people. One warning is that another credential has the same API key, so that its limits and halts can be avoided.
 	Warnings []string `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	// What Vault's clients see added to the numbers of its versions.
-	VaultOffset   int64 `protobuf:"varint,3,opt,name=vault_offset,json=vaultOffset,proto3" json:"vault_offset,omitempty"`
+	VaultOffset int64 `protobuf:"varint,3,opt,name=vault_offset,json=vaultOffset,proto3" json:"vault_offset,omitempty"`
+	// With if_vault.
+	VaultLabels   []*VaultLabel `protobuf:"bytes,4,rep,name=vault_labels,json=vaultLabels,proto3" json:"vault_labels,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -841,6 +853,13 @@ func (x *PutCredentialResponse) GetVaultOffset() int64 {
 		return x.VaultOffset
 	}
 	return 0
+}
+
+func (x *PutCredentialResponse) GetVaultLabels() []*VaultLabel {
+	if x != nil {
+		return x.VaultLabels
+	}
+	return nil
 }
 
 type ListCredentialsRequest struct {
@@ -1228,7 +1247,10 @@ type RevealCredentialRequest struct {
 	// secret in a permitted folder gives NOT_FOUND.
 	VaultPath string `protobuf:"bytes,4,opt,name=vault_path,json=vaultPath,proto3" json:"vault_path,omitempty"`
 	// Asks for the tag, which a CopySource needs.
-	ForCopy       bool `protobuf:"varint,5,opt,name=for_copy,json=forCopy,proto3" json:"for_copy,omitempty"`
+	ForCopy bool `protobuf:"varint,5,opt,name=for_copy,json=forCopy,proto3" json:"for_copy,omitempty"`
+	// Instead of version: the number that Vault's clients see, or 0 for their current version. If that version is deleted or destroyed,
+	// the response has only vault_version and vault_labels.
+	VaultVersion  *uint32 `protobuf:"varint,6,opt,name=vault_version,json=vaultVersion,proto3,oneof" json:"vault_version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1298,6 +1320,13 @@ func (x *RevealCredentialRequest) GetForCopy() bool {
 	return false
 }
 
+func (x *RevealCredentialRequest) GetVaultVersion() uint32 {
+	if x != nil && x.VaultVersion != nil {
+		return *x.VaultVersion
+	}
+	return 0
+}
+
 type RevealCredentialResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Fields  []*SecretField         `protobuf:"bytes,1,rep,name=fields,proto3" json:"fields,omitempty"`
@@ -1308,7 +1337,10 @@ type RevealCredentialResponse struct {
 	// Stands for this version in ConsumerService. Only a request with for_copy or the header Warder-Consumer gets it.
 	Tag []byte `protobuf:"bytes,5,opt,name=tag,proto3,oneof" json:"tag,omitempty"`
 	// When the version was stored. It comes with the tag.
-	CreatedAt     *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"`
+	CreatedAt *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"`
+	// These two answer a request with vault_version.
+	VaultVersion  *VaultVersion `protobuf:"bytes,7,opt,name=vault_version,json=vaultVersion,proto3" json:"vault_version,omitempty"`
+	VaultLabels   []*VaultLabel `protobuf:"bytes,8,rep,name=vault_labels,json=vaultLabels,proto3" json:"vault_labels,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1385,12 +1417,151 @@ func (x *RevealCredentialResponse) GetCreatedAt() *timestamppb.Timestamp {
 	return nil
 }
 
+func (x *RevealCredentialResponse) GetVaultVersion() *VaultVersion {
+	if x != nil {
+		return x.VaultVersion
+	}
+	return nil
+}
+
+func (x *RevealCredentialResponse) GetVaultLabels() []*VaultLabel {
+	if x != nil {
+		return x.VaultLabels
+	}
+	return nil
+}
+
+// VaultVersion is a version as Vault's clients see it.
+type VaultVersion struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Number    uint32                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
+	CreatedAt *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"`
+	// When a client of Vault has deleted it.
+	DeletedAt *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=deleted_at,json=deletedAt,proto3" json:"deleted_at,omitempty"`
+	// No client of Vault can get its value any more.
+	Destroyed     bool `protobuf:"varint,4,opt,name=destroyed,proto3" json:"destroyed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *VaultVersion) Reset() {
+	*x = VaultVersion{}
+	mi := &file_warder_v1_credential_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *VaultVersion) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*VaultVersion) ProtoMessage() {}
+
+func (x *VaultVersion) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_credential_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use VaultVersion.ProtoReflect.Descriptor instead.
+func (*VaultVersion) Descriptor() ([]byte, []int) {
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *VaultVersion) GetNumber() uint32 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *VaultVersion) GetCreatedAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.CreatedAt
+	}
+	return nil
+}
+
+func (x *VaultVersion) GetDeletedAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.DeletedAt
+	}
+	return nil
+}
+
+func (x *VaultVersion) GetDestroyed() bool {
+	if x != nil {
+		return x.Destroyed
+	}
+	return false
+}
+
+// VaultLabel is one pair of what Vault calls custom_metadata. It is not secret.
+type VaultLabel struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Key           string                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	Value         string                 `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *VaultLabel) Reset() {
+	*x = VaultLabel{}
+	mi := &file_warder_v1_credential_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *VaultLabel) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*VaultLabel) ProtoMessage() {}
+
+func (x *VaultLabel) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_credential_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use VaultLabel.ProtoReflect.Descriptor instead.
+func (*VaultLabel) Descriptor() ([]byte, []int) {
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *VaultLabel) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *VaultLabel) GetValue() string {
+	if x != nil {
+		return x.Value
+	}
+	return ""
+}
+
 // VaultCondition says which secret a client of Vault means.
 type VaultCondition struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Such as "secret/prod/db": a secret with another path in Vault counts as missing. Policies see this path.
 	Path string `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
-	// Optional: the request fails with CONFLICT unless Vault's clients see one of these numbers for the active version.
+	// Optional: the request fails with CONFLICT unless Vault's clients see one of these numbers for the current version.
+	// That number is 0 if the path has no version.
 	Versions      []uint32 `protobuf:"varint,2,rep,packed,name=versions,proto3" json:"versions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1398,7 +1569,7 @@ type VaultCondition struct {
 
 func (x *VaultCondition) Reset() {
 	*x = VaultCondition{}
-	mi := &file_warder_v1_credential_proto_msgTypes[16]
+	mi := &file_warder_v1_credential_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1410,7 +1581,7 @@ func (x *VaultCondition) String() string {
 func (*VaultCondition) ProtoMessage() {}
 
 func (x *VaultCondition) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[16]
+	mi := &file_warder_v1_credential_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1423,7 +1594,7 @@ func (x *VaultCondition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VaultCondition.ProtoReflect.Descriptor instead.
 func (*VaultCondition) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{16}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *VaultCondition) GetPath() string {
@@ -1470,13 +1641,16 @@ type RotateCredentialRequest struct {
 	RefuseIfHeld bool `protobuf:"varint,14,opt,name=refuse_if_held,json=refuseIfHeld,proto3" json:"refuse_if_held,omitempty"`
 	// With a grace of 0: see DestroyCredentialVersionRequest.
 	WithSharingVersions bool `protobuf:"varint,15,opt,name=with_sharing_versions,json=withSharingVersions,proto3" json:"with_sharing_versions,omitempty"`
-	unknownFields       protoimpl.UnknownFields
-	sizeCache           protoimpl.SizeCache
+	// With if_vault, instead of fields: a JSON merge patch (RFC 7386) for the data that Vault's clients see. The caller need not be able
+	// to read that data.
+	VaultPatch    []byte `protobuf:"bytes,16,opt,name=vault_patch,json=vaultPatch,proto3" json:"vault_patch,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RotateCredentialRequest) Reset() {
 	*x = RotateCredentialRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[17]
+	mi := &file_warder_v1_credential_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1488,7 +1662,7 @@ func (x *RotateCredentialRequest) String() string {
 func (*RotateCredentialRequest) ProtoMessage() {}
 
 func (x *RotateCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[17]
+	mi := &file_warder_v1_credential_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1501,7 +1675,7 @@ func (x *RotateCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateCredentialRequest.ProtoReflect.Descriptor instead.
 func (*RotateCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{17}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RotateCredentialRequest) GetNamespace() string {
@@ -1609,6 +1783,13 @@ func (x *RotateCredentialRequest) GetWithSharingVersions() bool {
 	return false
 }
 
+func (x *RotateCredentialRequest) GetVaultPatch() []byte {
+	if x != nil {
+		return x.VaultPatch
+	}
+	return nil
+}
+
 type RotateCredentialResponse struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	Credential *Credential            `protobuf:"bytes,1,opt,name=credential,proto3" json:"credential,omitempty"`
@@ -1621,14 +1802,16 @@ type RotateCredentialResponse struct {
 	// With if_vault: the number that Vault's clients see for the new version.
 	VaultVersion int64 `protobuf:"varint,5,opt,name=vault_version,json=vaultVersion,proto3" json:"vault_version,omitempty"`
 	// With a grace of 0.
-	Ending        *Ending `protobuf:"bytes,6,opt,name=ending,proto3" json:"ending,omitempty"`
+	Ending *Ending `protobuf:"bytes,6,opt,name=ending,proto3" json:"ending,omitempty"`
+	// With if_vault.
+	VaultLabels   []*VaultLabel `protobuf:"bytes,7,rep,name=vault_labels,json=vaultLabels,proto3" json:"vault_labels,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RotateCredentialResponse) Reset() {
 	*x = RotateCredentialResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[18]
+	mi := &file_warder_v1_credential_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1640,7 +1823,7 @@ func (x *RotateCredentialResponse) String() string {
 func (*RotateCredentialResponse) ProtoMessage() {}
 
 func (x *RotateCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[18]
+	mi := &file_warder_v1_credential_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1653,7 +1836,7 @@ func (x *RotateCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateCredentialResponse.ProtoReflect.Descriptor instead.
 func (*RotateCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{18}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RotateCredentialResponse) GetCredential() *Credential {
@@ -1698,6 +1881,13 @@ func (x *RotateCredentialResponse) GetEnding() *Ending {
 	return nil
 }
 
+func (x *RotateCredentialResponse) GetVaultLabels() []*VaultLabel {
+	if x != nil {
+		return x.VaultLabels
+	}
+	return nil
+}
+
 type SetCredentialEnvironmentRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
@@ -1710,7 +1900,7 @@ type SetCredentialEnvironmentRequest struct {
 
 func (x *SetCredentialEnvironmentRequest) Reset() {
 	*x = SetCredentialEnvironmentRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[19]
+	mi := &file_warder_v1_credential_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1722,7 +1912,7 @@ func (x *SetCredentialEnvironmentRequest) String() string {
 func (*SetCredentialEnvironmentRequest) ProtoMessage() {}
 
 func (x *SetCredentialEnvironmentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[19]
+	mi := &file_warder_v1_credential_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1735,7 +1925,7 @@ func (x *SetCredentialEnvironmentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetCredentialEnvironmentRequest.ProtoReflect.Descriptor instead.
 func (*SetCredentialEnvironmentRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{19}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SetCredentialEnvironmentRequest) GetNamespace() string {
@@ -1768,7 +1958,7 @@ type SetCredentialEnvironmentResponse struct {
 
 func (x *SetCredentialEnvironmentResponse) Reset() {
 	*x = SetCredentialEnvironmentResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[20]
+	mi := &file_warder_v1_credential_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1780,7 +1970,7 @@ func (x *SetCredentialEnvironmentResponse) String() string {
 func (*SetCredentialEnvironmentResponse) ProtoMessage() {}
 
 func (x *SetCredentialEnvironmentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[20]
+	mi := &file_warder_v1_credential_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1793,7 +1983,7 @@ func (x *SetCredentialEnvironmentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetCredentialEnvironmentResponse.ProtoReflect.Descriptor instead.
 func (*SetCredentialEnvironmentResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{20}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SetCredentialEnvironmentResponse) GetCredential() *Credential {
@@ -1815,7 +2005,7 @@ type HttpHeader struct {
 
 func (x *HttpHeader) Reset() {
 	*x = HttpHeader{}
-	mi := &file_warder_v1_credential_proto_msgTypes[21]
+	mi := &file_warder_v1_credential_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1827,7 +2017,7 @@ func (x *HttpHeader) String() string {
 func (*HttpHeader) ProtoMessage() {}
 
 func (x *HttpHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[21]
+	mi := &file_warder_v1_credential_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1840,7 +2030,7 @@ func (x *HttpHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HttpHeader.ProtoReflect.Descriptor instead.
 func (*HttpHeader) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{21}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *HttpHeader) GetName() string {
@@ -1870,7 +2060,7 @@ type HttpRequest struct {
 
 func (x *HttpRequest) Reset() {
 	*x = HttpRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[22]
+	mi := &file_warder_v1_credential_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1882,7 +2072,7 @@ func (x *HttpRequest) String() string {
 func (*HttpRequest) ProtoMessage() {}
 
 func (x *HttpRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[22]
+	mi := &file_warder_v1_credential_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1895,7 +2085,7 @@ func (x *HttpRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HttpRequest.ProtoReflect.Descriptor instead.
 func (*HttpRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{22}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *HttpRequest) GetMethod() HttpMethod {
@@ -1937,7 +2127,7 @@ type SignWithCredentialRequest struct {
 
 func (x *SignWithCredentialRequest) Reset() {
 	*x = SignWithCredentialRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[23]
+	mi := &file_warder_v1_credential_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1949,7 +2139,7 @@ func (x *SignWithCredentialRequest) String() string {
 func (*SignWithCredentialRequest) ProtoMessage() {}
 
 func (x *SignWithCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[23]
+	mi := &file_warder_v1_credential_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1962,7 +2152,7 @@ func (x *SignWithCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignWithCredentialRequest.ProtoReflect.Descriptor instead.
 func (*SignWithCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{23}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *SignWithCredentialRequest) GetNamespace() string {
@@ -1998,7 +2188,7 @@ type SignWithCredentialResponse struct {
 
 func (x *SignWithCredentialResponse) Reset() {
 	*x = SignWithCredentialResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[24]
+	mi := &file_warder_v1_credential_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2010,7 +2200,7 @@ func (x *SignWithCredentialResponse) String() string {
 func (*SignWithCredentialResponse) ProtoMessage() {}
 
 func (x *SignWithCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[24]
+	mi := &file_warder_v1_credential_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2023,7 +2213,7 @@ func (x *SignWithCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignWithCredentialResponse.ProtoReflect.Descriptor instead.
 func (*SignWithCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{24}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *SignWithCredentialResponse) GetRequest() *HttpRequest {
@@ -2065,7 +2255,7 @@ type DestroyCredentialVersionRequest struct {
 
 func (x *DestroyCredentialVersionRequest) Reset() {
 	*x = DestroyCredentialVersionRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[25]
+	mi := &file_warder_v1_credential_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2077,7 +2267,7 @@ func (x *DestroyCredentialVersionRequest) String() string {
 func (*DestroyCredentialVersionRequest) ProtoMessage() {}
 
 func (x *DestroyCredentialVersionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[25]
+	mi := &file_warder_v1_credential_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2090,7 +2280,7 @@ func (x *DestroyCredentialVersionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DestroyCredentialVersionRequest.ProtoReflect.Descriptor instead.
 func (*DestroyCredentialVersionRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{25}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *DestroyCredentialVersionRequest) GetNamespace() string {
@@ -2147,7 +2337,7 @@ type DestroyCredentialVersionResponse struct {
 
 func (x *DestroyCredentialVersionResponse) Reset() {
 	*x = DestroyCredentialVersionResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[26]
+	mi := &file_warder_v1_credential_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2159,7 +2349,7 @@ func (x *DestroyCredentialVersionResponse) String() string {
 func (*DestroyCredentialVersionResponse) ProtoMessage() {}
 
 func (x *DestroyCredentialVersionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[26]
+	mi := &file_warder_v1_credential_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2172,7 +2362,7 @@ func (x *DestroyCredentialVersionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DestroyCredentialVersionResponse.ProtoReflect.Descriptor instead.
 func (*DestroyCredentialVersionResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{26}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *DestroyCredentialVersionResponse) GetCredential() *Credential {
@@ -2213,7 +2403,7 @@ type DeleteCredentialRequest struct {
 
 func (x *DeleteCredentialRequest) Reset() {
 	*x = DeleteCredentialRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[27]
+	mi := &file_warder_v1_credential_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2225,7 +2415,7 @@ func (x *DeleteCredentialRequest) String() string {
 func (*DeleteCredentialRequest) ProtoMessage() {}
 
 func (x *DeleteCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[27]
+	mi := &file_warder_v1_credential_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2238,7 +2428,7 @@ func (x *DeleteCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteCredentialRequest.ProtoReflect.Descriptor instead.
 func (*DeleteCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{27}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *DeleteCredentialRequest) GetNamespace() string {
@@ -2297,7 +2487,7 @@ type DeleteCredentialResponse struct {
 
 func (x *DeleteCredentialResponse) Reset() {
 	*x = DeleteCredentialResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[28]
+	mi := &file_warder_v1_credential_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2309,7 +2499,7 @@ func (x *DeleteCredentialResponse) String() string {
 func (*DeleteCredentialResponse) ProtoMessage() {}
 
 func (x *DeleteCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[28]
+	mi := &file_warder_v1_credential_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2322,7 +2512,7 @@ func (x *DeleteCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteCredentialResponse.ProtoReflect.Descriptor instead.
 func (*DeleteCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{28}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *DeleteCredentialResponse) GetRestorableUntil() *timestamppb.Timestamp {
@@ -2403,7 +2593,7 @@ const file_warder_v1_credential_proto_rawDesc = "" +
 	"\x06Ending\x12%\n" +
 	"\x0ealso_destroyed\x18\x01 \x03(\rR\ralsoDestroyed\x12\x18\n" +
 	"\aholders\x18\x02 \x03(\tR\aholders\x12$\n" +
-	"\x0eno_value_ended\x18\x03 \x01(\bR\fnoValueEnded\"\xcc\x03\n" +
+	"\x0eno_value_ended\x18\x03 \x01(\bR\fnoValueEnded\"\x82\x04\n" +
 	"\x14PutCredentialRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12H\n" +
@@ -2413,13 +2603,15 @@ const file_warder_v1_credential_proto_rawDesc = "" +
 	"\tcheck_key\x18\x0f \x01(\bR\bcheckKey\x125\n" +
 	"\bmetadata\x18\x06 \x01(\v2\x19.warder.v1.SecretMetadataR\bmetadata\x126\n" +
 	"\vcopied_from\x18\a \x01(\v2\x15.warder.v1.CopySourceR\n" +
-	"copiedFrom\"\x8d\x01\n" +
+	"copiedFrom\x124\n" +
+	"\bif_vault\x18\b \x01(\v2\x19.warder.v1.VaultConditionR\aifVault\"\xc7\x01\n" +
 	"\x15PutCredentialResponse\x125\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x15.warder.v1.CredentialR\n" +
 	"credential\x12\x1a\n" +
 	"\bwarnings\x18\x02 \x03(\tR\bwarnings\x12!\n" +
-	"\fvault_offset\x18\x03 \x01(\x03R\vvaultOffset\"\x86\x02\n" +
+	"\fvault_offset\x18\x03 \x01(\x03R\vvaultOffset\x128\n" +
+	"\fvault_labels\x18\x04 \x03(\v2\x15.warder.v1.VaultLabelR\vvaultLabels\"\x86\x02\n" +
 	"\x16ListCredentialsRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x12%\n" +
 	"\tpage_size\x18\x02 \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\bpageSize\x12'\n" +
@@ -2449,14 +2641,16 @@ const file_warder_v1_credential_proto_rawDesc = "" +
 	"\x15GetCredentialResponse\x125\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x15.warder.v1.CredentialR\n" +
-	"credential\"\xef\x01\n" +
+	"credential\"\xab\x02\n" +
 	"\x17RevealCredentialRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12\x18\n" +
 	"\aversion\x18\x03 \x01(\rR\aversion\x12'\n" +
 	"\n" +
 	"vault_path\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x80 R\tvaultPath\x12\x19\n" +
-	"\bfor_copy\x18\x05 \x01(\bR\aforCopy\"\xa1\x02\n" +
+	"\bfor_copy\x18\x05 \x01(\bR\aforCopy\x12(\n" +
+	"\rvault_version\x18\x06 \x01(\rH\x00R\fvaultVersion\x88\x01\x01B\x10\n" +
+	"\x0e_vault_version\"\x99\x03\n" +
 	"\x18RevealCredentialResponse\x12.\n" +
 	"\x06fields\x18\x01 \x03(\v2\x16.warder.v1.SecretFieldR\x06fields\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\rR\aversion\x12-\n" +
@@ -2464,12 +2658,26 @@ const file_warder_v1_credential_proto_rawDesc = "" +
 	"\aends_in\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\x06endsIn\x12\x15\n" +
 	"\x03tag\x18\x05 \x01(\fH\x00R\x03tag\x88\x01\x01\x129\n" +
 	"\n" +
-	"created_at\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\tcreatedAtB\x06\n" +
-	"\x04_tag\"W\n" +
+	"created_at\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\tcreatedAt\x12<\n" +
+	"\rvault_version\x18\a \x01(\v2\x17.warder.v1.VaultVersionR\fvaultVersion\x128\n" +
+	"\fvault_labels\x18\b \x03(\v2\x15.warder.v1.VaultLabelR\vvaultLabelsB\x06\n" +
+	"\x04_tag\"\xba\x01\n" +
+	"\fVaultVersion\x12\x16\n" +
+	"\x06number\x18\x01 \x01(\rR\x06number\x129\n" +
+	"\n" +
+	"created_at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\tcreatedAt\x129\n" +
+	"\n" +
+	"deleted_at\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\tdeletedAt\x12\x1c\n" +
+	"\tdestroyed\x18\x04 \x01(\bR\tdestroyed\"J\n" +
+	"\n" +
+	"VaultLabel\x12\x1c\n" +
+	"\x03key\x18\x01 \x01(\tB\n" +
+	"\xbaH\ar\x05 \x01(\x80\x01R\x03key\x12\x1e\n" +
+	"\x05value\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\x04R\x05value\"W\n" +
 	"\x0eVaultCondition\x12\x1e\n" +
 	"\x04path\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05 \x01(\x80 R\x04path\x12%\n" +
-	"\bversions\x18\x02 \x03(\rB\t\xbaH\x06\x92\x01\x03\x10\xe8\aR\bversions\"\x93\x06\n" +
+	"\bversions\x18\x02 \x03(\rB\t\xbaH\x06\x92\x01\x03\x10\xe8\aR\bversions\"\xc2\x06\n" +
 	"\x17RotateCredentialRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x129\n" +
@@ -2488,8 +2696,10 @@ const file_warder_v1_credential_proto_rawDesc = "" +
 	"\vcopied_from\x18\r \x01(\v2\x15.warder.v1.CopySourceR\n" +
 	"copiedFrom\x12$\n" +
 	"\x0erefuse_if_held\x18\x0e \x01(\bR\frefuseIfHeld\x122\n" +
-	"\x15with_sharing_versions\x18\x0f \x01(\bR\x13withSharingVersionsB\x0e\n" +
-	"\f_if_revision\"\xa7\x02\n" +
+	"\x15with_sharing_versions\x18\x0f \x01(\bR\x13withSharingVersions\x12-\n" +
+	"\vvault_patch\x18\x10 \x01(\fB\f\xbaH\x06z\x04\x18\x80\x80@\x80\x01\x01R\n" +
+	"vaultPatchB\x0e\n" +
+	"\f_if_revision\"\xe1\x02\n" +
 	"\x18RotateCredentialResponse\x125\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x15.warder.v1.CredentialR\n" +
@@ -2498,7 +2708,8 @@ const file_warder_v1_credential_proto_rawDesc = "" +
 	"\fkey_unproven\x18\x03 \x01(\bR\vkeyUnproven\x12E\n" +
 	"\x10restorable_until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x0frestorableUntil\x12#\n" +
 	"\rvault_version\x18\x05 \x01(\x03R\fvaultVersion\x12)\n" +
-	"\x06ending\x18\x06 \x01(\v2\x11.warder.v1.EndingR\x06ending\"\xc4\x01\n" +
+	"\x06ending\x18\x06 \x01(\v2\x11.warder.v1.EndingR\x06ending\x128\n" +
+	"\fvault_labels\x18\a \x03(\v2\x15.warder.v1.VaultLabelR\vvaultLabels\"\xc4\x01\n" +
 	"\x1fSetCredentialEnvironmentRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12)\n" +
@@ -2593,7 +2804,7 @@ func file_warder_v1_credential_proto_rawDescGZIP() []byte {
 }
 
 var file_warder_v1_credential_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_warder_v1_credential_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
+var file_warder_v1_credential_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
 var file_warder_v1_credential_proto_goTypes = []any{
 	(HttpMethod)(0),                          // 0: warder.v1.HttpMethod
 	(EndpointClass)(0),                       // 1: warder.v1.EndpointClass
@@ -2613,87 +2824,96 @@ var file_warder_v1_credential_proto_goTypes = []any{
 	(*GetCredentialResponse)(nil),            // 15: warder.v1.GetCredentialResponse
 	(*RevealCredentialRequest)(nil),          // 16: warder.v1.RevealCredentialRequest
 	(*RevealCredentialResponse)(nil),         // 17: warder.v1.RevealCredentialResponse
-	(*VaultCondition)(nil),                   // 18: warder.v1.VaultCondition
-	(*RotateCredentialRequest)(nil),          // 19: warder.v1.RotateCredentialRequest
-	(*RotateCredentialResponse)(nil),         // 20: warder.v1.RotateCredentialResponse
-	(*SetCredentialEnvironmentRequest)(nil),  // 21: warder.v1.SetCredentialEnvironmentRequest
-	(*SetCredentialEnvironmentResponse)(nil), // 22: warder.v1.SetCredentialEnvironmentResponse
-	(*HttpHeader)(nil),                       // 23: warder.v1.HttpHeader
-	(*HttpRequest)(nil),                      // 24: warder.v1.HttpRequest
-	(*SignWithCredentialRequest)(nil),        // 25: warder.v1.SignWithCredentialRequest
-	(*SignWithCredentialResponse)(nil),       // 26: warder.v1.SignWithCredentialResponse
-	(*DestroyCredentialVersionRequest)(nil),  // 27: warder.v1.DestroyCredentialVersionRequest
-	(*DestroyCredentialVersionResponse)(nil), // 28: warder.v1.DestroyCredentialVersionResponse
-	(*DeleteCredentialRequest)(nil),          // 29: warder.v1.DeleteCredentialRequest
-	(*DeleteCredentialResponse)(nil),         // 30: warder.v1.DeleteCredentialResponse
-	(VersionState)(0),                        // 31: warder.v1.VersionState
-	(*timestamppb.Timestamp)(nil),            // 32: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),              // 33: google.protobuf.Duration
+	(*VaultVersion)(nil),                     // 18: warder.v1.VaultVersion
+	(*VaultLabel)(nil),                       // 19: warder.v1.VaultLabel
+	(*VaultCondition)(nil),                   // 20: warder.v1.VaultCondition
+	(*RotateCredentialRequest)(nil),          // 21: warder.v1.RotateCredentialRequest
+	(*RotateCredentialResponse)(nil),         // 22: warder.v1.RotateCredentialResponse
+	(*SetCredentialEnvironmentRequest)(nil),  // 23: warder.v1.SetCredentialEnvironmentRequest
+	(*SetCredentialEnvironmentResponse)(nil), // 24: warder.v1.SetCredentialEnvironmentResponse
+	(*HttpHeader)(nil),                       // 25: warder.v1.HttpHeader
+	(*HttpRequest)(nil),                      // 26: warder.v1.HttpRequest
+	(*SignWithCredentialRequest)(nil),        // 27: warder.v1.SignWithCredentialRequest
+	(*SignWithCredentialResponse)(nil),       // 28: warder.v1.SignWithCredentialResponse
+	(*DestroyCredentialVersionRequest)(nil),  // 29: warder.v1.DestroyCredentialVersionRequest
+	(*DestroyCredentialVersionResponse)(nil), // 30: warder.v1.DestroyCredentialVersionResponse
+	(*DeleteCredentialRequest)(nil),          // 31: warder.v1.DeleteCredentialRequest
+	(*DeleteCredentialResponse)(nil),         // 32: warder.v1.DeleteCredentialResponse
+	(VersionState)(0),                        // 33: warder.v1.VersionState
+	(*timestamppb.Timestamp)(nil),            // 34: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),              // 35: google.protobuf.Duration
 }
 var file_warder_v1_credential_proto_depIdxs = []int32{
-	31, // 0: warder.v1.CredentialVersion.state:type_name -> warder.v1.VersionState
-	32, // 1: warder.v1.CredentialVersion.created_at:type_name -> google.protobuf.Timestamp
-	32, // 2: warder.v1.CredentialVersion.retired_at:type_name -> google.protobuf.Timestamp
-	32, // 3: warder.v1.CredentialVersion.destroy_at:type_name -> google.protobuf.Timestamp
-	32, // 4: warder.v1.CredentialVersion.expires_at:type_name -> google.protobuf.Timestamp
+	33, // 0: warder.v1.CredentialVersion.state:type_name -> warder.v1.VersionState
+	34, // 1: warder.v1.CredentialVersion.created_at:type_name -> google.protobuf.Timestamp
+	34, // 2: warder.v1.CredentialVersion.retired_at:type_name -> google.protobuf.Timestamp
+	34, // 3: warder.v1.CredentialVersion.destroy_at:type_name -> google.protobuf.Timestamp
+	34, // 4: warder.v1.CredentialVersion.expires_at:type_name -> google.protobuf.Timestamp
 	3,  // 5: warder.v1.Credential.versions:type_name -> warder.v1.CredentialVersion
-	32, // 6: warder.v1.Credential.created_at:type_name -> google.protobuf.Timestamp
-	32, // 7: warder.v1.Credential.expires_at:type_name -> google.protobuf.Timestamp
-	32, // 8: warder.v1.SecretMetadata.expires_at:type_name -> google.protobuf.Timestamp
+	34, // 6: warder.v1.Credential.created_at:type_name -> google.protobuf.Timestamp
+	34, // 7: warder.v1.Credential.expires_at:type_name -> google.protobuf.Timestamp
+	34, // 8: warder.v1.SecretMetadata.expires_at:type_name -> google.protobuf.Timestamp
 	2,  // 9: warder.v1.PutCredentialRequest.fields:type_name -> warder.v1.SecretField
 	5,  // 10: warder.v1.PutCredentialRequest.metadata:type_name -> warder.v1.SecretMetadata
 	6,  // 11: warder.v1.PutCredentialRequest.copied_from:type_name -> warder.v1.CopySource
-	4,  // 12: warder.v1.PutCredentialResponse.credential:type_name -> warder.v1.Credential
-	4,  // 13: warder.v1.ListCredentialsResponse.credentials:type_name -> warder.v1.Credential
-	4,  // 14: warder.v1.GetCredentialResponse.credential:type_name -> warder.v1.Credential
-	2,  // 15: warder.v1.RevealCredentialResponse.fields:type_name -> warder.v1.SecretField
-	31, // 16: warder.v1.RevealCredentialResponse.state:type_name -> warder.v1.VersionState
-	33, // 17: warder.v1.RevealCredentialResponse.ends_in:type_name -> google.protobuf.Duration
-	32, // 18: warder.v1.RevealCredentialResponse.created_at:type_name -> google.protobuf.Timestamp
-	2,  // 19: warder.v1.RotateCredentialRequest.fields:type_name -> warder.v1.SecretField
-	33, // 20: warder.v1.RotateCredentialRequest.grace:type_name -> google.protobuf.Duration
-	5,  // 21: warder.v1.RotateCredentialRequest.metadata:type_name -> warder.v1.SecretMetadata
-	18, // 22: warder.v1.RotateCredentialRequest.if_vault:type_name -> warder.v1.VaultCondition
-	6,  // 23: warder.v1.RotateCredentialRequest.copied_from:type_name -> warder.v1.CopySource
-	4,  // 24: warder.v1.RotateCredentialResponse.credential:type_name -> warder.v1.Credential
-	32, // 25: warder.v1.RotateCredentialResponse.restorable_until:type_name -> google.protobuf.Timestamp
-	7,  // 26: warder.v1.RotateCredentialResponse.ending:type_name -> warder.v1.Ending
-	4,  // 27: warder.v1.SetCredentialEnvironmentResponse.credential:type_name -> warder.v1.Credential
-	0,  // 28: warder.v1.HttpRequest.method:type_name -> warder.v1.HttpMethod
-	23, // 29: warder.v1.HttpRequest.headers:type_name -> warder.v1.HttpHeader
-	24, // 30: warder.v1.SignWithCredentialRequest.request:type_name -> warder.v1.HttpRequest
-	24, // 31: warder.v1.SignWithCredentialResponse.request:type_name -> warder.v1.HttpRequest
-	1,  // 32: warder.v1.SignWithCredentialResponse.endpoint_class:type_name -> warder.v1.EndpointClass
-	4,  // 33: warder.v1.DestroyCredentialVersionResponse.credential:type_name -> warder.v1.Credential
-	7,  // 34: warder.v1.DestroyCredentialVersionResponse.ending:type_name -> warder.v1.Ending
-	18, // 35: warder.v1.DeleteCredentialRequest.if_vault:type_name -> warder.v1.VaultCondition
-	32, // 36: warder.v1.DeleteCredentialResponse.restorable_until:type_name -> google.protobuf.Timestamp
-	7,  // 37: warder.v1.DeleteCredentialResponse.ending:type_name -> warder.v1.Ending
-	8,  // 38: warder.v1.CredentialService.PutCredential:input_type -> warder.v1.PutCredentialRequest
-	10, // 39: warder.v1.CredentialService.ListCredentials:input_type -> warder.v1.ListCredentialsRequest
-	12, // 40: warder.v1.CredentialService.ListVaultFolder:input_type -> warder.v1.ListVaultFolderRequest
-	14, // 41: warder.v1.CredentialService.GetCredential:input_type -> warder.v1.GetCredentialRequest
-	16, // 42: warder.v1.CredentialService.RevealCredential:input_type -> warder.v1.RevealCredentialRequest
-	19, // 43: warder.v1.CredentialService.RotateCredential:input_type -> warder.v1.RotateCredentialRequest
-	21, // 44: warder.v1.CredentialService.SetCredentialEnvironment:input_type -> warder.v1.SetCredentialEnvironmentRequest
-	25, // 45: warder.v1.CredentialService.SignWithCredential:input_type -> warder.v1.SignWithCredentialRequest
-	27, // 46: warder.v1.CredentialService.DestroyCredentialVersion:input_type -> warder.v1.DestroyCredentialVersionRequest
-	29, // 47: warder.v1.CredentialService.DeleteCredential:input_type -> warder.v1.DeleteCredentialRequest
-	9,  // 48: warder.v1.CredentialService.PutCredential:output_type -> warder.v1.PutCredentialResponse
-	11, // 49: warder.v1.CredentialService.ListCredentials:output_type -> warder.v1.ListCredentialsResponse
-	13, // 50: warder.v1.CredentialService.ListVaultFolder:output_type -> warder.v1.ListVaultFolderResponse
-	15, // 51: warder.v1.CredentialService.GetCredential:output_type -> warder.v1.GetCredentialResponse
-	17, // 52: warder.v1.CredentialService.RevealCredential:output_type -> warder.v1.RevealCredentialResponse
-	20, // 53: warder.v1.CredentialService.RotateCredential:output_type -> warder.v1.RotateCredentialResponse
-	22, // 54: warder.v1.CredentialService.SetCredentialEnvironment:output_type -> warder.v1.SetCredentialEnvironmentResponse
-	26, // 55: warder.v1.CredentialService.SignWithCredential:output_type -> warder.v1.SignWithCredentialResponse
-	28, // 56: warder.v1.CredentialService.DestroyCredentialVersion:output_type -> warder.v1.DestroyCredentialVersionResponse
-	30, // 57: warder.v1.CredentialService.DeleteCredential:output_type -> warder.v1.DeleteCredentialResponse
-	48, // [48:58] is the sub-list for method output_type
-	38, // [38:48] is the sub-list for method input_type
-	38, // [38:38] is the sub-list for extension type_name
-	38, // [38:38] is the sub-list for extension extendee
-	0,  // [0:38] is the sub-list for field type_name
+	20, // 12: warder.v1.PutCredentialRequest.if_vault:type_name -> warder.v1.VaultCondition
+	4,  // 13: warder.v1.PutCredentialResponse.credential:type_name -> warder.v1.Credential
+	19, // 14: warder.v1.PutCredentialResponse.vault_labels:type_name -> warder.v1.VaultLabel
+	4,  // 15: warder.v1.ListCredentialsResponse.credentials:type_name -> warder.v1.Credential
+	4,  // 16: warder.v1.GetCredentialResponse.credential:type_name -> warder.v1.Credential
+	2,  // 17: warder.v1.RevealCredentialResponse.fields:type_name -> warder.v1.SecretField
+	33, // 18: warder.v1.RevealCredentialResponse.state:type_name -> warder.v1.VersionState
+	35, // 19: warder.v1.RevealCredentialResponse.ends_in:type_name -> google.protobuf.Duration
+	34, // 20: warder.v1.RevealCredentialResponse.created_at:type_name -> google.protobuf.Timestamp
+	18, // 21: warder.v1.RevealCredentialResponse.vault_version:type_name -> warder.v1.VaultVersion
+	19, // 22: warder.v1.RevealCredentialResponse.vault_labels:type_name -> warder.v1.VaultLabel
+	34, // 23: warder.v1.VaultVersion.created_at:type_name -> google.protobuf.Timestamp
+	34, // 24: warder.v1.VaultVersion.deleted_at:type_name -> google.protobuf.Timestamp
+	2,  // 25: warder.v1.RotateCredentialRequest.fields:type_name -> warder.v1.SecretField
+	35, // 26: warder.v1.RotateCredentialRequest.grace:type_name -> google.protobuf.Duration
+	5,  // 27: warder.v1.RotateCredentialRequest.metadata:type_name -> warder.v1.SecretMetadata
+	20, // 28: warder.v1.RotateCredentialRequest.if_vault:type_name -> warder.v1.VaultCondition
+	6,  // 29: warder.v1.RotateCredentialRequest.copied_from:type_name -> warder.v1.CopySource
+	4,  // 30: warder.v1.RotateCredentialResponse.credential:type_name -> warder.v1.Credential
+	34, // 31: warder.v1.RotateCredentialResponse.restorable_until:type_name -> google.protobuf.Timestamp
+	7,  // 32: warder.v1.RotateCredentialResponse.ending:type_name -> warder.v1.Ending
+	19, // 33: warder.v1.RotateCredentialResponse.vault_labels:type_name -> warder.v1.VaultLabel
+	4,  // 34: warder.v1.SetCredentialEnvironmentResponse.credential:type_name -> warder.v1.Credential
+	0,  // 35: warder.v1.HttpRequest.method:type_name -> warder.v1.HttpMethod
+	25, // 36: warder.v1.HttpRequest.headers:type_name -> warder.v1.HttpHeader
+	26, // 37: warder.v1.SignWithCredentialRequest.request:type_name -> warder.v1.HttpRequest
+	26, // 38: warder.v1.SignWithCredentialResponse.request:type_name -> warder.v1.HttpRequest
+	1,  // 39: warder.v1.SignWithCredentialResponse.endpoint_class:type_name -> warder.v1.EndpointClass
+	4,  // 40: warder.v1.DestroyCredentialVersionResponse.credential:type_name -> warder.v1.Credential
+	7,  // 41: warder.v1.DestroyCredentialVersionResponse.ending:type_name -> warder.v1.Ending
+	20, // 42: warder.v1.DeleteCredentialRequest.if_vault:type_name -> warder.v1.VaultCondition
+	34, // 43: warder.v1.DeleteCredentialResponse.restorable_until:type_name -> google.protobuf.Timestamp
+	7,  // 44: warder.v1.DeleteCredentialResponse.ending:type_name -> warder.v1.Ending
+	8,  // 45: warder.v1.CredentialService.PutCredential:input_type -> warder.v1.PutCredentialRequest
+	10, // 46: warder.v1.CredentialService.ListCredentials:input_type -> warder.v1.ListCredentialsRequest
+	12, // 47: warder.v1.CredentialService.ListVaultFolder:input_type -> warder.v1.ListVaultFolderRequest
+	14, // 48: warder.v1.CredentialService.GetCredential:input_type -> warder.v1.GetCredentialRequest
+	16, // 49: warder.v1.CredentialService.RevealCredential:input_type -> warder.v1.RevealCredentialRequest
+	21, // 50: warder.v1.CredentialService.RotateCredential:input_type -> warder.v1.RotateCredentialRequest
+	23, // 51: warder.v1.CredentialService.SetCredentialEnvironment:input_type -> warder.v1.SetCredentialEnvironmentRequest
+	27, // 52: warder.v1.CredentialService.SignWithCredential:input_type -> warder.v1.SignWithCredentialRequest
+	29, // 53: warder.v1.CredentialService.DestroyCredentialVersion:input_type -> warder.v1.DestroyCredentialVersionRequest
+	31, // 54: warder.v1.CredentialService.DeleteCredential:input_type -> warder.v1.DeleteCredentialRequest
+	9,  // 55: warder.v1.CredentialService.PutCredential:output_type -> warder.v1.PutCredentialResponse
+	11, // 56: warder.v1.CredentialService.ListCredentials:output_type -> warder.v1.ListCredentialsResponse
+	13, // 57: warder.v1.CredentialService.ListVaultFolder:output_type -> warder.v1.ListVaultFolderResponse
+	15, // 58: warder.v1.CredentialService.GetCredential:output_type -> warder.v1.GetCredentialResponse
+	17, // 59: warder.v1.CredentialService.RevealCredential:output_type -> warder.v1.RevealCredentialResponse
+	22, // 60: warder.v1.CredentialService.RotateCredential:output_type -> warder.v1.RotateCredentialResponse
+	24, // 61: warder.v1.CredentialService.SetCredentialEnvironment:output_type -> warder.v1.SetCredentialEnvironmentResponse
+	28, // 62: warder.v1.CredentialService.SignWithCredential:output_type -> warder.v1.SignWithCredentialResponse
+	30, // 63: warder.v1.CredentialService.DestroyCredentialVersion:output_type -> warder.v1.DestroyCredentialVersionResponse
+	32, // 64: warder.v1.CredentialService.DeleteCredential:output_type -> warder.v1.DeleteCredentialResponse
+	55, // [55:65] is the sub-list for method output_type
+	45, // [45:55] is the sub-list for method input_type
+	45, // [45:45] is the sub-list for extension type_name
+	45, // [45:45] is the sub-list for extension extendee
+	0,  // [0:45] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_credential_proto_init() }
@@ -2706,16 +2926,17 @@ func file_warder_v1_credential_proto_init() {
 		(*SecretMetadata_ExpiresAt)(nil),
 		(*SecretMetadata_NeverExpires)(nil),
 	}
+	file_warder_v1_credential_proto_msgTypes[14].OneofWrappers = []any{}
 	file_warder_v1_credential_proto_msgTypes[15].OneofWrappers = []any{}
-	file_warder_v1_credential_proto_msgTypes[17].OneofWrappers = []any{}
-	file_warder_v1_credential_proto_msgTypes[27].OneofWrappers = []any{}
+	file_warder_v1_credential_proto_msgTypes[19].OneofWrappers = []any{}
+	file_warder_v1_credential_proto_msgTypes[29].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_credential_proto_rawDesc), len(file_warder_v1_credential_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   29,
+			NumMessages:   31,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

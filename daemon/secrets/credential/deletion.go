@@ -119,6 +119,7 @@ func (s *Store) deleteIn(ctx context.Context, tx *kv.Tx, h Handle, how Deletion,
 		if err := endAllGrants(tx, h); err != nil {
 			return until, false, err
 		}
+		forgetVaultRecord(tx, h, "")
 		if count, err := destroyKept(tx, h); err != nil || isMissing && count > 0 {
 			return until, true, err
 		}
@@ -144,6 +145,7 @@ func (s *Store) deleteIn(ctx context.Context, tx *kv.Tx, h Handle, how Deletion,
 	if err := keystore.Delete(tx, h.ref()); err != nil {
 		return until, false, err
 	}
+	hideVaultRecord(tx, h)
 	tx.Delete(endedSessionKey(h))
 	for _, manager := range s.managers {
 		if err := manager.Delete(tx, h); err != nil {

@@ -171,6 +171,8 @@ func firstNumber(tx *kv.Tx, h Handle, now time.Time) (uint32, error) {
 	if err != nil {
 		return 0, err
 	}
+	record, _ := readVaultRecord(tx, h) // a damaged one must not stop a write
+	number = max(number, record.Last+1)
 	if last, isKept := lastDeleted(tx, h, now); isKept && last.kept.Order > firstOrder {
 		return max(number, last.Number+1), nil
 	}

@@ -22,6 +22,8 @@ type Change struct {
 	Remove []string // except these
 	From   uint32   // Keep reads this version instead, unless it is 0
 	Grace  time.Duration
+	// VaultPatch, if set, stands for Values, Keep and Remove: see [Change.WithVaultPatch].
+	VaultPatch []byte
 	// IsDefaultGrace means that the caller has not chosen Grace.
 	IsDefaultGrace bool
 	// NeedsProof also refuses a key for which no check exists.
@@ -52,7 +54,9 @@ func (c Change) isInUse(v keystore.Version) bool { return slices.Contains(c.InUs
 
 // AddVersion is like [Store.Rotate], but can keep fields of the active version.
 func (s *Store) AddVersion(ctx context.Context, h Handle, change Change, now time.Time) (Credential, error) {
-	return s.addVersion(ctx, h, change, now, func(tx *kv.Tx) (Values, error) { return s.fieldsToKeep(tx, h, change, now) })
+	return s.addVersion(ctx, h, change, now, func(tx *kv.Tx, change Change) (Values, error) {
+		return s.fieldsToKeep(tx, h, change, now)
+	})
 }
 
 // AddProvedVersion is like [Store.AddVersion], but first passes the new version's fields to prove, whose error stops it. If the credential
@@ -61,7 +65,7 @@ func (s *Store) AddProvedVersion(
 	ctx context.Context, h Handle, revision uint64, change Change, clock func() time.Time, prove func(Values) error,
 ) (Credential, error) {
 	var format Format
-	readKept := func(tx *kv.Tx) (Values, error) {
+	readKept := func(tx *kv.Tx, change Change) (Values, error) {
 		entry, err := keystore.Get(tx, h.ref())
 		if err != nil {
 			return nil, err
@@ -73,7 +77,7 @@ func (s *Store) AddProvedVersion(
 		}
 		return s.fieldsToKeep(tx, h, change, clock())
 	}
-	kept, err := kvread.View(ctx, s.db, readKept)
+	kept, err := kvread.View(ctx, s.db, func(tx *kv.Tx) (Values, error) { return readKept(tx, change) })
 	if err != nil {
 		return Credential{}, h.wrapError(err)
 	}

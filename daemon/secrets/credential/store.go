@@ -101,6 +101,7 @@ func (s *Store) create(tx *kv.Tx, h Handle, kind entryInfo, format Format, first
 	if err != nil {
 		return keystore.Entry{}, err
 	}
+	forgetVaultRecord(tx, h, first.Values.Origin().FullPath())
 	entry := keystore.Entry{Ref: h.ref(), Info: info}
 	described, err := describeVersion(tx, &entry, first, first.Values, versionInfo{IsFirst: number > 1})
 	if err != nil {
@@ -153,8 +154,9 @@ func keptFields(tx *kv.Tx, h Handle, change Change, now time.Time) (Values, erro
 }
 
 // addVersion adds a version with the user's values, and with those that readKept returns under other names.
-func (s *Store) addVersion(ctx context.Context, h Handle, change Change, now time.Time, readKept func(*kv.Tx) (Values, error)) (Credential, error) {
-	values := change.Values
+func (s *Store) addVersion(
+	ctx context.Context, h Handle, change Change, now time.Time, readKept func(*kv.Tx, Change) (Values, error),
+) (Credential, error) {
 	if change.Grace < 0 || change.Grace > MaxGrace {
 		return Credential{}, fmt.Errorf("%w: the grace period must be between 0 and %s", ErrInvalid, MaxGrace)
 	}
@@ -165,6 +167,14 @@ func (s *Store) addVersion(ctx context.Context, h Handle, change Change, now tim
 		if err != nil {
 			return keystore.Entry{}, err
 		}
+		change, err := change.WithVaultPatch(tx, h)
+		if err != nil {
+			return keystore.Entry{}, err
+		}
+		values := change.Values
+		if change.VaultPatch != nil {
+			defer values.Wipe()
+		}
 		format, err := s.formatOfEntry(tx, entry)
 		if err == nil && !isExtracted {
 			err = format.Extract(values)
@@ -173,7 +183,7 @@ func (s *Store) addVersion(ctx context.Context, h Handle, change Change, now tim
 		if err != nil {
 			return keystore.Entry{}, err
 		}
-		kept, err := readKept(tx)
+		kept, err := readKept(tx, change)
 		if err != nil {
 			return keystore.Entry{}, err
 		}

@@ -80,25 +80,32 @@ func (s *Store) destroyExpiredVersions(ctx context.Context, ref keystore.Ref, no
 		if err != nil {
 			return err
 		}
-		ender, err := newVersionEnder(tx, h, entry, now)
-		if err != nil {
-			return err
-		}
-		for i, v := range entry.Versions {
-			if isOver(v) {
-				editIfRoom(entry, i, func(info *versionInfo) { info.HasLapsed = true })
-			}
-		}
-		if err := noteOwnChange(tx, entry); err != nil {
-			return err
-		}
-		destroyed, _, err = ender.endRetired(tx, isOver) // the next sweep continues
+		destroyed, _, err = endGrace(tx, h, entry, isOver, now) // the next sweep continues
 		return err
 	})
 	if err != nil {
 		return 0, err
 	}
 	return destroyed, nil
+}
+
+// endGrace is [versionEnder.endRetired] for versions whose values have not leaked, so that running programs may keep them.
+func endGrace(
+	tx *kv.Tx, h Handle, entry keystore.Entry, selects func(keystore.Version) bool, now time.Time,
+) (count int, isDone bool, _ error) {
+	ender, err := newVersionEnder(tx, h, entry, now)
+	if err != nil {
+		return 0, false, err
+	}
+	for i, v := range entry.Versions {
+		if selects(v) {
+			editIfRoom(entry, i, func(info *versionInfo) { info.HasLapsed = true })
+		}
+	}
+	if err := noteOwnChange(tx, entry); err != nil {
+		return 0, false, err
+	}
+	return ender.endRetired(tx, selects)
 }
 
 // gracePeriodEnded reports whether a version is retired and its grace period has ended.

@@ -93,6 +93,22 @@ func (s *Store) VaultFolder(ctx context.Context, namespace identity.Name, mount,
 	}
 	return kvread.View(ctx, s.db, func(tx *kv.Tx) ([]string, error) {
 		keys, prefix := map[string]bool{}, vaultorigin.NamePrefix(folder)
+		add := func(name string, origin vaultorigin.Origin) {
+			rest, isBelow := strings.CutPrefix(origin.Path, folder)
+			isInFolder := origin.Mount == mount && isBelow && rest != ""
+			if isInFolder && slices.Contains(vaultorigin.Names(mount, origin.Path), name) {
+				keys[strings.SplitAfterN(rest, "/", 2)[0]] = true
+			}
+		}
+		records, err := kvjson.List[vaultRecord](tx, kv.K(vaultRecordPrefix, namespace.String()))
+		if err != nil {
+			return nil, err
+		}
+		for _, record := range records {
+			if !record.IsHidden && catalog.Find(Handle{namespace, record.Name}) == nil {
+				add(record.Name.String(), record.origin())
+			}
+		}
 		for _, c := range catalog.In(namespace) {
 			name := c.Handle.Name.String()
 			if c.ActiveVersion == 0 || !c.MayHaveVaultPath || !strings.HasPrefix(name, prefix) {
@@ -104,11 +120,7 @@ func (s *Store) VaultFolder(ctx context.Context, namespace identity.Name, mount,
 			} else if err != nil {
 				return nil, err
 			}
-			rest, isBelow := strings.CutPrefix(origin.Path, folder)
-			isInFolder := origin.Mount == mount && isBelow && rest != ""
-			if isInFolder && slices.Contains(vaultorigin.Names(mount, origin.Path), name) {
-				keys[strings.SplitAfterN(rest, "/", 2)[0]] = true
-			}
+			add(name, origin)
 		}
 		return slices.Collect(maps.Keys(keys)), nil
 	})
@@ -133,7 +145,7 @@ func rememberVaultPath(tx *kv.Tx, h Handle, number uint32) error {
 	if active := stored.Active(); number != 0 && number != active.Number || active.Number == 0 {
 		return nil
 	}
-	origin, _ := readOrigin(tx, h, 0)
+	origin, _ := readAnnotatedOrigin(tx, h)
 	deleted := deletedSecret{origin.Mount, origin.Path, max(0, origin.Offset()), origin.RequiresCAS, stored.Active().ID, time.Now().UTC()}
 	return kvjson.Put(tx, deletedKey(h), deleted)
 }

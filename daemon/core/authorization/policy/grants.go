@@ -60,6 +60,9 @@ func (s statement) needsRelease0100() bool {
 			return true
 		}
 	}
+	if s.namesAction("credential.destroy") {
+		return true
+	}
 	return s.namesAction(GrantRead) || s.namesAction(GrantWrite) || s.policy.Annotations()[shareAnnotation] == shareRole
 }
 
