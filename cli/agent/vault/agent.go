@@ -15,6 +15,8 @@ import (
 
 // Engines says what a server mounts.
 type Engines struct {
+	// Namespaces are as in [Server.AddNamespace].
+	Namespaces []string
 	// KV and Transit have the engines by their mounts. The agent connects them to the cluster.
 	KV      map[string]*KV
 	Transit map[string]*Transit
@@ -77,7 +79,15 @@ func (a *Agent) Run(ctx context.Context) error {
 }
 
 func (a *Agent) mountKV() error {
+	own := Direct{a.source.Client}
+	a.server.handleCapabilities(own)
+	for _, namespace := range a.config.Namespaces {
+		a.server.AddNamespace(namespace)
+	}
 	for mount, engine := range a.config.KV {
+		if a.source.Cluster.MustRequestTokens() { // a person's rights to write are too wide for every program that has the token
+			engine.writer = &own
+		}
 		engine.Credentials, engine.MaxAge = kvCredentials{a.source.Store, a.source.Cluster}, cmp.Or(a.config.MaxAge, client.Forever)
 		engine.imported.forgetMissing(engine.Credentials)
 		if err := a.server.Mount(mount, engine); err != nil {

@@ -2,16 +2,15 @@ package vault
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
+	"warder/api/warder/v1/warderv1connect"
 	"warder/cli/internal/input"
 	"warder/cli/internal/pages"
-	"warder/internal/vaultorigin"
 )
 
 // This file has the engines for callers with sessions of their own. They keep nothing, so a node decides about each request.
@@ -27,61 +26,50 @@ func (d Direct) withToken(ctx context.Context, action string, resource *warderv1
 	return client.WithToken(ctx, issued.GetToken()), err
 }
 
-// reveal reads linearizably, because the caller may just have written through another replica and node.
-func (d Direct) reveal(ctx context.Context, fullName, path string, version uint32) (kvSecret, error) {
-	namespace, name := input.SplitName(fullName, "")
-	request := &warderv1.RevealCredentialRequest{Namespace: namespace, Name: name, VaultPath: path, Version: version}
-	reply, err := d.Credentials.RevealCredential(client.Linearizable(client.ForResponse(client.WithInlineToken(ctx))), request)
-	if err != nil {
-		return kvSecret{}, err
-	}
-	secret := newKVSecret(fullName, secretOf(reply))
-	secret.storedAt = reply.GetCreatedAt().AsTime()
-	return secret, nil
+func (d Direct) vaultSecrets() warderv1connect.VaultSecretServiceClient {
+	return client.Service(d.Client, warderv1connect.NewVaultSecretServiceClient)
 }
 
-func (d Direct) named(ctx context.Context, fullName string, version uint32) (kvSecret, error) {
-	secret, err := d.reveal(ctx, fullName, "", version)
-	if isGone(err) {
-		return kvSecret{}, ErrMissing
-	}
-	return secret, err
+// RevealVersion implements [Node]. It reads linearizably, because the caller may just have written through another replica and node.
+func (d Direct) RevealVersion(ctx context.Context, request *warderv1.RevealCredentialRequest) (*warderv1.RevealCredentialResponse, error) {
+	return d.Credentials.RevealCredential(client.Linearizable(client.ForResponse(client.WithInlineToken(ctx))), request)
 }
 
-func (d Direct) at(ctx context.Context, namespace, mount, path string) (kvSecret, error) {
-	refusal := ErrMissing
-	for i, name := range vaultorigin.Names(mount, path) {
-		name = namespace + "/" + name
-		secret, err := d.reveal(ctx, name, mount+"/"+path, 0)
-		switch {
-		case isGone(err):
-		case errors.Is(err, client.ErrPermissionDenied):
-			if i == 0 || d.exists(ctx, name) { // a policy that names a missing secret does not also name its form with a suffix
-				refusal = err
-			}
-		default:
-			return secret, err
-		}
-	}
-	return kvSecret{}, refusal
-}
-
-func (d Direct) exists(ctx context.Context, fullName string) bool {
-	_, err := d.describe(ctx, fullName)
-	return err == nil
-}
-
-func (d Direct) describe(ctx context.Context, fullName string) (*warderv1.Credential, error) {
-	namespace, name := input.SplitName(fullName, "")
-	ctx, err := d.withToken(ctx, "credential.read", &warderv1.Resource{Type: "credential", Namespace: namespace, Name: name})
+// DescribeVersions implements [Node].
+func (d Direct) DescribeVersions(ctx context.Context, request *warderv1.GetVaultSecretRequest) (*warderv1.GetVaultSecretResponse, error) {
+	ctx, err := d.withToken(ctx, "credential.read", credentialResource(request.GetNamespace()+"/"+request.GetName()))
 	if err != nil {
 		return nil, err
 	}
-	reply, err := d.Credentials.GetCredential(client.Linearizable(ctx), &warderv1.GetCredentialRequest{Namespace: namespace, Name: name})
-	return reply.GetCredential(), err
+	return d.vaultSecrets().GetVaultSecret(client.Linearizable(ctx), request)
+}
+
+// Exists implements [Node].
+func (d Direct) Exists(ctx context.Context, fullName string) bool {
+	secret := credentialResource(fullName)
+	ctx, err := d.withToken(ctx, "credential.read", secret)
+	if err != nil {
+		return false
+	}
+	request := &warderv1.GetCredentialRequest{Namespace: secret.GetNamespace(), Name: secret.GetName()}
+	_, err = d.Credentials.GetCredential(client.Linearizable(ctx), request)
+	return err == nil
+}
+
+func (d Direct) read(ctx context.Context, at kvPath, number uint32) (kvSecret, error) {
+	return readAtNode(ctx, d, at, number)
+}
+
+func (d Direct) describe(ctx context.Context, at kvPath) (*warderv1.GetVaultSecretResponse, error) {
+	return describeAtNode(ctx, d, at)
 }
 
 func (d Direct) keys(ctx context.Context, namespace, mount, folder string) ([]string, error) {
+	return d.List(ctx, namespace, mount, folder)
+}
+
+// List implements [Node].
+func (d Direct) List(ctx context.Context, namespace, mount, folder string) ([]string, error) {
 	ctx, err := d.withToken(ctx, "credential.read", &warderv1.Resource{Type: "namespace", Namespace: namespace})
 	if err != nil {
 		return nil, err
@@ -90,8 +78,6 @@ func (d Direct) keys(ctx context.Context, namespace, mount, folder string) ([]st
 	reply, err := pages.FetchAll(client.Linearizable(ctx), d.Credentials.ListVaultFolder, request)
 	return reply.GetKeys(), err
 }
-
-func (Direct) created(_ context.Context, s kvSecret) time.Time { return s.storedAt }
 
 // Encrypt implements [Encrypter].
 func (d Direct) Encrypt(ctx context.Context, request *warderv1.EncryptRequest) (*warderv1.EncryptResponse, error) {
@@ -130,8 +116,12 @@ func useKey[Request keyRequest, Reply any](
 
 // MountAll adds the engines of a configuration to a server.
 func (d Direct) MountAll(server *Server, engines Engines) error {
+	server.handleCapabilities(d)
+	for _, namespace := range engines.Namespaces {
+		server.AddNamespace(namespace)
+	}
 	for mount, engine := range engines.KV {
-		engine.direct = &d
+		engine.direct, engine.writer = &d, &d
 		if err := server.Mount(mount, engine); err != nil {
 			return err
 		}
@@ -146,6 +136,10 @@ func (d Direct) MountAll(server *Server, engines Engines) error {
 }
 
 func (d Direct) login(ctx context.Context, fullName string) (client.TaggedSecret, error) {
-	secret, err := d.named(ctx, fullName, 0)
-	return client.TaggedSecret{Secret: secret.Secret, StoredAt: secret.storedAt}, err
+	namespace, name := input.SplitName(fullName, "")
+	reply, err := d.RevealVersion(ctx, &warderv1.RevealCredentialRequest{Namespace: namespace, Name: name})
+	if isGone(err) {
+		return client.TaggedSecret{}, ErrMissing
+	}
+	return client.TaggedSecret{Secret: secretOf(reply), StoredAt: reply.GetCreatedAt().AsTime()}, err
 }

@@ -3,9 +3,9 @@ package vault
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"maps"
 	"net/http"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,6 +14,7 @@ import (
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
+	"warder/cli/internal/input"
 	"warder/internal/vaultorigin"
 )
 
@@ -22,30 +23,26 @@ type Credentials interface {
 	// Get returns the active version from memory, and Add reads a further credential into memory. See [client.SecretStore].
 	Get(name string) (client.Secret, error)
 	Add(ctx context.Context, name string) error
-	// The other methods ask the cluster. RevealAt returns the active version if it has this path, which includes the mount.
+	// RevealAt asks the cluster for the active version, if that has this path, which includes the mount.
 	RevealAt(ctx context.Context, name, path string) (client.Secret, error)
-	Reveal(ctx context.Context, name string, version uint32) (client.Secret, error)
-	Describe(ctx context.Context, name string) (*warderv1.Credential, error)
-	// List returns a folder's keys, and reveals nothing.
-	List(ctx context.Context, namespace, mount, folder string) ([]string, error)
+	Node
 }
 
 // kvSource is where a [KV] gets its secrets: from the local agent's memory, or with each caller's own session.
 type kvSource interface {
-	// named returns a version of a credential, or the active one for 0. at returns the active version of the secret with a path.
-	named(ctx context.Context, fullName string, version uint32) (kvSecret, error)
-	at(ctx context.Context, namespace, mount, path string) (kvSecret, error)
-	describe(ctx context.Context, fullName string) (*warderv1.Credential, error)
+	// read returns a version by Vault's number, or the current one for 0. A deleted or destroyed version has no fields.
+	read(ctx context.Context, at kvPath, number uint32) (kvSecret, error)
+	describe(context.Context, kvPath) (*warderv1.GetVaultSecretResponse, error)
 	// keys returns paths below a folder, without the folder.
 	keys(ctx context.Context, namespace, mount, folder string) ([]string, error)
-	// created returns when Warder has stored a version.
-	created(context.Context, kvSecret) time.Time
 }
 
 // KV answers the requests of Vault's key-value engine.
 type KV struct {
 	Credentials Credentials
 	IsVersion1  bool
+	// Namespace is the namespace of Vault with which the mount begins, with its slash. The paths of secrets do not have it.
+	Namespace string
 	// MayNest lets clients take any folder of the listed paths for the mount, because the user has not said where the mount ends.
 	MayNest bool
 	Listed  map[string]string // path -> the credential's full name
@@ -55,20 +52,23 @@ type KV struct {
 	// MaxAge is how long a list or a secret's metadata is used while the cluster does not answer.
 	MaxAge time.Duration
 
+	writer *Direct // nil if clients cannot write
 	direct *Direct // replaces Credentials, and the memory below
 
 	imported     importedPaths
-	lists        memory[[]string]             // by folder
-	descriptions memory[*warderv1.Credential] // by a credential's full name
-	times        sync.Map                     // versionKey -> versionTime
+	lists        memory[[]string]                         // by folder
+	descriptions memory[*warderv1.GetVaultSecretResponse] // by path
+	times        sync.Map                                 // versionKey -> versionTime
+	writes       sync.Map                                 // kvPath -> time.Time
 }
 
 // kvSecret is a version of a credential as Vault's clients see it.
 type kvSecret struct {
 	client.Secret
-	name     string
-	origin   vaultorigin.Origin // zero unless the credential was imported
-	storedAt time.Time          // only from [Direct]
+	name    string
+	origin  vaultorigin.Origin // zero unless the credential has a path
+	version *warderv1.VaultVersion
+	labels  map[string]string
 }
 
 func (k *KV) source() kvSource {
@@ -78,8 +78,11 @@ func (k *KV) source() kvSource {
 	return keptSecrets{k}
 }
 
+// newKVSecret continues Vault's count, so that a client that asks for an old number never gets a newer value.
 func newKVSecret(name string, secret client.Secret) kvSecret {
-	return kvSecret{Secret: secret, name: name, origin: vaultorigin.Of(secret.Fields)}
+	origin := vaultorigin.Of(secret.Fields)
+	number := uint32(int64(secret.Version) + origin.Offset()) //nolint:gosec // Vault's numbers have 32 bits
+	return kvSecret{secret, name, origin, &warderv1.VaultVersion{Number: number}, origin.CustomMetadata}
 }
 
 // Type implements [Engine].
@@ -101,32 +104,58 @@ func (k *KV) Paths() []string {
 
 // Serve implements [Engine].
 func (k *KV) Serve(ctx context.Context, r *Request) (*Response, error) {
+	mount := strings.TrimPrefix(r.Mount, k.Namespace)
 	if r.Operation != Read && r.Operation != List {
-		return k.change(ctx, r)
+		return k.change(ctx, mount, r)
 	}
 	folder, endpoint, path := k.split(r.Path)
 	path = folder + path
 	switch {
 	case r.Operation == List && (k.IsVersion1 || endpoint == "metadata"):
-		return k.list(ctx, r.Mount, path)
-	case r.Operation == Read && r.Path == "config" && !k.IsVersion1:
+		return k.list(ctx, mount, path)
+	case k.IsVersion1:
+	case r.Operation == Read && r.Path == "config":
 		return &Response{Data: map[string]any{"cas_required": false, "delete_version_after": "0s", "max_versions": 0}}, nil
-	case r.Operation == List || endpoint == "" && !k.IsVersion1:
-		return &Response{Status: http.StatusNotFound, Warnings: []string{ // "vault kv" looks for the first words
-			"Invalid path for a versioned K/V secrets engine. Read below data/ and list below metadata/, or give the agent --vault-mount " + r.Mount + "=kv-v1.",
-		}}, nil
+	case endpoint == "", r.Operation == List:
+		return invalidPath(r.Mount), nil
 	}
-	secret, err := k.find(ctx, r.Mount, path)
+	at, isServed := k.locate(mount, path)
+	if !isServed {
+		return nil, ErrMissing
+	}
+	if endpoint == "metadata" {
+		return k.metadata(ctx, at)
+	}
+	return k.read(ctx, at, endpoint, r.Query)
+}
+
+// invalidPath begins with the words that "vault kv" looks for.
+func invalidPath(mount string) *Response {
+	return &Response{Status: http.StatusNotFound, Warnings: []string{
+		"Invalid path for a versioned K/V secrets engine. Read and write below data/ and list below metadata/, " +
+			"or give the agent --vault-mount " + mount + "=kv-v1.",
+	}}
+}
+
+// read serves version 1 of the engine, and the endpoints data and subkeys of version 2.
+func (k *KV) read(ctx context.Context, at kvPath, endpoint string, query url.Values) (*Response, error) {
+	var number int64
+	if text := query.Get("version"); text != "" && !k.IsVersion1 {
+		var err error
+		if number, err = strconv.ParseInt(text, 10, 32); err != nil {
+			return nil, Errorf(http.StatusBadRequest, `Field validation failed: "version" must be a number`)
+		}
+	}
+	secret, err := k.source().read(ctx, at, uint32(max(number, 0))) //nolint:gosec // it has 31 bits
 	if err != nil {
 		return nil, err
 	}
-	if endpoint == "metadata" {
-		return k.metadata(ctx, secret), nil
+	metadata := describeVersion(secret.version, secret.labels)
+	if len(secret.Fields) == 0 && k.IsVersion1 {
+		return nil, ErrMissing
 	}
-	if !k.IsVersion1 {
-		if secret, err = k.version(ctx, secret, r.Query.Get("version")); err != nil {
-			return nil, err
-		}
+	if len(secret.Fields) == 0 {
+		return &Response{Status: http.StatusNotFound, Data: map[string]any{endpoint: nil, "metadata": metadata}}, nil
 	}
 	data, err := secret.origin.Data(secret.Fields)
 	switch {
@@ -135,10 +164,10 @@ func (k *KV) Serve(ctx context.Context, r *Request) (*Response, error) {
 	case k.IsVersion1:
 		return &Response{Data: data, LeaseDuration: refreshInterval(data)}, nil
 	case endpoint == "subkeys":
-		depth, _ := strconv.Atoi(r.Query.Get("depth")) // 0 is no limit
-		return &Response{Data: map[string]any{"subkeys": subkeys(data, depth), "metadata": k.versionMetadata(ctx, secret)}}, nil
+		depth, _ := strconv.Atoi(query.Get("depth")) // 0 is no limit
+		return &Response{Data: map[string]any{"subkeys": subkeys(data, depth), "metadata": metadata}}, nil
 	}
-	return &Response{Data: map[string]any{"data": data, "metadata": k.versionMetadata(ctx, secret)}}, nil
+	return &Response{Data: map[string]any{"data": data, "metadata": metadata}}, nil
 }
 
 // split finds the endpoint in a path of version 2, such as "data" in data/prod/app. folder is what comes before it, with its slash.
@@ -174,15 +203,13 @@ func asFolder(path string) string {
 	return path + "/"
 }
 
-// find returns the active version of the secret at a path.
-func (k *KV) find(ctx context.Context, mount, path string) (kvSecret, error) {
-	if name := k.Listed[path]; name != "" {
-		return k.source().named(ctx, name, 0)
+// locate returns where the secret of a path is, if the flags map it.
+func (k *KV) locate(mount, path string) (at kvPath, isServed bool) {
+	at = kvPath{namespace: k.namespaceOf(path), mount: mount, path: path}
+	if fullName := k.Listed[path]; fullName != "" {
+		at.namespace, at.name = input.SplitName(fullName, "")
 	}
-	if namespace := k.namespaceOf(path); namespace != "" {
-		return k.source().at(ctx, namespace, mount, path)
-	}
-	return kvSecret{}, ErrMissing
+	return at, at.namespace != ""
 }
 
 // namespaceOf returns the namespace of the innermost folder that has the path, or "".
@@ -194,93 +221,6 @@ func (k *KV) namespaceOf(path string) (namespace string) {
 		}
 	}
 	return namespace
-}
-
-// version returns the version that a client asks for. Only the active one is in memory.
-func (k *KV) version(ctx context.Context, active kvSecret, text string) (kvSecret, error) {
-	if text == "" {
-		return active, nil
-	}
-	number, err := strconv.ParseInt(text, 10, 32)
-	stored := number - active.origin.Offset()
-	switch {
-	case err != nil:
-		return kvSecret{}, Errorf(http.StatusBadRequest, `Field validation failed: "version" must be a number`)
-	case number <= 0 || number == active.number():
-		return active, nil
-	case stored < 1 || stored > int64(active.Version):
-		return kvSecret{}, ErrMissing
-	}
-	older, err := k.source().named(ctx, active.name, uint32(stored)) //nolint:gosec // it is between 1 and the active version
-	if err == nil && older.number() != number {
-		return kvSecret{}, ErrMissing
-	}
-	return older, err
-}
-
-func isGone(err error) bool {
-	return errors.Is(err, client.ErrNotFound) || client.Reason(err) == warderv1.Reason_REASON_KEY_DESTROYED
-}
-
-// number continues Vault's count, so that a client that asks for an old number never gets a newer value.
-func (s kvSecret) number() int64 { return int64(s.Version) + s.origin.Offset() }
-
-func (k *KV) versionMetadata(ctx context.Context, s kvSecret) map[string]any {
-	return describeVersion(s.number(), k.created(ctx, s), s.origin.CustomMetadata)
-}
-
-func describeVersion(number int64, created time.Time, custom map[string]string) map[string]any {
-	return map[string]any{"version": number, "created_time": created, "deletion_time": "", "destroyed": false, "custom_metadata": custom}
-}
-
-// created returns when a version was stored, in Vault or else in Warder.
-func (k *KV) created(ctx context.Context, s kvSecret) time.Time {
-	if s.Version == s.origin.StoredAs && !s.origin.Created.IsZero() {
-		return s.origin.Created
-	}
-	return k.source().created(ctx, s)
-}
-
-// describeTimeout is how long a request for metadata waits for the cluster, before it gets only the active version.
-const describeTimeout = 5 * time.Second
-
-func (k *KV) metadata(ctx context.Context, active kvSecret) *Response {
-	type version struct {
-		Created   time.Time `json:"created_time"`
-		Deleted   string    `json:"deletion_time"`
-		Destroyed bool      `json:"destroyed"`
-	}
-	ctx, cancel := context.WithTimeout(ctx, describeTimeout)
-	defer cancel()
-	response, versions := &Response{}, map[int64]version{}
-	credential, err := k.source().describe(ctx, active.name)
-	if err != nil {
-		response.Warnings = []string{"Only the active version is listed. The others need the action credential.read: " + toError(err).Message}
-	}
-	for _, v := range credential.GetVersions() {
-		if v.GetNumber() < active.origin.StoredAs || v.GetNumber() > active.Version {
-			continue
-		}
-		hasEnded := v.GetDestroyAt() != nil && v.GetDestroyAt().AsTime().Before(time.Now())
-		own := version{Created: v.GetCreatedAt().AsTime(), Destroyed: hasEnded || v.GetState() == warderv1.VersionState_VERSION_STATE_DESTROYED}
-		if v.GetNumber() == active.origin.StoredAs && !active.origin.Created.IsZero() {
-			own.Created = active.origin.Created
-		}
-		versions[int64(v.GetNumber())+active.origin.Offset()] = own
-	}
-	if _, isKnown := versions[active.number()]; !isKnown {
-		versions[active.number()] = version{Created: k.created(ctx, active)}
-	}
-	first, oldest := slices.Min(slices.Collect(maps.Keys(versions))), int64(0) // Vault says 0 while it has all versions
-	if first > 1 {
-		oldest = first
-	}
-	response.Data = map[string]any{
-		"versions": versions, "current_version": active.number(), "oldest_version": oldest, "custom_metadata": active.origin.CustomMetadata,
-		"created_time": versions[first].Created, "updated_time": versions[active.number()].Created,
-		"cas_required": active.origin.RequiresCAS, "delete_version_after": "0s", "max_versions": 0,
-	}
-	return response
 }
 
 func (k *KV) list(ctx context.Context, mount, folder string) (*Response, error) {

@@ -8,7 +8,6 @@ import (
 	"net/http/httptest"
 	"regexp"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -63,10 +62,6 @@ func (f *folder) Get(name string) (client.Secret, error) {
 func (*folder) Add(context.Context, string) error { return nil }
 
 func (f *folder) RevealAt(ctx context.Context, name, _ string) (client.Secret, error) {
-	return f.Reveal(ctx, name, 0)
-}
-
-func (f *folder) Reveal(ctx context.Context, name string, _ uint32) (client.Secret, error) {
 	f.change(func() { f.reveals++ })
 	if err := f.ask(ctx, name); err != nil {
 		return client.Secret{}, err
@@ -74,20 +69,24 @@ func (f *folder) Reveal(ctx context.Context, name string, _ uint32) (client.Secr
 	return f.Get(name)
 }
 
-func describe(name string) *warderv1.Credential {
-	return &warderv1.Credential{Name: strings.TrimPrefix(name, "shop/"), ActiveVersion: 2, Versions: []*warderv1.CredentialVersion{
-		{Number: 2, FieldNames: []string{vaultorigin.Field}, CreatedAt: timestamppb.New(time.Date(1999, 12, 31, 0, 0, 0, 0, time.UTC))},
-	}}
+// RevealVersion finds no older or deleted version.
+func (f *folder) RevealVersion(context.Context, *warderv1.RevealCredentialRequest) (*warderv1.RevealCredentialResponse, error) {
+	return nil, &client.Error{Reason: warderv1.Reason_REASON_NOT_FOUND}
 }
 
-func (f *folder) Describe(ctx context.Context, name string) (*warderv1.Credential, error) {
+func (f *folder) DescribeVersions(ctx context.Context, request *warderv1.GetVaultSecretRequest) (*warderv1.GetVaultSecretResponse, error) {
 	if err := f.ask(ctx, "credential.read"); err != nil {
 		return nil, err
 	}
-	if _, err := f.Get(name); err != nil {
+	if _, err := f.Get("shop/" + request.GetName()); err != nil {
 		return nil, err
 	}
-	return describe(name), nil
+	changed := timestamppb.New(time.Date(1999, 12, 31, 0, 0, 0, 0, time.UTC))
+	return &warderv1.GetVaultSecretResponse{Versions: []*warderv1.VaultVersion{{Number: 2, CreatedAt: changed}}, CreatedAt: changed}, nil
+}
+
+func (f *folder) Exists(ctx context.Context, name string) bool {
+	return f.ask(ctx, "credential.read") == nil && f.paths[name] != ""
 }
 
 func (f *folder) List(ctx context.Context, _, _, _ string) (keys []string, err error) {

@@ -7,7 +7,6 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/agent/host"
-	"warder/cli/internal/input"
 	"warder/cli/internal/pages"
 )
 
@@ -26,35 +25,37 @@ func (k kvCredentials) RevealAt(ctx context.Context, fullName, path string) (cli
 	return secret, err
 }
 
-func (k kvCredentials) Reveal(ctx context.Context, fullName string, version uint32) (client.Secret, error) {
-	namespace, name := input.SplitName(fullName, "")
-	c, err := k.cluster.DialFor("credential.reveal", &warderv1.Resource{Type: "credential", Namespace: namespace, Name: name})
-	if err != nil {
-		return client.Secret{}, err
-	}
-	defer c.Close()
-	request := &warderv1.RevealCredentialRequest{Namespace: namespace, Name: name, Version: version}
-	reply, err := c.Credentials.RevealCredential(client.Linearizable(client.ForResponse(ctx)), request)
-	return secretOf(reply), err
-}
-
-func secretOf(reply *warderv1.RevealCredentialResponse) client.Secret {
-	secret := client.Secret{Version: reply.GetVersion(), Fields: map[string]string{}}
-	for _, field := range reply.GetFields() {
-		secret.Fields[field.GetName()] = string(field.GetValue())
-	}
-	return secret
-}
-
-func (k kvCredentials) Describe(ctx context.Context, fullName string) (*warderv1.Credential, error) {
-	namespace, name := input.SplitName(fullName, "")
-	c, err := k.cluster.DialFor("credential.read", &warderv1.Resource{Type: "credential", Namespace: namespace, Name: name})
+func (k kvCredentials) RevealVersion(
+	ctx context.Context, request *warderv1.RevealCredentialRequest,
+) (*warderv1.RevealCredentialResponse, error) {
+	c, err := k.cluster.DialFor("credential.reveal", credentialResource(request.GetNamespace()+"/"+request.GetName()))
 	if err != nil {
 		return nil, err
 	}
 	defer c.Close()
-	reply, err := c.Credentials.GetCredential(ctx, &warderv1.GetCredentialRequest{Namespace: namespace, Name: name})
-	return reply.GetCredential(), err
+	return c.Credentials.RevealCredential(client.Linearizable(client.ForResponse(ctx)), request)
+}
+
+func (k kvCredentials) DescribeVersions(
+	ctx context.Context, request *warderv1.GetVaultSecretRequest,
+) (*warderv1.GetVaultSecretResponse, error) {
+	c, err := k.cluster.DialFor("credential.read", credentialResource(request.GetNamespace()+"/"+request.GetName()))
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	return Direct{c.Client}.vaultSecrets().GetVaultSecret(client.Linearizable(ctx), request)
+}
+
+func (k kvCredentials) Exists(ctx context.Context, fullName string) bool {
+	secret := credentialResource(fullName)
+	c, err := k.cluster.DialFor("credential.read", secret)
+	if err != nil {
+		return false
+	}
+	defer c.Close()
+	_, err = c.Credentials.GetCredential(ctx, &warderv1.GetCredentialRequest{Namespace: secret.GetNamespace(), Name: secret.GetName()})
+	return err == nil
 }
 
 func (k kvCredentials) List(ctx context.Context, namespace, mount, folder string) ([]string, error) {

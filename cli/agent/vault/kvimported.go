@@ -40,7 +40,7 @@ func (i *importedPaths) find(ctx context.Context, credentials Credentials, names
 		case isGone(err):
 		case errors.Is(err, client.ErrPermissionDenied):
 			// A policy that names a missing secret does not also name its form with a suffix.
-			if isInMemory || name == namespace+"/"+candidates[0] || exists(ctx, credentials, name) {
+			if isInMemory || name == namespace+"/"+candidates[0] || credentials.Exists(ctx, name) {
 				refusal = err
 			}
 		case err != nil:
@@ -55,11 +55,6 @@ func (i *importedPaths) find(ctx context.Context, credentials Credentials, names
 		}
 	}
 	return kvSecret{}, refusal
-}
-
-func exists(ctx context.Context, credentials Credentials, name string) bool {
-	_, err := credentials.Describe(ctx, name)
-	return err == nil
 }
 
 // pathsInMemory returns the paths that clients have read, and can still read without the cluster.
@@ -101,12 +96,13 @@ func (e Engines) Served() (names []string) {
 func (e Engines) Resume(name string, secret client.Secret) bool {
 	origin := vaultorigin.Of(secret.Fields)
 	namespace, _ := input.SplitName(name, "")
-	engine := e.KV[origin.Mount]
-	if engine == nil || engine.namespaceOf(origin.Path) != namespace {
-		return false
+	for mount, engine := range e.KV {
+		if mount == engine.Namespace+origin.Mount && engine.namespaceOf(origin.Path) == namespace {
+			engine.imported.inMemory.Store(name, origin.Path)
+			return true
+		}
 	}
-	engine.imported.inMemory.Store(name, origin.Path)
-	return true
+	return false
 }
 
 func (i *importedPaths) forgetMissing(credentials Credentials) {

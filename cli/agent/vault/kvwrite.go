@@ -1,7 +1,6 @@
 package vault
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -10,114 +9,68 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
-	"unicode/utf8"
 
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
-	"warder/cli/internal/input"
 	"warder/internal/vaultorigin"
 )
 
-// This file has the writes of the key-value engine. Only callers with sessions of their own can write.
+// This file has the writes of the key-value engine that store a value.
 
 // maxWriteAttempts bounds how often a write begins again because another one has come between its steps.
 const maxWriteAttempts = 5
 
-// maxDepth is how deeply a value can be nested.
-const maxDepth = 64
-
 var (
-	errCheckAndSet   = Errorf(http.StatusBadRequest, "check-and-set parameter did not match the current version")
-	errNoCheckAndSet = Errorf(http.StatusBadRequest, "check-and-set parameter required for this call")
-	errOvertaken     = Errorf(http.StatusConflict, "other clients are changing the secret at the same time; try again")
+	errCheckAndSet = Errorf(http.StatusBadRequest, "check-and-set parameter did not match the current version")
+	errOvertaken   = Errorf(http.StatusConflict, "other clients are changing the secret at the same time; try again")
 )
 
-// kvPath is a secret's place in Vault, and the namespace that has it.
-type kvPath struct{ namespace, mount, path string }
-
 func (p kvPath) condition(versions ...uint32) *warderv1.VaultCondition {
-	return &warderv1.VaultCondition{Path: p.mount + "/" + p.path, Versions: versions}
+	return &warderv1.VaultCondition{Path: p.full(), Versions: versions}
 }
 
-// written is the version that a write has stored.
-type written struct {
-	number  int64
-	created time.Time
+type writeHandler func(Direct, context.Context, kvPath, *Request) (*Response, error)
+
+// writeHandlers has the routes that change a secret, by the endpoint of version 2. Version 1 has the endpoint "".
+var writeHandlers = map[string]map[Operation]writeHandler{
+	"":         {Write: Direct.putVersion1, Delete: Direct.deleteVersion1},
+	"data":     {Write: Direct.put, Patch: Direct.patch, Delete: Direct.deleteCurrent},
+	"metadata": {Write: Direct.annotate, Patch: Direct.annotate, Delete: Direct.deletePath},
+	"delete":   {Write: Direct.deleteVersions},
+	"undelete": {Write: Direct.undeleteVersions},
+	"destroy":  {Write: Direct.destroyVersions},
+	"subkeys":  {},
 }
 
-func (k *KV) change(ctx context.Context, r *Request) (*Response, error) {
-	if k.direct == nil {
-		return nil, Unsupported(`change secrets; use "warder credential"`)
+func (k *KV) change(ctx context.Context, mount string, r *Request) (*Response, error) {
+	if k.writer == nil {
+		return nil, Unsupported(`change secrets unless it runs as a workload; use "warder secret"`)
 	}
 	endpoint, path := "", r.Path
 	if !k.IsVersion1 {
 		endpoint, path, _ = strings.Cut(r.Path, "/")
 	}
-	serve := k.direct.writeHandler(r.Operation, endpoint, k.IsVersion1)
-	if serve == nil {
-		return nil, unsupportedWrite(endpoint)
-	}
-	at := kvPath{k.namespaceOf(path), r.Mount, path}
+	serve := writeHandlers[endpoint][r.Operation]
+	at, isServed := k.locate(mount, path)
 	switch {
-	case k.Listed[path] != "":
+	case endpoint == "config":
+		return nil, Unsupported(`change a mount's settings; write a secret's metadata, or use "warder secret recovery-window"`)
+	case writeHandlers[endpoint] == nil, endpoint == "" && !k.IsVersion1:
+		return invalidPath(r.Mount), nil
+	case serve == nil:
+		return nil, Unsupported("serve this method for this path")
+	case at.name != "":
 		return nil, Unsupported("change a secret that --vault-path maps by its name; map its folder")
-	case at.namespace == "":
+	case !isServed:
 		return nil, Errorf(http.StatusForbidden, "permission denied: no --vault-path has this folder")
 	case !vaultorigin.IsPath(path):
 		return nil, Errorf(http.StatusBadRequest, "invalid path: it needs printable text, and no empty part")
 	}
-	response, err := serve(ctx, at, r)
+	if k.direct == nil {
+		defer k.noteWrite(at)
+	}
+	response, err := serve(*k.writer, ctx, at, r)
 	return response, blameWrite(err)
-}
-
-type writeHandler func(context.Context, kvPath, *Request) (*Response, error)
-
-// writeHandler returns nil for a request that Warder does not serve.
-func (d Direct) writeHandler(operation Operation, endpoint string, isVersion1 bool) writeHandler {
-	if isVersion1 {
-		return map[Operation]writeHandler{Write: d.putVersion1, Delete: d.deleteAll}[operation]
-	}
-	switch endpoint {
-	case "data":
-		return map[Operation]writeHandler{Write: d.put, Patch: d.patch, Delete: d.deleteAll}[operation]
-	case "metadata":
-		return map[Operation]writeHandler{Write: keepDefaultMetadata, Delete: d.deleteAll}[operation]
-	case "delete":
-		return map[Operation]writeHandler{Write: d.deleteVersions}[operation]
-	case "destroy":
-		return map[Operation]writeHandler{Write: refuseDestruction}[operation]
-	}
-	return nil
-}
-
-// refuseDestruction does not delete instead, because the client would take a value for destroyed that can be restored.
-func refuseDestruction(context.Context, kvPath, *Request) (*Response, error) {
-	return nil, Unsupported(`destroy versions; delete the secret, or ask an operator to use "warder secret destroy"`)
-}
-
-// keepDefaultMetadata accepts a write of metadata that sets nothing. OpenTofu's provider sends one after each write of a secret.
-func keepDefaultMetadata(_ context.Context, _ kvPath, r *Request) (*Response, error) {
-	var settings map[string]json.RawMessage
-	if err := r.Decode(&settings); err != nil {
-		return nil, err
-	}
-	for _, value := range settings {
-		if !slices.Contains([]string{`null`, `false`, `0`, `""`, `"0s"`, `{}`}, string(value)) {
-			return nil, unsupportedWrite("metadata")
-		}
-	}
-	return nil, nil
-}
-
-func unsupportedWrite(endpoint string) error {
-	switch endpoint {
-	case "undelete":
-		return Unsupported(`undo a deletion; use "warder secret restore"`)
-	case "metadata", "config":
-		return Unsupported(`change metadata or settings; use "warder secret annotate"`)
-	}
-	return Unsupported("serve this write; in version 2 of the engine, write below data/")
 }
 
 // blameWrite gives status 400 to the refusals that are about the secret. After 403, a client would log in again.
@@ -134,11 +87,21 @@ func blameWrite(err error) error {
 // kvBody is the body of a write in version 2.
 type kvBody struct {
 	Data    map[string]json.RawMessage
-	Options struct{ CAS *json.Number }
+	Options kvOptions
 }
 
-// readKVBody returns the data, and the version that the client expects, or nil. 0 means that the secret must not exist.
-func readKVBody(r *Request) (data map[string]json.RawMessage, expected *uint32, _ error) {
+type kvOptions struct{ CAS *json.Number }
+
+// UnmarshalJSON also accepts an empty list, which is how PHP writes an empty object.
+func (o *kvOptions) UnmarshalJSON(text []byte) error {
+	if string(text) == "[]" {
+		return nil
+	}
+	return json.Unmarshal(text, (*struct{ CAS *json.Number })(o))
+}
+
+// readKVBody returns the data, and the version that the client expects, if any. 0 means that the path must have no version.
+func readKVBody(r *Request) (data map[string]json.RawMessage, expected []uint32, _ error) {
 	var body kvBody
 	if err := r.Decode(&body); err != nil {
 		return nil, nil, err
@@ -156,41 +119,14 @@ func readKVBody(r *Request) (data map[string]json.RawMessage, expected *uint32, 
 	if err != nil {
 		return nil, nil, Errorf(http.StatusBadRequest, "error parsing check-and-set parameter")
 	}
-	return body.Data, new(uint32(number)), nil
+	return body.Data, []uint32{uint32(number)}, nil
 }
 
-// checkData refuses values that no read could return, and those whose patch would take long.
 func checkData(data map[string]json.RawMessage) error {
-	for _, value := range data {
-		if !utf8.Valid(value) {
-			return Errorf(http.StatusBadRequest, "failed to parse JSON input: it is not UTF-8")
-		}
-		if depthOf(value) > maxDepth {
-			return Errorf(http.StatusBadRequest, "failed to parse JSON input: it has more than %d levels", maxDepth)
-		}
+	if err := vaultorigin.CheckData(data); err != nil {
+		return Errorf(http.StatusBadRequest, "failed to parse JSON input: %s", err)
 	}
 	return nil
-}
-
-// depthOf returns how deeply valid JSON is nested.
-func depthOf(value json.RawMessage) (deepest int) {
-	decoder := json.NewDecoder(bytes.NewReader(value))
-	decoder.UseNumber()
-	for depth := 0; ; deepest = max(deepest, depth) {
-		token, err := decoder.Token()
-		switch {
-		case err != nil:
-			return deepest
-		case token == json.Delim('{'), token == json.Delim('['):
-			depth++
-		case token == json.Delim('}'), token == json.Delim(']'):
-			depth--
-		}
-	}
-}
-
-func (w written) response(customMetadata map[string]string) *Response {
-	return &Response{Data: describeVersion(w.number, w.created, customMetadata)}
 }
 
 func (d Direct) putVersion1(ctx context.Context, at kvPath, r *Request) (*Response, error) {
@@ -213,62 +149,30 @@ func (d Direct) put(ctx context.Context, at kvPath, r *Request) (*Response, erro
 	if err != nil {
 		return nil, err
 	}
-	version, err := d.store(ctx, at, data, expected)
-	return version.response(nil), err
+	return d.store(ctx, at, data, expected)
 }
 
-// patch reads the secret, and stores the result only if nobody has changed the secret meanwhile.
-func (d Direct) patch(ctx context.Context, at kvPath, r *Request) (*Response, error) {
+// patch lets the node merge the data, so the caller needs no right to read.
+func (d Direct) patch(ctx context.Context, at kvPath, r *Request) (response *Response, _ error) {
 	changes, expected, err := readKVBody(r)
 	if err != nil {
 		return nil, err
 	}
+	request := &warderv1.RotateCredentialRequest{IfVault: at.condition(expected...)}
+	if request.VaultPatch, err = json.Marshal(changes); err != nil {
+		return nil, err
+	}
 	for range maxWriteAttempts {
-		active, err := d.at(ctx, at.namespace, at.mount, at.path)
-		if err != nil {
-			return nil, err
-		}
-		if expected == nil && active.origin.RequiresCAS {
-			return nil, errNoCheckAndSet
-		}
-		if expected != nil && int64(*expected) != active.number() {
-			return nil, errCheckAndSet
-		}
-		data, err := active.origin.Data(active.Fields)
-		if err != nil {
-			return nil, Errorf(http.StatusBadRequest, "credential %s: %s", active.name, err)
-		}
-		fields, err := at.fields(mergePatch(data, changes))
-		if err != nil {
-			return nil, err
-		}
-		_, name := input.SplitName(active.name, "")
-		version, err := d.replaceNamed(ctx, at, name, fields, uint32(active.number())) //nolint:gosec // Vault's numbers have 32 bits
-		if !errors.Is(err, client.ErrConflict) && !errors.Is(err, client.ErrNotFound) {
-			return version.response(active.origin.CustomMetadata), err
+		if response, err = d.replace(ctx, at, request); !isOvertaken(err) {
+			break
 		}
 	}
-	return nil, errOvertaken
+	return response, err
 }
 
-// mergePatch applies a JSON merge patch (RFC 7386, section 2). It changes target, which may be nil.
-func mergePatch(target, patch map[string]json.RawMessage) map[string]json.RawMessage {
-	if target == nil {
-		target = map[string]json.RawMessage{}
-	}
-	for key, value := range patch {
-		var changes, inner map[string]json.RawMessage
-		switch err := json.Unmarshal(value, &changes); {
-		case err != nil: // it is no object
-			target[key] = value
-		case changes == nil:
-			delete(target, key)
-		default:
-			_ = json.Unmarshal(target[key], &inner) // an object replaces any other value
-			target[key], _ = json.Marshal(mergePatch(inner, changes))
-		}
-	}
-	return target
+// isOvertaken reports whether a write has failed only because of another one.
+func isOvertaken(err error) bool {
+	return errors.Is(err, client.ErrConflict) && client.Cause(err) != warderv1.ErrorCause_ERROR_CAUSE_OTHER_VAULT_VERSION
 }
 
 // fields returns the same fields for the same data, so that a client can repeat a write after somebody has approved it.
@@ -284,138 +188,75 @@ func (p kvPath) fields(data map[string]json.RawMessage) (fields []*warderv1.Secr
 }
 
 // store replaces a secret or creates it. It needs no right to read.
-func (d Direct) store(ctx context.Context, at kvPath, data map[string]json.RawMessage, expected *uint32) (written, error) {
+func (d Direct) store(ctx context.Context, at kvPath, data map[string]json.RawMessage, expected []uint32) (*Response, error) {
 	fields, err := at.fields(data)
 	if err != nil {
-		return written{}, err
+		return nil, err
 	}
-	if expected != nil {
-		return d.checkAndSet(ctx, at, fields, *expected)
+	condition := at.condition(expected...)
+	if slices.Contains(expected, 0) {
+		return d.create(ctx, at, fields, condition)
 	}
 	for range maxWriteAttempts {
-		version, notReplaced := d.replace(ctx, at, fields)
-		isRefused := errors.Is(notReplaced, client.ErrPermissionDenied)
-		if errors.Is(notReplaced, client.ErrConflict) {
+		response, notReplaced := d.replace(ctx, at, &warderv1.RotateCredentialRequest{Fields: fields, IfVault: condition})
+		if isOvertaken(notReplaced) {
 			continue
 		}
+		isRefused := errors.Is(notReplaced, client.ErrPermissionDenied)
 		if !isRefused && !errors.Is(notReplaced, ErrMissing) {
-			return version, notReplaced
+			return response, notReplaced
 		}
-		version, err := d.create(ctx, at, fields) // a caller may have only the right to create
+		response, err := d.create(ctx, at, fields, condition) // a caller may have only the right to create
 		switch exists := errors.Is(err, client.ErrAlreadyExists); {
 		case exists && isRefused:
-			return written{}, notReplaced
-		case !exists && !errors.Is(err, client.ErrConflict):
-			return version, err
+			return nil, notReplaced
+		case !exists && !isOvertaken(err):
+			return response, err
 		}
 	}
-	return written{}, errOvertaken
+	return nil, errOvertaken
 }
 
-func (d Direct) checkAndSet(ctx context.Context, at kvPath, fields []*warderv1.SecretField, expected uint32) (version written, err error) {
-	if expected == 0 {
-		version, err = d.create(ctx, at, fields)
-	} else {
-		version, err = d.replace(ctx, at, fields, expected)
-	}
-	if errors.Is(err, ErrMissing) || errors.Is(err, client.ErrAlreadyExists) {
-		return written{}, errCheckAndSet
-	}
-	return version, err
+// replace sends a request that lacks only the credential's name.
+func (d Direct) replace(ctx context.Context, at kvPath, request *warderv1.RotateCredentialRequest) (response *Response, err error) {
+	err = at.find(ctx, d, func(name string) error {
+		request.Namespace, request.Name = at.namespace, name
+		reply, err := d.Credentials.RotateCredential(ctx, request)
+		response = written(reply.GetCredential(), reply.GetVaultVersion(), reply.GetVaultLabels())
+		return err
+	})
+	return response, err
 }
 
-// changeNamed calls change for the names that a path's secret can have, until one is the secret's. It returns [ErrMissing] if none is.
-func (d Direct) changeNamed(ctx context.Context, at kvPath, change func(name string) error) error {
-	refusal := ErrMissing
-	for i, name := range vaultorigin.Names(at.mount, at.path) {
-		switch err := change(name); {
-		case errors.Is(err, client.ErrNotFound):
-		case errors.Is(err, client.ErrPermissionDenied):
-			if i == 0 || d.exists(ctx, at.namespace+"/"+name) { // as for a read
-				refusal = err
-			}
-		default:
+// create stores the first version of a credential, although the path may have had others.
+func (d Direct) create(
+	ctx context.Context, at kvPath, fields []*warderv1.SecretField, condition *warderv1.VaultCondition,
+) (response *Response, err error) {
+	err = claimName(at, func(name string) error {
+		request := &warderv1.PutCredentialRequest{Namespace: at.namespace, Name: name, Profile: "static", Fields: fields, IfVault: condition}
+		reply, err := d.Credentials.PutCredential(client.Linearizable(ctx), request)
+		number := int64(reply.GetCredential().GetActiveVersion()) + reply.GetVaultOffset()
+		response = written(reply.GetCredential(), number, reply.GetVaultLabels())
+		return err
+	})
+	return response, err
+}
+
+// claimName calls write for the names that a path's credential can have, until one is free or the path's own.
+func claimName(at kvPath, write func(name string) error) error {
+	for _, name := range at.names() {
+		if err := write(name); client.Cause(err) != warderv1.ErrorCause_ERROR_CAUSE_OTHER_VAULT_PATH {
 			return err
 		}
 	}
-	return refusal
+	return Errorf(http.StatusBadRequest, "other secrets have the names that this path would get in Warder; choose another path")
 }
 
-func (d Direct) replace(ctx context.Context, at kvPath, fields []*warderv1.SecretField, expected ...uint32) (version written, err error) {
-	err = d.changeNamed(ctx, at, func(name string) (err error) {
-		version, err = d.replaceNamed(ctx, at, name, fields, expected...)
-		return err
-	})
-	return version, err
-}
-
-func (d Direct) replaceNamed(
-	ctx context.Context, at kvPath, name string, fields []*warderv1.SecretField, expected ...uint32,
-) (written, error) {
-	request := &warderv1.RotateCredentialRequest{Namespace: at.namespace, Name: name, Fields: fields, IfVault: at.condition(expected...)}
-	reply, err := d.Credentials.RotateCredential(ctx, request)
-	return written{reply.GetVaultVersion(), newestTime(reply.GetCredential())}, err
-}
-
-// create stores a new secret under the first name that no other path has.
-func (d Direct) create(ctx context.Context, at kvPath, fields []*warderv1.SecretField) (written, error) {
-	for _, name := range vaultorigin.Names(at.mount, at.path) {
-		request := &warderv1.PutCredentialRequest{Namespace: at.namespace, Name: name, Profile: "static", Fields: fields}
-		reply, err := d.Credentials.PutCredential(ctx, request)
-		if client.Cause(err) != warderv1.ErrorCause_ERROR_CAUSE_OTHER_VAULT_PATH {
-			number := int64(reply.GetCredential().GetActiveVersion()) + reply.GetVaultOffset()
-			return written{number, newestTime(reply.GetCredential())}, err
-		}
+// written returns the response to a write, which has stored the credential's newest version.
+func written(credential *warderv1.Credential, number int64, labels []*warderv1.VaultLabel) *Response {
+	version := &warderv1.VaultVersion{Number: uint32(number)} //nolint:gosec // Vault's numbers have 32 bits
+	for _, stored := range credential.GetVersions() {
+		version.CreatedAt = stored.GetCreatedAt()
 	}
-	return written{}, Errorf(http.StatusBadRequest, "other secrets have the names that this path would get in Warder; choose another path")
-}
-
-func newestTime(credential *warderv1.Credential) (created time.Time) {
-	for _, version := range credential.GetVersions() {
-		created = version.GetCreatedAt().AsTime()
-	}
-	return created
-}
-
-// deleteAll succeeds for a missing secret, as in Vault.
-func (d Direct) deleteAll(ctx context.Context, at kvPath, _ *Request) (*Response, error) {
-	if err := d.delete(ctx, at); !errors.Is(err, ErrMissing) {
-		return nil, err
-	}
-	return nil, nil
-}
-
-// deleteVersions deletes the whole secret if the client names its active version.
-func (d Direct) deleteVersions(ctx context.Context, at kvPath, r *Request) (*Response, error) {
-	var body struct{ Versions []json.Number }
-	if err := r.Decode(&body); err != nil {
-		return nil, err
-	}
-	var versions []uint32
-	for _, text := range body.Versions {
-		number, err := strconv.ParseUint(text.String(), 10, 32)
-		if err != nil {
-			return nil, Errorf(http.StatusBadRequest, `Field validation failed: "versions" must be a list of numbers`)
-		}
-		versions = append(versions, uint32(number))
-	}
-	if len(versions) == 0 {
-		return nil, Errorf(http.StatusBadRequest, "No version number provided")
-	}
-	err := d.delete(ctx, at, versions...)
-	if errors.Is(err, ErrMissing) { // its versions can still be restored
-		return nil, Unsupported(`delete the versions of a deleted secret; use "warder secret destroy"`)
-	}
-	if client.Cause(err) == warderv1.ErrorCause_ERROR_CAUSE_OTHER_VAULT_VERSION {
-		return nil, Unsupported(`delete only older versions; use "warder secret destroy"`)
-	}
-	return nil, err
-}
-
-func (d Direct) delete(ctx context.Context, at kvPath, versions ...uint32) error {
-	return d.changeNamed(ctx, at, func(name string) error {
-		request := &warderv1.DeleteCredentialRequest{Namespace: at.namespace, Name: name, IfVault: at.condition(versions...)}
-		_, err := d.Credentials.DeleteCredential(ctx, request)
-		return err
-	})
+	return &Response{Data: describeVersion(version, labelsOf(labels))}
 }

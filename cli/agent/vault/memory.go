@@ -3,7 +3,6 @@ package vault
 import (
 	"context"
 	"maps"
-	"net/http"
 	"sync"
 	"time"
 )
@@ -81,6 +80,16 @@ func (m *memory[V]) get(ctx context.Context, key string, maxAge time.Duration, a
 	}
 }
 
+// last returns the cluster's last answer, without asking again.
+func (m *memory[V]) last(key string) (value V, isKnown bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if known := m.answers[key]; known != nil && !known.confirmedAt.IsZero() {
+		return known.value, true
+	}
+	return value, false
+}
+
 func (m *memory[V]) renew(ctx context.Context, known *answer[V], running *attempt[V], ask func(context.Context) (V, error)) {
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
@@ -89,7 +98,7 @@ func (m *memory[V]) renew(ctx context.Context, known *answer[V], running *attemp
 	defer m.mu.Unlock()
 	if known.running = nil; running.err == nil {
 		known.value, known.confirmedAt = running.value, running.began
-	} else if toError(running.err).Status == http.StatusForbidden {
+	} else if isRefusal(running.err) {
 		*known = answer[V]{}
 	}
 	close(running.done)

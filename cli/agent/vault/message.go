@@ -9,12 +9,14 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"mime"
 	"net/http"
 	"net/url"
 	"os"
 	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"connectrpc.com/connect/v2"
 
@@ -42,6 +44,7 @@ const (
 // Request is a client's request.
 type Request struct {
 	Operation Operation
+	Namespace string // of Vault, with its slash; empty for the root namespace
 	Mount     string // without slashes at its ends; empty outside the mounts
 	Path      string // below the mount or the handler's path, not escaped
 	Query     url.Values
@@ -91,9 +94,13 @@ func (r *Request) ReadBody(limit int64) error {
 	return nil
 }
 
-// Decode parses the JSON body into a value. An empty body leaves the value as it is. The error quotes nothing of the body.
+// Decode parses the body, which is JSON or a form, into a value. An empty body leaves the value as it is.
+// The error quotes nothing of the body.
 func (r *Request) Decode(into any) error {
 	body, err := io.ReadAll(http.MaxBytesReader(nil, r.body, maxBody))
+	if err == nil && r.isForm(body) {
+		body, err = formToJSON(body)
+	}
 	if err == nil && len(bytes.TrimSpace(body)) > 0 {
 		err = json.Unmarshal(body, into)
 	}
@@ -107,6 +114,35 @@ func (r *Request) Decode(into any) error {
 		return Errorf(http.StatusBadRequest, "failed to parse JSON input")
 	}
 	return nil
+}
+
+// isForm looks at the body too, as Vault does, because curl sends JSON with the type of a form.
+func (r *Request) isForm(body []byte) bool {
+	contentType, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
+	text := bytes.TrimSpace(body)
+	isJSON := len(text) == 0 || text[0] == '{' || text[0] == '['
+	return contentType == "application/x-www-form-urlencoded" && !isJSON
+}
+
+// formToJSON joins the values of a repeated key with commas.
+func formToJSON(body []byte) ([]byte, error) {
+	form, err := url.ParseQuery(string(body))
+	if err != nil {
+		return nil, err
+	}
+	fields := map[string]string{}
+	for key, values := range form {
+		if fields[key] = strings.Join(values, ","); !utf8.ValidString(key + fields[key]) { // JSON would replace the bytes
+			return nil, errors.New("the form is not UTF-8")
+		}
+	}
+	return json.Marshal(fields)
+}
+
+// isZeroDuration reports whether a text is empty, or a duration of 0.
+func isZeroDuration(text string) bool {
+	var duration seconds
+	return duration.UnmarshalJSON([]byte(text)) == nil && duration == 0
 }
 
 // Response is the answer to a request. All fields are optional.
@@ -199,11 +235,12 @@ func write(w http.ResponseWriter, response *Response, err error) {
 	}
 	body := response.top
 	if !response.isBare {
-		body = map[string]any{
+		body = map[string]any{}
+		maps.Copy(body, response.top)
+		maps.Copy(body, map[string]any{
 			"request_id": newRequestID(), "lease_id": response.LeaseID, "lease_duration": response.LeaseDuration, "renewable": response.Renewable,
 			"data": response.Data, "warnings": response.Warnings, "auth": response.Auth, "wrap_info": nil, "mount_type": response.mountType,
-		}
-		maps.Copy(body, response.top)
+		})
 	}
 	w.WriteHeader(cmp.Or(response.Status, http.StatusOK))
 	_ = json.NewEncoder(w).Encode(body) // an error means that the program has gone

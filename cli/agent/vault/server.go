@@ -56,6 +56,8 @@ type Server struct {
 	started  time.Time
 	mounts   map[string]Engine
 	handlers map[string]Handler
+	// namespaces has the names from [Server.AddNamespace].
+	namespaces map[string]bool
 }
 
 // NewServer returns a server for programs that send the token.
@@ -68,7 +70,7 @@ func NewServer(token string) *Server {
 
 // NewServerWith returns a server without the routes below auth/token/.
 func NewServerWith(auth Authenticator) *Server {
-	s := &Server{auth: auth, started: time.Now(), mounts: map[string]Engine{}, handlers: map[string]Handler{}}
+	s := &Server{auth: auth, started: time.Now(), mounts: map[string]Engine{}, handlers: map[string]Handler{}, namespaces: map[string]bool{}}
 	s.handleMounts()
 	return s
 }
@@ -114,13 +116,16 @@ func (s *Server) answer(ctx context.Context, r *http.Request) (*Response, error)
 	if s.token != "" && botproxy.MayComeFromWebPage(r) {
 		return nil, Errorf(http.StatusForbidden, "the agent refuses requests that may come from web pages; call 127.0.0.1 or localhost")
 	}
-	if r.Header.Get("X-Vault-Wrap-TTL") != "" { // the client would pass the secret on as if it were wrapped
-		return nil, Unsupported("wrap responses")
-	}
-	if !utf8.ValidString(r.URL.Path) {
-		return nil, Errorf(http.StatusBadRequest, "invalid path: it is not UTF-8")
+	if !isZeroDuration(r.Header.Get("X-Vault-Wrap-TTL")) {
+		return nil, Unsupported(leftOut["sys/wrapping"]) // the client would pass the secret on as if it were wrapped
 	}
 	request := newRequest(r)
+	if err := checkPath(request.Path); err != nil {
+		return nil, err
+	}
+	if err := s.enterNamespace(request); err != nil {
+		return nil, err
+	}
 	if status := s.status(request); status != nil {
 		return status, nil
 	}
@@ -130,13 +135,26 @@ func (s *Server) answer(ctx context.Context, r *http.Request) (*Response, error)
 	return s.auth.Guard(ctx, request, s.route)
 }
 
+// checkPath refuses a path that a policy and a proxy could read in different ways. It may end with a slash.
+func checkPath(path string) error {
+	if !utf8.ValidString(path) {
+		return Errorf(http.StatusBadRequest, "invalid path: it is not UTF-8")
+	}
+	for part := range strings.SplitSeq(strings.TrimSuffix(path, "/"), "/") {
+		if part == "" || part == "." || part == ".." {
+			return Errorf(http.StatusBadRequest, `invalid path: it has a leading or double slash, or a part "." or ".."`)
+		}
+	}
+	return nil
+}
+
 // route passes a request with a valid token to its handler or its engine.
 func (s *Server) route(ctx context.Context, request *Request) (*Response, error) {
 	if path, rest, found := longestPrefix(s.handlers, request.Path); found {
 		request.Path = rest
 		return s.handlers[path](ctx, request)
 	}
-	if mount, rest, found := longestPrefix(s.mounts, request.Path); found {
+	if mount, rest, found := s.mountOf(request.Namespace, request.Path); found {
 		request.Mount, request.Path = mount, rest
 		response, err := s.mounts[mount].Serve(ctx, request)
 		if response != nil {
@@ -144,8 +162,8 @@ func (s *Server) route(ctx context.Context, request *Request) (*Response, error)
 		}
 		return response, err
 	}
-	if first, _, _ := strings.Cut(request.Path, "/"); slices.Contains([]string{"sys", "auth", "identity", "cubbyhole"}, first) {
-		return nil, Unsupported("serve " + request.Path + `; "warder help from-vault" has Warder's commands`)
+	if err := refuseLeftOut(request.Path); err != nil {
+		return nil, err
 	}
 	return nil, Errorf(http.StatusNotFound, "no handler for route %q: Warder's agent has no such mount", request.Path)
 }

@@ -33,11 +33,7 @@ func (c *cluster) Get(name string) (client.Secret, error) {
 
 func (c *cluster) Add(_ context.Context, name string) error { c.inMemory[name] = true; return nil }
 
-func (c *cluster) RevealAt(ctx context.Context, name, _ string) (client.Secret, error) {
-	return c.Reveal(ctx, name, 0)
-}
-
-func (c *cluster) Reveal(_ context.Context, name string, _ uint32) (client.Secret, error) {
+func (c *cluster) RevealAt(_ context.Context, name, _ string) (client.Secret, error) {
 	switch {
 	case c.failure != nil:
 		return client.Secret{}, c.failure
@@ -47,9 +43,16 @@ func (c *cluster) Reveal(_ context.Context, name string, _ uint32) (client.Secre
 	return client.Secret{Version: 1, Fields: c.fields[name]}, nil
 }
 
-func (c *cluster) Describe(context.Context, string) (*warderv1.Credential, error) {
+// RevealVersion finds no older or deleted version.
+func (c *cluster) RevealVersion(context.Context, *warderv1.RevealCredentialRequest) (*warderv1.RevealCredentialResponse, error) {
+	return nil, &client.Error{Reason: warderv1.Reason_REASON_NOT_FOUND}
+}
+
+func (c *cluster) DescribeVersions(context.Context, *warderv1.GetVaultSecretRequest) (*warderv1.GetVaultSecretResponse, error) {
 	return nil, errDown
 }
+
+func (c *cluster) Exists(context.Context, string) bool { return false }
 
 func (c *cluster) List(context.Context, string, string, string) ([]string, error) {
 	return nil, errDown
@@ -117,11 +120,21 @@ func TestWhatClientsAsk(t *testing.T) {
 		"DELETE teams/data/a/kv/app":                     unsupported,
 		"POST auth/token/create-orphan":                  unsupported,
 		"POST auth/token/revoke-self":                    `^405 .*delete --vault-token-file`,
-		"GET sys/policies/acl/default":                   unsupported,
+		"GET sys/policies/acl/default":                   unsupported + ".*warder policy",
+		"PUT sys/wrapping/unwrap":                        unsupported + ".*wrap responses",
+		"GET sys/mounts/v1/kv/tune":                      `^200 .*"data":{"default_lease_ttl":2764800.*"options":{"version":"1"}`,
+		"PUT sys/mounts/v1/kv/tune":                      unsupported,
+		"GET sys/mounts/none/tune":                       `^400`,
+		"GET /teams/data/a/kv/app":                       `^400 .*invalid path`,
+		"GET teams/data//a/kv/app":                       `^400 .*invalid path`,
+		"GET teams/data/p/../a/kv/app":                   `^400 .*invalid path`,
 	} {
 		expect(line, pattern)
 	}
 	expect("GET teams/data/a/kv/app", unsupported, "X-Vault-Wrap-TTL", "60s")
+	expect("GET sys/health", "^200", "X-Vault-Wrap-TTL", "0")
+	expect("PUT auth/approle/login role_id=web&secret_id=the-token", "^200", "Content-Type", "application/x-www-form-urlencoded")
+	expect(`PUT auth/approle/login {"secret_id":"the-token"}`, "^200", "Content-Type", "application/x-www-form-urlencoded")
 }
 
 func TestOnlyTheStatusNeedsNoToken(t *testing.T) {

@@ -49,16 +49,26 @@ func (s *Server) handleMounts() {
 }
 
 func (s *Server) serveMounts(_ context.Context, r *Request) (*Response, error) {
-	data := s.describeMounts()
-	switch mount := strings.TrimSuffix(r.Path, "/"); {
-	case r.Operation != Read || strings.HasSuffix(mount, "/tune"):
+	if r.Operation != Read {
 		return nil, Unsupported("change or tune mounts; its flags choose them")
-	case s.mounts[mount] != nil:
-		data = describeMount(s.mounts[mount])
-	case mount != "":
-		return nil, Errorf(http.StatusBadRequest, "No secret engine mount at %s/", mount)
 	}
-	return &Response{Data: data, top: data, mountType: "system"}, nil // older clients look beside "data"
+	if r.Path == "" {
+		return systemResponse(s.describeMounts(r.Namespace)), nil
+	}
+	path, isTune := strings.CutSuffix(strings.TrimSuffix(r.Path, "/"), "/tune")
+	mount, _, found := s.mountOf(r.Namespace, path)
+	switch {
+	case !found:
+		return nil, Errorf(http.StatusBadRequest, "No secret engine mount at %s/", path)
+	case isTune:
+		return systemResponse(describeTuning(s.mounts[mount])), nil
+	}
+	return systemResponse(describeMount(s.mounts[mount])), nil
+}
+
+// systemResponse repeats the data beside "data", where older clients look.
+func systemResponse(data map[string]any) *Response {
+	return &Response{Data: data, top: data, mountType: "system"}
 }
 
 // findMount answers the request with which "vault kv", Vault Agent and several libraries find out a path's mount and its version.
@@ -67,32 +77,51 @@ func (s *Server) findMount(_ context.Context, r *Request) (*Response, error) {
 		return nil, Unsupported("change mounts")
 	}
 	if r.Path == "" {
-		return &Response{Data: map[string]any{"secret": s.describeMounts(), "auth": map[string]any{}}}, nil
+		return &Response{Data: map[string]any{"secret": s.describeMounts(r.Namespace), "auth": map[string]any{}}}, nil
 	}
-	mount, rest, found := longestPrefix(s.mounts, r.Path)
+	mount, rest, found := s.mountOf(r.Namespace, r.Path)
 	if !found {
 		return nil, Errorf(http.StatusForbidden, "permission denied: Warder's agent has no mount for %q", r.Path)
 	}
 	data := describeMount(s.mounts[mount])
-	data["path"] = mount + "/"
+	path := strings.TrimPrefix(mount, r.Namespace) + "/"
 	if kv, ok := s.mounts[mount].(*KV); ok {
-		data["path"] = mount + "/" + kv.innerMount(rest)
+		path += kv.innerMount(rest)
 	}
+	data["path"] = path
+	data["config"] = effectiveConfig()
 	return &Response{Data: data}, nil
 }
 
-func (s *Server) describeMounts() map[string]any {
+func (s *Server) describeMounts(namespace string) map[string]any {
 	all := map[string]any{}
-	for mount, engine := range s.mounts {
+	for mount, engine := range s.mountsIn(namespace) {
 		all[mount+"/"] = describeMount(engine)
 	}
 	return all
 }
 
+const mountDescription = "served by Warder's agent"
+
 func describeMount(engine Engine) map[string]any {
 	name, options := engine.Type()
 	return map[string]any{
-		"type": name, "options": options, "description": "served by Warder's agent", "accessor": name + "_warder", "local": false, "seal_wrap": false,
+		"type": name, "options": options, "description": mountDescription, "accessor": name + "_warder", "local": false, "seal_wrap": false,
+		"external_entropy_access": false, "plugin_version": "", "running_plugin_version": "", "running_sha256": "", "uuid": "",
 		"config": map[string]any{"default_lease_ttl": 0, "max_lease_ttl": 0, "force_no_cache": false},
 	}
+}
+
+// effectiveConfig is a mount's configuration with Vault's defaults in place of zeros.
+func effectiveConfig() map[string]any {
+	return map[string]any{"default_lease_ttl": defaultTTL, "max_lease_ttl": defaultTTL, "force_no_cache": false}
+}
+
+func describeTuning(engine Engine) map[string]any {
+	data := effectiveConfig()
+	data["description"] = mountDescription
+	if _, options := engine.Type(); len(options) > 0 {
+		data["options"] = options
+	}
+	return data
 }

@@ -168,7 +168,7 @@ func (a *authenticator) Guard(ctx context.Context, r *vault.Request, next vault.
 // checkNamespace refuses a client that expects another namespace of Vault Enterprise, because it would get this one's secrets.
 func checkNamespace(r *vault.Request, own string) error {
 	if named := strings.Trim(r.Header.Get("X-Vault-Namespace"), "/"); named != "" && named != own {
-		return vault.Errorf(http.StatusForbidden, "permission denied: X-Vault-Namespace must be absent, or %s", own)
+		return vault.Errorf(http.StatusForbidden, "permission denied: X-Vault-Namespace must be absent, %s, or a value of --vault-namespace", own)
 	}
 	return nil
 }

@@ -45,16 +45,35 @@ func TestWrites(t *testing.T) {
 			{`GET secret/data/app/db`, `"data":\{"only":""\}`},
 			{`LIST secret/metadata/app`, `"keys":\["db"\]`},
 
-			{`PUT secret/delete/app/db {"versions":[1,2]}`, "^405 .*warder secret destroy"},
-			{`PUT secret/destroy/app/db {"versions":[1,2,3]}`, "^405 .*warder secret destroy"},
 			{`PUT secret/delete/app/db {"versions":[]}`, "^400"},
-			{`PUT secret/delete/app/db {"versions":["1",2,3]}`, "^204"},
-			{`GET secret/data/app/db`, "^404"},
-			{`PUT secret/delete/app/db {"versions":[1]}`, "^405 .*warder secret destroy"},
-			{`PUT secret/undelete/app/db {"versions":[3]}`, "^405 .*warder secret restore"},
+			{`PUT secret/delete/app/db {"versions":["1"]}`, "^204"},
+			{`GET secret/data/app/db?version=1`, `^404 .*"data":null.*"deletion_time":"2`},
+			{`DELETE secret/data/app/db`, "^204"},
+			{`GET secret/data/app/db`, `^404 .*"deletion_time":"2.*"version":3`},
+			{`GET secret/data/app/db?version=2`, `^200 .*"y":"z"`},
+			{`LIST secret/metadata/app`, `"keys":\["db"\]`},
+			{`PUT secret/data/app/db {"data":{"a":1},"options":{"cas":0}}`, mismatch},
+			{`PUT secret/undelete/app/db {"versions":[1,3]}`, "^204"},
+			{`GET secret/data/app/db?version=1`, `^200 .*"x":true`},
+			{`GET secret/data/app/db`, `^200 .*"data":\{"only":""\}.*"version":3`},
+			{`PUT secret/destroy/app/db {"versions":[3]}`, "^204"},
+			{`PUT secret/undelete/app/db {"versions":[3]}`, "^204"},
+			{`GET secret/data/app/db`, `^404 .*"destroyed":true`},
+			{`GET secret/data/app/db?version=2`, `^200`},
+
 			{`PUT secret/data/app-db {"data":{"twin":"3"}}`, `^200 .*"version":3`},
-			{`DELETE secret/data/app-db`, "^204"},
-			{`GET secret/data/app-db`, "^404"},
+			{`DELETE secret/metadata/app-db`, "^204"},
+			{`GET secret/metadata/app-db`, "^404"},
+			{`PUT secret/metadata/app-db {"custom_metadata":{"by":"eso"},"cas_required":true}`, "^204"},
+			{`GET secret/metadata/app-db`, `"current_version":0,"custom_metadata":\{"by":"eso"\}`},
+			{`PUT secret/data/app-db {"data":{"twin":"4"}}`, "^400 .*required"},
+			{`PUT secret/data/app-db {"data":{"twin":"4"},"options":{"cas":0}}`, `^200 .*"by":"eso".*"version":1`},
+			{`PATCH secret/metadata/app-db {"custom_metadata":{"by":null,"n":1},"cas_required":"false"}`, "^204"},
+			{`PUT secret/data/app-db {"data":{"twin":"5"},"options":[]}`, `^200 .*"custom_metadata":\{"n":"1"\}.*"version":2`},
+			{`PATCH secret/metadata/app/none {"cas_required":true}`, "^404"},
+			{`PUT secret/metadata/other {}`, "^403"},
+			{`POST sys/capabilities-self {"paths":["secret/data/app/x","secret/data/other"]}`,
+				`"secret/data/app/x":\["create","delete","patch","read","update"\],"secret/data/other":\["deny"\]`},
 
 			{`PUT old/app-one {"k":"v"}`, "^204"},
 			{`GET old/app-one`, `^200 .*"data":\{"k":"v"\}`},
@@ -69,11 +88,11 @@ func TestWrites(t *testing.T) {
 			{`PUT secret/data/app/x {"data":{"a":1}}{"data":{"b":2}}`, "^400 .*failed to parse JSON"},
 			{`PUT secret/data/app/x {"data":{"a":"` + strings.Repeat("x", 1<<20+1) + `"}}`, "^400"},
 			{`PUT secret/metadata/app/x {"max_versions":0,"custom_metadata":{}}`, "^204"},
-			{`PUT secret/metadata/app/x {"max_versions":1}`, "^405 .*warder secret annotate"},
+			{`PUT secret/metadata/app/x {"max_versions":1}`, "^405 .*warder secret recovery-window"},
 		} {
 			r.expect(token, step[0], step[1])
 		}
-		f.Warder("secret restore shop/app-db")
+		f.Warder("secret restore shop/app-db") // without credential.destroy, that was a deletion
 		r.expect(token, "GET secret/data/app/db", `"data":\{"only":""\}`)
 
 		var writers sync.WaitGroup
@@ -96,9 +115,13 @@ func TestAWriteKeepsVaultsNumbersWithoutTheRightToRead(t *testing.T) {
 		token := r.logIn(writer)
 		r.expect(token, `PUT secret/data/db/old {"data":{"k":2},"options":{"cas":1}}`, mismatch)
 		r.expect(token, `PUT secret/data/db/old {"data":{"k":2},"options":{"cas":7}}`, `^200 .*"version":8`)
+		r.expect(token, `PATCH secret/data/db/old {"data":{"l":3}}`, `^200 .*"version":9`)
 		r.expect(token, `PUT secret/data/new {"data":{"k":2}}`, "^403")
+		r.expect(token, `PUT secret/metadata/new {"cas_required":true}`, "^403")
+		r.expect(token, `PUT secret/undelete/db/old {"versions":[8]}`, "^403")
 		r.expect(token, "GET secret/data/db/old", "^403")
-		r.expect(r.logIn(reader), "GET secret/data/db/old", `"data":\{"k":2\}.*"team":"a".*"version":8`)
+		r.expect(r.logIn(reader), "GET secret/data/db/old", `"data":\{"k":2,"l":3\}.*"team":"a".*"version":9`)
+		r.expect(r.logIn(reader), `PUT secret/metadata/db/old {"cas_required":false}`, "^403")
 
 		// The right to create replaces nothing, and stores no second secret at the path.
 		f.permit("writer", "write", "secret/*")
@@ -108,8 +131,8 @@ func TestAWriteKeepsVaultsNumbersWithoutTheRightToRead(t *testing.T) {
 
 		// After a deletion, no number comes to mean another value.
 		f.Warder("secret delete shop/db-old --yes --stop-programs")
-		r.expect(token, `PUT secret/data/db/old {"data":{"k":3}}`, `^200 .*"version":9`)
-		r.expect(r.logIn(reader), "GET secret/data/db/old", `"data":\{"k":3\}.*"version":9`)
+		r.expect(token, `PUT secret/data/db/old {"data":{"k":3}}`, `^200 .*"version":10`)
+		r.expect(r.logIn(reader), "GET secret/data/db/old", `"data":\{"k":3\}.*"version":10`)
 	})
 }
 
@@ -133,6 +156,8 @@ func TestAnImportedSecretStillRequiresCheckAndSet(t *testing.T) {
 		f.Warder("secret delete shop/db --yes --stop-programs")
 		r.expect(token, `PUT secret/data/db {"data":{"k":6},"options":{"cas":0}}`, "^200")
 		r.expect(token, `PUT secret/data/db {"data":{"k":7}}`, required)
+		r.expect(token, `PUT secret/metadata/db {"cas_required":false}`, "^204")
+		r.expect(token, `PUT secret/data/db {"data":{"k":7}}`, "^200")
 	})
 }
 
@@ -153,10 +178,87 @@ func TestAWorkloadDeletesOnlyWhatCanBeRestored(t *testing.T) {
 		f.Fails("credential destroy shop/db 1"+asWeb, "only operators")
 		f.Warder("secret recovery-window 0s --yes")
 		r.expect(token, "DELETE secret/metadata/db", "^403 .*no recovery window")
+		r.expect(token, "DELETE secret/data/db", "^403 .*no recovery window")
 		f.Warder("secret recovery-window 1d --yes")
 		r.expect(token, "DELETE secret/metadata/db", "^204")
 		f.Warder("secret restore shop/db")
 		f.Warder("secret get shop/db password", testnode.CanarySecret)
+	})
+}
+
+func TestOnlyANamedPermitDestroysForGood(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		web := f.addRole("web")
+		f.permit("web", "reveal read write rotate delete destroy", "secret/*")
+		r := f.start(mounts)
+		token := r.logIn(web)
+		put := func(data string) { r.expect(token, `PUT secret/data/db {"data":`+data+`}`, "^200") }
+
+		// The older version stays, with the field that both have.
+		put(`{"user":"ann","password":"first-value"}`)
+		put(`{"user":"ann","password":"second-value"}`)
+		r.expect(token, `PUT secret/destroy/db {"versions":[2]}`, "^204")
+		f.Fails("secret restore shop/db --version 2", "no such version")
+		r.expect(token, "GET secret/data/db?version=1", "^200 .*first-value")
+
+		// A value that would live on stops the destruction.
+		put(`{"password":"leaked-value"}`)
+		r.expect(token, `PATCH secret/data/db {"data":{"key":"another-value"}}`, `"version":4`)
+		put(`{"password":"fifth-value"}`)
+		r.expect(token, `PUT secret/destroy/db {"versions":[3]}`, "^400 .*would live on.*version 4")
+		r.expect(token, "GET secret/data/db?version=3", "^200")
+		r.expect(token, `PUT secret/destroy/db {"versions":[3,4]}`, "^204")
+		f.Fails("secret restore shop/db --version 4", "destroyed")
+		f.Warder("secret copy shop/db shop/copy")
+		r.expect(token, `PUT secret/destroy/db {"versions":[5]}`, "^400 .*would live on")
+		r.expect(token, "DELETE secret/metadata/db", "^400 .*would live on")
+		r.expect(token, "GET secret/data/db", "^200 .*fifth-value")
+
+		// A deleted version is gone for Warder's own clients too. No client of Vault undoes an operator's deletion.
+		put(`{"password":"sixth-value"}`)
+		r.expect(token, `PUT secret/delete/db {"versions":[5]}`, "^204")
+		f.Fails("secret get shop/db password --version 5", "it is kept")
+		f.Warder("secret delete shop/db --yes --stop-programs")
+		r.expect(token, `PUT secret/undelete/db {"versions":[5,6]}`, "^204")
+		for _, query := range []string{"", "?version=1", "?version=5"} {
+			r.expect(token, "GET secret/data/db"+query, `^404 {"errors":\[\]}`)
+		}
+
+		r.expect(token, `PUT secret/data/whole {"data":{"k":"v"}}`, "^200")
+		r.expect(token, "DELETE secret/metadata/whole", "^204")
+		f.Fails("secret history shop/whole", "not found")
+
+		f.Pipe(`forbid (principal, action, resource) when { context.destroys };`, "policy put shop/careful -")
+		r.expect(token, `PUT secret/data/whole {"data":{"k":"v"}}`, `^200 .*"version":1`)
+		r.expect(token, "DELETE secret/metadata/whole", "^204")
+		f.Warder("secret restore shop/whole")
+	})
+}
+
+func TestANamespaceIsAPrefixOfThePath(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		web := f.newShop()
+		r := f.start(" --vault-namespace admin --vault-namespace admin/eu --vault-auth admin/eu/roles=shop --vault-auth approle=shop" +
+			" --vault-path admin/eu/secret/=shop --vault-path shared/db=shop/db")
+		token := r.tokenFrom("", "POST admin/eu/auth/roles/login "+web.body())
+		for _, step := range [][3]string{
+			{"admin/eu", "GET secret/data/db", "^200"},
+			{"/admin/", "GET eu/secret/data/db", "^200"},
+			{"root", "GET admin/eu/secret/data/db", "^200"},
+			{"admin", "GET secret/data/db", "^404 .*no handler"},
+			{"admin", "GET shared/data/db", "^200"},
+			{"admin/eu", "GET sys/internal/ui/mounts/secret/db", `"path":"secret/"`},
+			{"admin/eu", "GET sys/mounts", `"secret/":.*"shared/":`},
+			{"admin", "GET auth/token/lookup-self", "^200"},
+			{"admin", "POST auth/approle/login " + web.body(), "^200"},
+			{"admin", "POST auth/roles/login " + web.body(), "^403"},
+			{"admin/us", "GET shared/data/db", "^403 .*--vault-namespace"},
+			{"other", "POST auth/approle/login " + web.body(), "^403 .*--vault-namespace"},
+		} {
+			f.Match(step[0]+" "+step[1], r.ask(token, step[1], "X-Vault-Namespace", step[0]), step[2:])
+		}
 	})
 }
 
@@ -203,7 +305,7 @@ func TestAWriteCanBeRepeatedAfterItsApproval(t *testing.T) {
 		r := f.start(mounts)
 		token := r.logIn(web)
 		r.expect(token, `PUT secret/data/a/b {"data":{"k":1}}`, "^200")
-		r.expect(token, `DELETE secret/data/a/b`, "^204")
+		r.expect(token, `DELETE secret/metadata/a/b`, "^204")
 		const move = `PUT secret/data/a-b {"data":{"k":2}}` // the name had another path, whose readers may differ
 		refusal := r.expect(token, move, "^403 .*needs an approval")
 		f.Warder("approval approve " + regexp.MustCompile(`approve (\w+)`).FindStringSubmatch(refusal)[1] + " --yes")
@@ -233,6 +335,9 @@ func TestTransitAndStaticCredentials(t *testing.T) {
 		r.expect(others, "POST transit/datakey/wrapped/data", "^403")
 		r.expect(token, "GET database/static-creds/app", `"username":"ann"`)
 		r.expect(others, "GET database/static-creds/app", "^403")
+		const rights = `POST sys/capabilities-self {"paths":"database/static-creds/app,transit/decrypt/data,transit/keys/data"}`
+		r.expect(token, rights, `app":\["read"\],"transit/decrypt/data":\["update"\],"transit/keys/data":\["deny"\]`)
+		r.expect(others, rights, "^200", "!read|update")
 	})
 }
 

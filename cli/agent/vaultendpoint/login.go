@@ -111,9 +111,13 @@ func (m AuthMount) requestsFor(r *vault.Request, body loginBody) (requests []*wa
 // LogIn implements [vault.Authenticator].
 func (a *authenticator) LogIn(ctx context.Context, r *vault.Request) (*vault.Response, error) {
 	path := strings.TrimSuffix(strings.TrimPrefix(r.Path, "auth/"), "/login")
+	if _, isOwn := a.mounts[r.Namespace+path]; isOwn {
+		path = r.Namespace + path
+	}
 	mount, isKnown := a.mounts[path]
 	if !isKnown {
-		return nil, vault.Errorf(http.StatusForbidden, "permission denied: Warder's endpoint has no such auth mount; see its --vault-auth")
+		return nil, vault.Errorf(http.StatusForbidden, "permission denied: Warder's endpoint has no such auth mount; see its --vault-auth. "+
+			`It has the methods approle, kubernetes and jwt; people use "warder login", and programs on AWS "warder issuer add --preset aws"`)
 	}
 	if err := r.ReadBody(maxLoginBody); err != nil {
 		return nil, err

@@ -80,7 +80,8 @@ The keys in --vault-signing-key sign as with "warder key sign", and verify. Sign
 	o.proof.addFlags(cmd)
 	o.vault.addFlags(cmd)
 	command.GroupFlags(cmd, "files", "file template federate federate-ttl mode owner reload ready ready-timeout program once ephemeral")
-	command.GroupFlags(cmd, "Vault's clients", "vault-listen vault-token-file vault-path vault-mount vault-key vault-signing-key vault-database")
+	command.GroupFlags(cmd, "Vault's clients",
+		"vault-listen vault-token-file vault-namespace vault-path vault-mount vault-key vault-signing-key vault-database")
 	return cmd
 }
 

@@ -38,7 +38,9 @@ func (o *engineOptions) parse(namespace string) (_ vault.Engines, secrets []stri
 		return vault.Engines{}, nil, err
 	}
 	logins, err := o.databases.parse(namespace)
-	return vault.Engines{KV: o.kv.engines, Transit: o.transit.engines, Databases: o.databases.roles}, slices.Concat(listed, logins), err
+	engines := vault.Engines{KV: o.kv.engines, Transit: o.transit.engines, Databases: o.databases.roles}
+	engines.Namespaces = o.kv.namespaces
+	return engines, slices.Concat(listed, logins), err
 }
 
 // vaultOptions are the flags for Vault's API in "warder agent secrets".

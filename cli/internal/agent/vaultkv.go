@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -14,15 +15,17 @@ import (
 
 // kvOptions are the flags for Vault's key-value engine.
 type kvOptions struct {
-	paths, mounts []string
-	engines       map[string]*vault.KV // by their mounts
+	paths, mounts, namespaces []string
+	engines                   map[string]*vault.KV // by their mounts
 }
 
 func (o *kvOptions) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringArrayVar(&o.paths, "vault-path", nil,
 		"path in Vault and the credential behind it, as `MOUNT/PATH=CREDENTIAL`, or FOLDER/=NAMESPACE for what was imported or put there; may be repeated")
 	cmd.Flags().StringArrayVar(&o.mounts, "vault-mount", nil, "mount that has slashes or is of version 1, as `MOUNT=kv-v1` or MOUNT=kv-v2; may be repeated")
-	command.NotList(cmd, "vault-mount", "vault-path")
+	cmd.Flags().StringArrayVar(&o.namespaces, "vault-namespace", nil,
+		"`namespace` of Vault that clients may name; a path in another flag that begins with it applies only there; may be repeated")
+	command.NotList(cmd, "vault-mount", "vault-path", "vault-namespace")
 }
 
 func (o *kvOptions) isUsed() bool { return len(o.paths)+len(o.mounts) > 0 }
@@ -31,6 +34,13 @@ var namespaceName = lazy.Regexp(`^[a-z0-9]+(-[a-z0-9]+)*$`)
 
 func (o *kvOptions) parse(namespace string) (credentials []string, err error) {
 	o.engines = map[string]*vault.KV{}
+	for i, text := range o.namespaces {
+		o.namespaces[i] = strings.Trim(text, "/")
+		first, _, _ := strings.Cut(o.namespaces[i], "/")
+		if !vaultPath().MatchString(o.namespaces[i]) || slices.Contains([]string{"root", "sys", "auth"}, first) {
+			return nil, failure.New("name it as in --vault-namespace admin; root needs no flag", "invalid --vault-namespace %q", text)
+		}
+	}
 	for _, text := range o.mounts {
 		mount, version := cutAtLastEquals(text)
 		if mount = strings.TrimSuffix(mount, "/"); !vaultPath().MatchString(mount) ||
@@ -54,6 +64,10 @@ func (o *kvOptions) parse(namespace string) (credentials []string, err error) {
 		}
 	}
 	for mount, engine := range o.engines {
+		engine.Namespace = o.namespaceOf(mount + "/")
+		if engine.Namespace == mount+"/" {
+			return nil, failure.New("name a mount below it, as in --vault-path "+mount+"/secret/=shop", "%s is a --vault-namespace", mount)
+		}
 		if len(engine.Paths()) == 0 {
 			return nil, failure.New("add a --vault-path below it", "the mount %s has no path", mount)
 		}
@@ -69,9 +83,22 @@ func cutAtLastEquals(text string) (name, value string) {
 	return text, ""
 }
 
-// engineFor returns the engine of a path's longest mount, and the rest of the path. The default mount is the path's first part.
+// namespaceOf returns the longest namespace of Vault with which a path begins, with its slash, or "".
+func (o *kvOptions) namespaceOf(path string) (longest string) {
+	for _, namespace := range o.namespaces {
+		if strings.HasPrefix(path, namespace+"/") && len(namespace) >= len(longest) {
+			longest = namespace + "/"
+		}
+	}
+	return longest
+}
+
+// engineFor returns the engine of a path's longest mount, and the rest of the path. The default mount is the path's first part
+// below its namespace.
 func (o *kvOptions) engineFor(fullPath string) (engine *vault.KV, path string) {
-	mount, path, _ := strings.Cut(fullPath, "/")
+	namespace := o.namespaceOf(fullPath)
+	mount, path, _ := strings.Cut(fullPath[len(namespace):], "/")
+	mount = strings.TrimSuffix(namespace+mount, "/")
 	for candidate := range o.engines {
 		if rest, fits := strings.CutPrefix(fullPath, candidate+"/"); fits && len(candidate) > len(mount) {
 			mount, path = candidate, rest

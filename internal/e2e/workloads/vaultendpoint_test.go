@@ -17,7 +17,7 @@ const prepareVaultLogins = `
 vault kv put secret/prod/db password=first; vault kv put secret/prod/db password=second; vault kv put secret/other password=hidden
 vault policy write web - <<'HCL'
 path "secret/+/prod/*" { capabilities = ["read", "list"] }
-path "secret/+/web/*" { capabilities = ["create", "read", "update", "patch", "delete"] }
+path "secret/+/web/*" { capabilities = ["create", "read", "update", "patch", "delete", "list"] }
 path "auth/token/create" { capabilities = ["update"] }
 HCL
 vault auth enable approle
