@@ -19,6 +19,7 @@ import (
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/devices/ca"
+	"warder/daemon/devices/hostname"
 	"warder/keystore/kv"
 )
 
@@ -303,7 +304,7 @@ func (s *Store) issue(ctx context.Context, q *request, public crypto.PublicKey) 
 // recordNames writes an audit record for each name of a certificate.
 func (q *request) recordNames(ctx context.Context, names []string, serial string) error {
 	for _, name := range names {
-		step := access.Target{Resource: q.resource(), Context: factsOf(name)}
+		step := access.Target{Resource: q.resource(), Context: hostname.Facts(name)}
 		step.Context[verify.NoteSerial] = serial
 		if err := q.grant.RecordStep(ctx, step); err != nil {
 			return err

@@ -21,6 +21,7 @@ import (
 	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/devices/ca"
+	"warder/daemon/devices/hostname"
 	"warder/internal/slicesx"
 	"warder/keystore/kv"
 )
@@ -199,7 +200,7 @@ func (s *Server) authorize(r *http.Request, q *request) (err error) {
 	q.grant, err = s.cfg.Access.Authorize(r.Context(), rules, incoming)
 	if errors.Is(err, access.ErrDenied) {
 		for _, name := range q.names {
-			if !s.cfg.Access.Policies.Current().Decide(q.caller.PolicyRequest(policy.ACMEOrder, q.resource(), factsOf(name))).Allow {
+			if !s.cfg.Access.Policies.Current().Decide(q.caller.PolicyRequest(policy.ACMEOrder, q.resource(), hostname.Facts(name))).Allow {
 				return fmt.Errorf("%w %s to %s", errDenied, name, q.caller.Principal)
 			}
 		}
@@ -235,7 +236,7 @@ func (s *Server) resolve(ctx context.Context, _ access.Caller, message any) (_ a
 	if q.names, err = findNames(ctx, q); err != nil {
 		return access.Target{}, err
 	}
-	target.Parts = slicesx.Map(q.names, factsOf)
+	target.Parts = slicesx.Map(q.names, hostname.Facts)
 	target.Context = target.Parts[0]
 	target.Check = func(access.Caller) error {
 		return s.store.db.View(ctx, func(tx *kv.Tx) error { return CheckNoNode(tx, q.names) })
