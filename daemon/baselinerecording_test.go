@@ -101,6 +101,9 @@ var storedByFeature = map[string][]string{
 		`lowest-version \d`, `delegation-forgotten \d`, `secret-consumer "sign_in"`, `database-user "sign_in"`,
 		`seal-removed-keys "node_key".*"keys"`, `backup/restores "plan".*"readmitted"`,
 	},
+	"release-0.10.0": {
+		`device-ca "for_services"`, `device-profile "services".*"default_lifetime"`, `service-certificate "holder"`, `service-batch "holder"`,
+	},
 }
 
 // findMissingRecords returns an error for each entry of storedByFeature that no record matches, except those of some features.

@@ -77,7 +77,7 @@ func createBaselineRecords(t *testing.T, n *testnode.Node, exchange *stubexchang
 	calls = append(calls, createBaselineAlerts(t, n)...)
 	calls = append(calls, createBaselineDevices(t, n, bodies)...)
 	calls = append(calls, createBaselineEnrolment(t, n)...)
-	calls = append(calls, createBaselineACME(t, n))
+	calls = append(calls, createBaselineACME(t, n), createBaselineServices(t, n))
 	calls = append(calls, createBaselineSigners(t, n, db)...)
 	calls = append(calls, createBaselineSecrets(t, n)...)
 	calls = append(calls, createBaselineGuess(t, n), createBaselineConsumers(t, n), createBaselineLapse(t, n), createBaselineIssuers(t, n))
@@ -162,6 +162,18 @@ func createBaselineEnrolment(t *testing.T, n *testnode.Node) []recordedCall {
 		readBack(t, n, "IdentityService/GetIdentity", `{"principal":{"kind":"PRINCIPAL_KIND_DEVICE",`+name+`}}`),
 		readBack(t, n, "/.well-known/est/cacerts", ""),
 	}
+}
+
+// createBaselineServices stores a CA and a profile for services, and a certificate.
+func createBaselineServices(t *testing.T, n *testnode.Node) recordedCall {
+	samples := testnode.SampleRequests(t, "assembly")
+	create := strings.ReplaceAll(samples["DeviceCAService/CreateDeviceCA"], testnode.CanaryName, "services")
+	n.CallJSON(t, "DeviceCAService/CreateDeviceCA", strings.Replace(create, "{", `{"forServices":true,`, 1))
+	n.CallJSON(t, "DeviceCAService/PutDeviceProfile", `{"profile":{"namespace":"assembly","name":"services","ca":"services",
+		"subject":"CN={name}","lifetime":"604800s",
+		"services":{"dns":["*.example"],"wildcards":true,"networks":["10.0.0.0/8"],"client":true,"defaultLifetime":"86400s"}}}`)
+	n.CallJSON(t, "CertificateService/IssueServiceCertificate", samples["CertificateService/IssueServiceCertificate"])
+	return readBack(t, n, "CertificateService/ListServiceCertificates", `{"namespace":"assembly"}`)
 }
 
 // createBaselineACME stores an unused key, and an account with a certificate.

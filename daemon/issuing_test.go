@@ -269,6 +269,8 @@ func TestFailedRequestIssuesNothing(t *testing.T) {
 		n.CallJSON(t, "DeviceCAService/CreateDeviceCA", strings.ReplaceAll(testnode.SampleRequests(t, "default")["DeviceCAService/CreateDeviceCA"], testnode.CanaryName, "known"))
 		n.CallJSON(t, "DeviceCAService/PutDeviceProfile",
 			`{"profile":{"namespace":"default","name":"known","ca":"known","subject":"CN={name}","lifetime":"60s","server":true,"acme":true}}`)
+		n.CallJSON(t, "DeviceCAService/PutDeviceProfile", `{"profile":{"namespace":"default","name":"services","ca":"known",
+			"subject":"CN={name}","lifetime":"60s","server":true,"services":{"dns":["*"]}}}`)
 		number := 0
 		for _, procedure := range slices.Sorted(maps.Keys(cases)) {
 			for name, failure := range logFaults() {

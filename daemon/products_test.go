@@ -35,12 +35,12 @@ func TestProductsAnswerOnlyWhileTheyAreOn(t *testing.T) {
 	rpcs := map[string]string{
 		"trading": `AllowanceService BotCheckService BotService BotStatusService BrokerLoginService CloseService ExchangeService JournalService
 			LeaseService RiskService SignWithCredential SetCredentialEnvironment CheckCredential`,
-		"devices": "ACMEService DelegationService DeviceCAService DeviceService FirmwareService FleetService",
+		"devices": "ACMEService DelegationService CountDependentDevices DeviceService FirmwareService FleetService",
 	}
 	routes := map[string][]string{
 		"trading": {gateway.Path, gateway.SocketPath, gateway.FIXPath},
-		"devices": append(est.Paths(), acme.Path, "/device-ca/a/b.pem", "/time/a"),
-		"others":  {"/authority/ca.pem", "/keys/a/b", feed.TrustPath("a"), "/readyz", "/.well-known/warder-login"},
+		"devices": append(est.Paths(), acme.Path, "/time/a"),
+		"others":  {"/authority/ca.pem", "/keys/a/b", "/device-ca/a/b.pem", feed.TrustPath("a"), "/readyz", "/.well-known/warder-login"},
 	}
 	testnode.Test(t, func(t *testing.T) {
 		n := testnode.Start(t)
@@ -106,6 +106,7 @@ func TestProductsInUseStayOn(t *testing.T) {
 		f.Warder("status", "turned off +devices, trading")
 		f.Fails(putExchangeKey, "product trading on")
 		f.Fails("identity create device:shop/scale", "product devices on")
+		f.Fails("device ca create shop/ca --custody sealed", "product devices on")
 		f.Fails("export $DIR/stale shop", "delete shop/limits/")
 		f.Fails("apply $DIR/stale --check", "delete shop/limits/")
 

@@ -3023,6 +3023,10 @@ components:
           type: boolean
           title: external
           description: Another CA signs this one, so make no self-signed certificate.
+        forServices:
+          type: boolean
+          title: for_services
+          description: The CA takes only profiles with services, and works while the product devices is off. This cannot be changed.
       title: CreateDeviceCARequest
       required:
         - lifetime
@@ -4406,6 +4410,10 @@ components:
         crlLifetime:
           title: crl_lifetime
           $ref: '#/components/schemas/google.protobuf.Duration'
+        forServices:
+          type: boolean
+          title: for_services
+          description: The CA takes only profiles with services, so it never has devices.
       title: DeviceCA
       additionalProperties: false
     warder.v1.DeviceCount:
@@ -4563,6 +4571,12 @@ components:
           type: boolean
           title: acme
           description: Workloads can order certificates for servers over ACME, for the names that policies permit. It needs server.
+        services:
+          title: services
+          description: |-
+            If set, the profile is for CertificateService, and no device can have it. Its lifetime is then the longest that a caller gets, and the
+             requested common name replaces that of its subject. Of the other fields, only ca, server and crl_url may be set.
+          $ref: '#/components/schemas/warder.v1.ServiceRules'
       title: DeviceProfile
       required:
         - lifetime
@@ -7665,6 +7679,87 @@ components:
           description: The addresses at which callers reach the cluster's nodes, each as https://host:port.
       title: IssueOperatorCertificateResponse
       additionalProperties: false
+    warder.v1.IssueServiceCertificateRequest:
+      type: object
+      properties:
+        namespace:
+          type: string
+          title: namespace
+          maxLength: 63
+          pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
+        name:
+          type: string
+          title: name
+          maxLength: 63
+          pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
+          description: The profile.
+        publicKey:
+          type: string
+          title: public_key
+          maxLength: 4096
+          format: byte
+          description: 'A SubjectPublicKeyInfo in DER: EC P-256 or P-384, Ed25519, or RSA with 2048 to 4096 bits.'
+        commonName:
+          type: string
+          title: common_name
+          description: |
+            A DNS name, a wildcard or an IP address. Most verifiers ignore it, so repeat it below. The request needs at least one name.
+            string.max_bytes = 128
+        dnsNames:
+          type: array
+          items:
+            type: string
+            description: |
+              string.max_bytes = 128
+          title: dns_names
+          maxItems: 64
+          description: DNS names and wildcards.
+        ipAddresses:
+          type: array
+          items:
+            type: string
+            description: |
+              string.max_bytes = 64
+          title: ip_addresses
+          maxItems: 16
+        lifetime:
+          title: lifetime
+          description: |
+            If it is absent or 0, the profile decides. A certificate never outlives its CA's chain.
+            duration.gte = 0s
+            duration.gte_lt = 0s
+            duration.gte_lt_exclusive = 0s
+            duration.gte_lte = 0s
+            duration.gte_lte_exclusive = 0s
+            duration.lte = 878400h0m0s
+          $ref: '#/components/schemas/google.protobuf.Duration'
+        mayShorten:
+          type: boolean
+          title: may_shorten
+          description: Shorten a lifetime that the profile does not allow, instead of refusing it.
+      title: IssueServiceCertificateRequest
+      additionalProperties: false
+    warder.v1.IssueServiceCertificateResponse:
+      type: object
+      properties:
+        certificate:
+          title: certificate
+          $ref: '#/components/schemas/warder.v1.ServiceCertificate'
+        chain:
+          type: array
+          items:
+            type: string
+            format: byte
+          title: chain
+          description: The certificate, followed by its issuers including the root, each in DER.
+        warnings:
+          type: array
+          items:
+            type: string
+          title: warnings
+          description: 'For people: the lifetime is shorter than requested.'
+      title: IssueServiceCertificateResponse
+      additionalProperties: false
     warder.v1.IssueTokenRequest:
       type: object
       properties:
@@ -9448,6 +9543,39 @@ components:
           title: needs_further_steps
           description: 'On the first page: some secrets are left out, because reading them needs a second factor or approvals.'
       title: ListSecretsResponse
+      additionalProperties: false
+    warder.v1.ListServiceCertificatesRequest:
+      type: object
+      properties:
+        namespace:
+          type: string
+          title: namespace
+          maxLength: 63
+          pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
+        pageSize:
+          type: integer
+          title: page_size
+          maximum: 1000
+          description: 0 means the default.
+        pageToken:
+          type: string
+          title: page_token
+          description: |
+            string.max_bytes = 512
+      title: ListServiceCertificatesRequest
+      additionalProperties: false
+    warder.v1.ListServiceCertificatesResponse:
+      type: object
+      properties:
+        certificates:
+          type: array
+          items:
+            $ref: '#/components/schemas/warder.v1.ServiceCertificate'
+          title: certificates
+        nextPageToken:
+          type: string
+          title: next_page_token
+      title: ListServiceCertificatesResponse
       additionalProperties: false
     warder.v1.ListSignaturesRequest:
       type: object
@@ -13041,6 +13169,30 @@ components:
       type: object
       title: RevokeSecretIDResponse
       additionalProperties: false
+    warder.v1.RevokeServiceCertificateRequest:
+      type: object
+      properties:
+        namespace:
+          type: string
+          title: namespace
+          maxLength: 63
+          pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
+        serial:
+          type: string
+          title: serial
+          maxLength: 64
+          pattern: ^[0-9a-f]+$
+          description: In hexadecimal.
+      title: RevokeServiceCertificateRequest
+      additionalProperties: false
+    warder.v1.RevokeServiceCertificateResponse:
+      type: object
+      properties:
+        certificate:
+          title: certificate
+          $ref: '#/components/schemas/warder.v1.ServiceCertificate'
+      title: RevokeServiceCertificateResponse
+      additionalProperties: false
     warder.v1.RevokeTokenRequest:
       type: object
       properties:
@@ -13956,6 +14108,90 @@ components:
       title: SeenOrder
       additionalProperties: false
       description: SeenOrder names a spot order that was open when the operator counted the bot's coins.
+    warder.v1.ServiceCertificate:
+      type: object
+      properties:
+        serial:
+          type: string
+          title: serial
+          description: In hexadecimal.
+        profile:
+          type: string
+          title: profile
+        ca:
+          type: string
+          title: ca
+        holder:
+          title: holder
+          description: The identity that has asked for it.
+          $ref: '#/components/schemas/warder.v1.Principal'
+        names:
+          type: array
+          items:
+            type: string
+          title: names
+          description: The common name, DNS names, wildcards and IP addresses.
+        issuedAt:
+          title: issued_at
+          $ref: '#/components/schemas/google.protobuf.Timestamp'
+        notAfter:
+          title: not_after
+          $ref: '#/components/schemas/google.protobuf.Timestamp'
+        revokedAt:
+          title: revoked_at
+          description: Absent unless the revocation list has the certificate.
+          $ref: '#/components/schemas/google.protobuf.Timestamp'
+        onHold:
+          type: boolean
+          title: on_hold
+          description: It is on that list only while its holder is disabled.
+      title: ServiceCertificate
+      additionalProperties: false
+    warder.v1.ServiceRules:
+      type: object
+      properties:
+        dns:
+          type: array
+          items:
+            type: string
+            description: |
+              string.max_bytes = 253
+          title: dns
+          maxItems: 64
+          description: |-
+            Patterns of DNS names in lower case, such as "*.shop.internal". "*" matches any text, including dots. {name} is the caller's name, if the
+             caller is a workload of the profile's namespace.
+        wildcards:
+          type: boolean
+          title: wildcards
+          description: A certificate may have a wildcard, such as "*.shop.internal", if one pattern matches all names that it stands for.
+        networks:
+          type: array
+          items:
+            type: string
+            description: |
+              string.max_bytes = 64
+          title: networks
+          maxItems: 64
+          description: The networks of the allowed IP addresses, such as "10.0.0.0/8".
+        client:
+          type: boolean
+          title: client
+          description: The certificates are for TLS clients. That needs a CA with for_services. The profile needs client, server, or both.
+        defaultLifetime:
+          title: default_lifetime
+          description: |
+            For a request without a lifetime. If it is absent, that is the profile's lifetime.
+            duration.gte = 0s
+            duration.gte_lt = 0s
+            duration.gte_lt_exclusive = 0s
+            duration.gte_lte = 0s
+            duration.gte_lte_exclusive = 0s
+            duration.lte = 878400h0m0s
+          $ref: '#/components/schemas/google.protobuf.Duration'
+      title: ServiceRules
+      additionalProperties: false
+      description: ServiceRules say which certificates a profile allows for services. They need at least one entry in dns or networks.
     warder.v1.SetAlertResponseRequest:
       type: object
       properties:
@@ -17632,6 +17868,114 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/warder.v1.ListBrokerLoginsResponse'
+  /warder.v1.CertificateService/IssueServiceCertificate:
+    post:
+      tags:
+        - CertificateService
+      summary: IssueServiceCertificate
+      description: IssueServiceCertificate certifies a public key. The profile must allow each name, and policies must permit certificate.issue for each.
+      operationId: CertificateService_IssueServiceCertificate
+      parameters:
+        - name: Connect-Protocol-Version
+          in: header
+          required: true
+          schema:
+            $ref: '#/components/schemas/connect-protocol-version'
+        - name: Connect-Timeout-Ms
+          in: header
+          schema:
+            $ref: '#/components/schemas/connect-timeout-header'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/warder.v1.IssueServiceCertificateRequest'
+        required: true
+      responses:
+        default:
+          description: Error
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/connect.error'
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/warder.v1.IssueServiceCertificateResponse'
+  /warder.v1.CertificateService/ListServiceCertificates:
+    post:
+      tags:
+        - CertificateService
+      summary: ListServiceCertificates
+      description: ListServiceCertificates returns a namespace's certificates that have not expired, in the order of their serial numbers.
+      operationId: CertificateService_ListServiceCertificates
+      parameters:
+        - name: Connect-Protocol-Version
+          in: header
+          required: true
+          schema:
+            $ref: '#/components/schemas/connect-protocol-version'
+        - name: Connect-Timeout-Ms
+          in: header
+          schema:
+            $ref: '#/components/schemas/connect-timeout-header'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/warder.v1.ListServiceCertificatesRequest'
+        required: true
+      responses:
+        default:
+          description: Error
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/connect.error'
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/warder.v1.ListServiceCertificatesResponse'
+  /warder.v1.CertificateService/RevokeServiceCertificate:
+    post:
+      tags:
+        - CertificateService
+      summary: RevokeServiceCertificate
+      description: RevokeServiceCertificate puts a certificate on its CA's revocation list.
+      operationId: CertificateService_RevokeServiceCertificate
+      parameters:
+        - name: Connect-Protocol-Version
+          in: header
+          required: true
+          schema:
+            $ref: '#/components/schemas/connect-protocol-version'
+        - name: Connect-Timeout-Ms
+          in: header
+          schema:
+            $ref: '#/components/schemas/connect-timeout-header'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/warder.v1.RevokeServiceCertificateRequest'
+        required: true
+      responses:
+        default:
+          description: Error
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/connect.error'
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/warder.v1.RevokeServiceCertificateResponse'
   /warder.v1.ChangeService/CheckChange:
     post:
       tags:
@@ -25458,6 +25802,10 @@ tags:
     description: BotStatusService says what state each bot is in. All nodes give the same answer, which is a few seconds behind the bots' requests.
   - name: BrokerLoginService
     description: BrokerLoginService logs credentials in at brokers that want OAuth or a password. The cluster keeps and renews the tokens. No RPC returns one.
+  - name: CertificateService
+    description: |-
+      CertificateService gives services their TLS certificates, by the profiles that have ServiceRules. No node accepts such a certificate as
+       an identity. Revoking the identity that has asked for one revokes it, and disabling that identity puts it on hold.
   - name: ChangeService
     description: ChangeService says what a request would do.
   - name: CloseService

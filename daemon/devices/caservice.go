@@ -17,6 +17,7 @@ import (
 	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/base/identity"
 	"warder/daemon/core/requests/access"
+	"warder/daemon/core/requests/product"
 	"warder/daemon/core/requests/ratelimit"
 	"warder/daemon/core/requests/rpc"
 	"warder/daemon/core/storage/kvread"
@@ -46,19 +47,21 @@ func newCAService(db *kv.DB, cas *ca.Store, devices *fleet.Store, tokens *delega
 	s := caService{db, cas, devices, tokens}
 	byName := rpc.TargetByName(policy.DeviceCA)
 	return rpc.NewService[warderv1connect.DeviceCAServiceHandler](warderv1connect.RegisterDeviceCAServiceHandler, s, rpc.Rows{
-		"CreateDeviceCA":  configure(byName, access.Loosens("adds a CA, whose certificates the cluster accepts"), 8),
+		"CreateDeviceCA":  configure(byName, access.Loosens("adds a CA, whose certificates the cluster accepts"), 9),
 		"InstallDeviceCA": configure(byName, access.Loosens("sets the chain with which the CA issues certificates"), 3),
 		"DeleteDeviceCA":  configure(byName, access.Destroys("destroys the CA's key, so it signs no further revocation list"), 3),
 		"ConfirmDeviceCA": configure(byName, access.Loosens("trusts a CA that an intruder may have made"), 2),
 		"ListDeviceCAs":   {Action: deviceRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.NamespaceTarget},
 		"PutDeviceProfile": {
 			Action: deviceConfigure, Callers: access.Registered, Limit: ratelimit.Admin, Resolve: profileTarget,
-			Judge: access.Replacing(profileSettings, access.Both(judgePutProfile, s.judgeLockouts)), JudgedFields: 18,
+			Judge: access.Replacing(profileSettings, access.Both(judgePutProfile, s.judgeLockouts)), JudgedFields: 24,
 			ControlsIdentity: true,
 			Asks:             access.Asks{access.MayNeedElsewhere: {policy.IdentitySetGroups}, access.Shows: {deviceRead}},
 		},
-		"DeleteDeviceProfile":   configure(rpc.TargetByName(policy.DeviceProfile), deletesProfile, 2),
-		"CountDependentDevices": {Action: deviceRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: countTarget},
+		"DeleteDeviceProfile": configure(rpc.TargetByName(policy.DeviceProfile), deletesProfile, 2),
+		"CountDependentDevices": {
+			Action: deviceRead, Callers: access.Registered, Limit: ratelimit.Read, Resolve: countTarget, Product: product.Devices,
+		},
 	}).ForWorkloads("PutDeviceProfile", "DeleteDeviceProfile").WithSteps(rpc.NewStep(s.PutDeviceProfile), rpc.NewStep(s.DeleteDeviceProfile))
 }
 
@@ -71,7 +74,10 @@ func (s caService) CreateDeviceCA(ctx context.Context, request *warderv1.CreateD
 	if err != nil {
 		return nil, err
 	}
-	created, err := s.cas.Create(ctx, ca.CA{Namespace: at.Namespace, Name: at.Name, Key: key, Subject: request.GetSubject(), CRLLifetime: request.GetCrlLifetime().AsDuration()}, lifetime)
+	created, err := s.cas.Create(ctx, ca.CA{
+		Namespace: at.Namespace, Name: at.Name, Key: key, Subject: request.GetSubject(),
+		CRLLifetime: request.GetCrlLifetime().AsDuration(), ForServices: request.GetForServices(),
+	}, lifetime)
 	return &warderv1.CreateDeviceCAResponse{Ca: fromCA(created)}, err
 }
 
@@ -125,7 +131,7 @@ func fromCA(authority ca.CA) *warderv1.DeviceCA {
 		ChainPem: string(pki.EncodePEM(authority.Chain...)), RequestPem: string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: authority.Request})),
 		Algorithm: secrets.KeyAlgorithms.Wire(authority.Key.Algorithm), Custody: secrets.KeyCustodies.Wire(authority.Key.Custody),
 	}
-	message.NotAfter = rpc.Timestamp(authority.NotAfter())
+	message.NotAfter, message.ForServices = rpc.Timestamp(authority.NotAfter()), authority.ForServices
 	return message
 }
 
@@ -152,7 +158,7 @@ func (s caService) PutDeviceProfile(ctx context.Context, request *warderv1.PutDe
 		Namespace: at.Namespace, Name: at.Name, Subject: m.GetSubject(), DNSNames: m.GetDnsNames(), Server: m.GetServer(), Lifetime: m.GetLifetime().AsDuration(),
 		RenewAfterExpiry: m.GetRenewAfterExpiry().AsDuration(), ListedOnly: m.GetListedOnly(), CRLURL: m.GetCrlUrl(), ACME: m.GetAcme(),
 	}
-	var errs [5]error
+	var errs [6]error
 	p.CA, errs[0] = identity.ParseName(m.GetCa())
 	p.Groups, errs[1] = rpc.ToNames(m.GetGroups())
 	p.Manufacturers, errs[2] = toAuthorities("the manufacturers", m.GetManufacturersPem())
@@ -160,6 +166,7 @@ func (s caService) PutDeviceProfile(ctx context.Context, request *warderv1.PutDe
 	if p.IPAddresses, errs[4] = devicecert.ParseAddresses(m.GetIpAddresses()); errs[4] != nil {
 		errs[4] = fmt.Errorf("%w: %w", signingkey.ErrInput, errs[4])
 	}
+	p.Services, errs[5] = toServiceRules(m.GetServices())
 	if err := errors.Join(errs[:]...); err != nil {
 		return nil, err
 	}
@@ -193,7 +200,35 @@ func fromProfile(p ca.Profile) *warderv1.DeviceProfile {
 		Lifetime: durationpb.New(p.Lifetime), RenewAfterExpiry: durationpb.New(p.RenewAfterExpiry), ListedOnly: p.ListedOnly, CrlUrl: p.CRLURL,
 		ManufacturersPem: string(pki.EncodePEM(p.Manufacturers...)), TpmMakersPem: string(pki.EncodePEM(p.TPMMakers...)),
 		Acme: p.ACME, Groups: rpc.ConvertAll(p.Groups, identity.Name.String), IpAddresses: rpc.ConvertAll(p.IPAddresses, netip.Addr.String),
+		Services: fromServiceRules(p.Services),
 	}
+}
+
+func toServiceRules(m *warderv1.ServiceRules) (rules *ca.ServiceRules, _ error) {
+	if m == nil {
+		return rules, nil
+	}
+	networks, err := devicecert.ParseNetworks(m.GetNetworks())
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", signingkey.ErrInput, err)
+	}
+	return &ca.ServiceRules{
+		DNS: m.GetDns(), Wildcards: m.GetWildcards(), Networks: networks, Client: m.GetClient(),
+		DefaultLifetime: m.GetDefaultLifetime().AsDuration(),
+	}, nil
+}
+
+func fromServiceRules(rules *ca.ServiceRules) *warderv1.ServiceRules {
+	if rules == nil {
+		return nil
+	}
+	m := &warderv1.ServiceRules{
+		Dns: rules.DNS, Wildcards: rules.Wildcards, Networks: rpc.ConvertAll(rules.Networks, netip.Prefix.String), Client: rules.Client,
+	}
+	if rules.DefaultLifetime != 0 {
+		m.DefaultLifetime = durationpb.New(rules.DefaultLifetime)
+	}
+	return m
 }
 
 func (s caService) DeleteDeviceProfile(ctx context.Context, _ *warderv1.DeleteDeviceProfileRequest) (*warderv1.DeleteDeviceProfileResponse, error) {

@@ -18,7 +18,7 @@ import (
 
 // This file has the judges of the rows of devices.
 
-var deletesProfile = access.Replacing(profileSettings, access.Interrupts("no device can enrol or renew with the profile"))
+var deletesProfile = access.Replacing(profileSettings, access.Interrupts("nobody can get or renew a certificate with the profile"))
 
 func profileSettings(tx *kv.Tx, namespace, name identity.Name) (ca.Profile, error) {
 	stored, err := ca.GetProfile(tx, namespace, name)
@@ -55,7 +55,11 @@ func (s caService) judgeLockouts(_ context.Context, tx *kv.Tx, change *access.Ch
 
 func judgePutProfile(_ context.Context, tx *kv.Tx, change *access.Change) error {
 	at, is := change.Target.Resource, change.Message.(*warderv1.PutDeviceProfileRequest).GetProfile()
-	change.AddQuoting("", effect.Loosens("sets which devices may enrol, and what their certificates allow").AsTyped())
+	what, holders := "sets which devices may enrol, and what their certificates allow", "devices"
+	if is.GetServices() != nil {
+		what, holders = "sets which certificates services can get", "services"
+	}
+	change.AddQuoting("", effect.Loosens("%s", what).AsTyped())
 	was, err := ca.GetProfile(tx, at.Namespace, at.Name)
 	if errors.Is(err, ca.ErrNoProfile) {
 		return nil
@@ -63,7 +67,8 @@ func judgePutProfile(_ context.Context, tx *kv.Tx, change *access.Change) error 
 		return err
 	}
 	if was.CA.String() != is.GetCa() {
-		change.Add(effect.Interrupts("moves the devices from the CA %s to %s, which their servers must trust", was.CA, is.GetCa()).ToAccept())
+		const text = "moves the %s from the CA %s to %s, which their servers must trust"
+		change.Add(effect.Interrupts(text, holders, was.CA, is.GetCa()).ToAccept())
 	}
 	if change.Message.(*warderv1.PutDeviceProfileRequest).GetMoveServersNow() {
 		change.Add(effect.Interrupts("moves servers to the CA %s at once, so devices refuse them until they have renewed", is.GetCa()).ToAccept())

@@ -1,6 +1,6 @@
 // Package devices enrols devices and signs for them. Start at [New]. The packages below it have the logic: ca issues certificates, enrolment
 // and fleet admit and list devices, est speaks their protocol, delegation lets them sign offline, and firmware signs their images.
-// acme gives their servers certificates.
+// acme gives their servers certificates. The CAs also issue certificates to services, even while the product is off.
 package devices
 
 import (
@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"warder/api/feed"
+	"warder/api/signedtime"
 	"warder/daemon/core/authorization/policy"
 	"warder/daemon/core/authorization/registry"
-	"warder/daemon/core/base/attention"
 	"warder/daemon/core/base/identity"
 	"warder/daemon/core/custody/inventory"
 	"warder/daemon/core/feature"
@@ -42,6 +42,7 @@ func FollowIdentities(derive keyring.DeriveFunc, clock func() time.Time) registr
 			fleet.FollowIdentity(tx, before, after, clock()),
 			series.FollowIdentity(tx, before, after),
 			acme.FollowIdentity(tx, before, after, clock()),
+			ca.FollowIdentity(tx, before, after, clock()),
 		)
 	}
 }
@@ -67,7 +68,7 @@ func New(n *feature.Node, keys *signingkey.Keys) Devices {
 		Clock: n.Clock,
 	})
 	servers := acme.NewStore(n.DB, cas, n.Clock)
-	public, ends := documents{n, keys, cas, delegated}, endings{n, keys}
+	public := documents{n, keys, cas, delegated}
 	server := est.New(est.Config{
 		DB: n.DB, Access: n.Access, Fleet: devices, TrustDomain: n.Self.TrustDomain, AdmitPublic: public.admit,
 		TokenEvidence: func(token string) access.Evidence { return admission.Evidence{Token: token, Kind: identity.Device} },
@@ -81,16 +82,28 @@ func New(n *feature.Node, keys *signingkey.Keys) Devices {
 	published := feature.Parts{Name: "public keys", Routes: []feature.Route{
 		public.route("/keys/", public.publicKeys), public.route("/authority/", public.clusterCA), public.route(feed.TrustPath(""), public.trust),
 	}}
-	parts := []feature.Parts{published, n.OfProduct(product.Devices, feature.Parts{
+	certificates := certificateService{db: n.DB, cas: cas, clock: n.Clock, lister: rpc.NewLister()}
+	// Services need the CAs too. Storing a CA or a profile for devices needs the product.
+	authorities := feature.Parts{
+		Name:      "CAs",
+		Services:  []*rpc.Service{newCAService(n.DB, cas, devices, delegated), newCertificateService(certificates)},
+		Routes:    []feature.Route{public.route("/device-ca/", public.authority)},
+		Resources: feature.Resources{policy.DeviceCA: ca.IDs, policy.DeviceProfile: ca.ProfileIDs},
+		Review:    review.Source{Holdings: certificates.holdings},
+		Jobs:      []feature.Job{n.CleanUp(time.Hour, cas.DeleteExpired), n.CleanUp(time.Hour, cas.DeleteExpiredOfServices)},
+		Attention: endingsOfCAs(n).sources(),
+	}
+	parts := []feature.Parts{published, authorities, n.OfProduct(product.Devices, feature.Parts{
 		Name: "devices",
 		Services: []*rpc.Service{
-			NewDeviceService(devices, n.Authority), newCAService(n.DB, cas, devices, delegated),
-			newFleetService(n.DB, devices, n.Clock),
+			NewDeviceService(devices, n.Authority), newFleetService(n.DB, devices, n.Clock),
 			newDelegationService(delegated, n.Clock), newFirmwareService(keys, signer, n.Clock), newACMEService(servers, n.URL, n.Clock),
 		},
-		Routes:         slices.Concat(public.routes(), feature.Routes(server, est.Paths()...), feature.Routes(forServers, acme.Path)),
+		Routes: slices.Concat(
+			[]feature.Route{public.route(signedtime.Path, public.time)},
+			feature.Routes(server, est.Paths()...), feature.Routes(forServers, acme.Path),
+		),
 		Authenticators: append(server.Authenticators(), forServers.Authenticator()),
-		Resources:      feature.Resources{policy.DeviceCA: ca.IDs, policy.DeviceProfile: ca.ProfileIDs},
 		Review:         review.Source{Routes: server.Operations(), Holdings: holdings, Exposure: exposureOf(devices, n.Clock)},
 		Judges:         identityJudges(),
 		Diagnose:       func(ctx context.Context) diagnose.Findings { return diagnoseProfiles(ctx, n.DB) },
@@ -99,10 +112,9 @@ func New(n *feature.Node, keys *signingkey.Keys) Devices {
 			{Every: time.Minute, When: n.Current, Run: devices.StoreContacts},
 			n.CleanUp(10*time.Minute, servers.DeleteExpired),
 			n.CleanUp(time.Hour, tokens.DeleteExpired),
-			n.CleanUp(time.Hour, cas.DeleteExpired),
 			n.CleanUp(time.Hour, signer.DeleteExpired),
 		},
-		Attention: attention.Sources{attention.From(attention.Status, ends.warnings), {For: attention.Messages, Find: ends.troubles}},
+		Attention: endingsOfDevices(n, keys).sources(),
 	})}
 	return Devices{Parts: parts, Fleet: devices, Tokens: tokens, Inventory: inventoryOf(keys, devices)}
 }
@@ -111,7 +123,7 @@ func New(n *feature.Node, keys *signingkey.Keys) Devices {
 func Uses(clock func() time.Time) func(*kv.Tx) ([]string, error) {
 	return func(tx *kv.Tx) (uses []string, _ error) {
 		for kind, list := range map[string]func(*kv.Tx) ([]string, error){
-			"the device ": fleet.Unrevoked, "the CA ": ca.IDs, "an ACME account of ": acme.AccountHolders,
+			"the device ": fleet.Unrevoked, "the CA ": ca.IDsForDevices, "an ACME account of ": acme.AccountHolders,
 			"an enrolment token for ": func(tx *kv.Tx) ([]string, error) { return fleet.Invited(tx, clock()) },
 			"a firmware grant of ":    func(tx *kv.Tx) ([]string, error) { return firmware.GrantedKeys(tx, clock()) },
 		} {

@@ -12,7 +12,6 @@ import (
 	"strings"
 	"time"
 
-	"warder/api/signedtime"
 	"warder/daemon/core/authorization/pki"
 	"warder/daemon/core/base/identity"
 	"warder/daemon/core/base/problem"
@@ -42,10 +41,6 @@ type documents struct {
 
 // document returns the document for the rest of a path.
 type document func(ctx context.Context, rest string) (contentType string, body []byte, err error)
-
-func (d documents) routes() []feature.Route {
-	return []feature.Route{d.route("/device-ca/", d.authority), d.route(signedtime.Path, d.time)}
-}
 
 // admit refuses a request if the node may be out of date. It could then miss a revocation.
 func (d documents) admit(r *http.Request) error {

@@ -12,6 +12,7 @@ import (
 	"warder/daemon/core/base/identity"
 	"warder/daemon/core/feature"
 	"warder/daemon/core/requests/rpc"
+	"warder/daemon/core/storage/kvread"
 	"warder/daemon/devices/ca"
 	"warder/daemon/secrets/signingkey"
 	"warder/keystore/kv"
@@ -35,10 +36,14 @@ var (
 		"a former CA of the cluster ends within a year")
 )
 
-// endings finds the certificates that devices depend on, and that end soon.
+// endings reports the certificates that devices or services depend on, and that end soon.
 type endings struct {
 	node *feature.Node
-	keys *signingkey.Keys
+	find func(context.Context) ([]ending, error)
+}
+
+func (e endings) sources() attention.Sources {
+	return attention.Sources{attention.From(attention.Status, e.warnings), {For: attention.Messages, Find: e.troubles}}
 }
 
 type ending struct {
@@ -49,42 +54,56 @@ type ending struct {
 	warning   *attention.Condition
 }
 
-func (e endings) find(ctx context.Context) (found []ending, _ error) {
-	var cas []ca.CA
-	var profiles []ca.Profile
-	var signers []signingkey.Certified
-	former, formerErr := e.node.Authority.NextFormerEnd(ctx)
-	err := e.node.DB.View(ctx, func(tx *kv.Tx) (err error) {
-		if cas, err = ca.List(tx, identity.Name{}); err == nil {
-			profiles, err = ca.ListProfiles(tx, identity.Name{})
+// forEach returns an ending like this one for each certificate that ends after since, and within a year of now.
+func (e ending) forEach(certificates [][]byte, since, now time.Time) (found []ending) {
+	for _, der := range certificates {
+		if one, err := x509.ParseCertificate(der); err == nil && one.NotAfter.After(since) && one.NotAfter.Sub(now) < firstNotice {
+			e.subject, e.at = one.Subject.String(), one.NotAfter
+			found = append(found, e)
 		}
-		if err == nil {
-			signers, err = e.keys.ListCertified(tx)
+	}
+	return found
+}
+
+func endingsOfCAs(n *feature.Node) endings {
+	return endings{n, func(ctx context.Context) (found []ending, _ error) {
+		cas, err := kvread.View(ctx, n.DB, func(tx *kv.Tx) ([]ca.CA, error) { return ca.List(tx, identity.Name{}) })
+		now := n.Clock()
+		for _, one := range cas {
+			e := ending{namespace: one.Namespace, what: fmt.Sprintf("the device CA %s/%s", one.Namespace, one.Name), warning: &chainWarning}
+			found = append(found, e.forEach(one.Chain, now.Add(-lastNotice), now)...)
 		}
-		return err
-	})
-	now := e.node.Clock()
-	add := func(namespace identity.Name, what string, certificates [][]byte, since time.Time, warning *attention.Condition) {
-		for _, der := range certificates {
-			if one, err := x509.ParseCertificate(der); err == nil && one.NotAfter.After(since) && one.NotAfter.Sub(now) < firstNotice {
-				found = append(found, ending{namespace, what, one.Subject.String(), one.NotAfter, warning})
+		return found, err
+	}}
+}
+
+func endingsOfDevices(n *feature.Node, keys *signingkey.Keys) endings {
+	return endings{n, func(ctx context.Context) (found []ending, _ error) {
+		var profiles []ca.Profile
+		var signers []signingkey.Certified
+		former, formerErr := n.Authority.NextFormerEnd(ctx)
+		err := n.DB.View(ctx, func(tx *kv.Tx) (err error) {
+			if profiles, err = ca.ListDeviceProfiles(tx, identity.Name{}); err == nil {
+				signers, err = keys.ListCertified(tx)
+			}
+			return err
+		})
+		now := n.Clock()
+		for _, key := range signers {
+			what := fmt.Sprintf("version %d of the key %s/%s", key.Chosen, key.Namespace, key.Name)
+			e := ending{namespace: key.Namespace, what: what, warning: &signerWarning}
+			found = append(found, e.forEach(signingkey.DER(key.Chain), now.Add(-lastNotice), now)...)
+		}
+		for _, p := range profiles {
+			e := ending{namespace: p.Namespace, what: fmt.Sprintf("the profile %s/%s", p.Namespace, p.Name), warning: &makerWarning}
+			found = append(found, e.forEach(slices.Concat(p.Manufacturers, p.TPMMakers), now, now)...)
+			ofCluster := ending{p.Namespace, "the devices of " + p.Namespace.String(), "a former CA of the cluster", former, &formerWarning}
+			if !former.IsZero() && former.Sub(now) < firstNotice && !slices.Contains(found, ofCluster) {
+				found = append(found, ofCluster)
 			}
 		}
-	}
-	for _, one := range cas {
-		add(one.Namespace, fmt.Sprintf("the device CA %s/%s", one.Namespace, one.Name), one.Chain, now.Add(-lastNotice), &chainWarning)
-	}
-	for _, key := range signers {
-		add(key.Namespace, fmt.Sprintf("version %d of the key %s/%s", key.Chosen, key.Namespace, key.Name), signingkey.DER(key.Chain), now.Add(-lastNotice), &signerWarning)
-	}
-	for _, p := range profiles {
-		add(p.Namespace, fmt.Sprintf("the profile %s/%s", p.Namespace, p.Name), slices.Concat(p.Manufacturers, p.TPMMakers), now, &makerWarning)
-		ofCluster := ending{p.Namespace, "the devices of " + p.Namespace.String(), "a former CA of the cluster", former, &formerWarning}
-		if !former.IsZero() && former.Sub(now) < firstNotice && !slices.Contains(found, ofCluster) {
-			found = append(found, ofCluster)
-		}
-	}
-	return found, errors.Join(err, formerErr)
+		return found, errors.Join(err, formerErr)
+	}}
 }
 
 func (e endings) warnings(ctx context.Context) (warnings []attention.Condition) {

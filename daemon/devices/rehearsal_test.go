@@ -18,6 +18,7 @@ func TestRehearsalIssuesNothingThatOthersTrust(t *testing.T) {
 		f.Warder("identity create workload:plant/build --out $DIR/build")
 		f.Warder("key create plant/boot --purpose firmware --owner workload:plant/build --shared")
 		f.Warder("signer put plant/cloud --issuer-url https://id.example.org")
+		f.Warder("device profile put plant/services --issuer devices --allow-dns *")
 		f.BackUp("", "full")
 		f.LoseDisk()
 		f.Warder("backup restore --rehearsal --socket $SOCKET --yes --from $DIR/backups")
@@ -37,6 +38,7 @@ func TestRehearsalIssuesNothingThatOthersTrust(t *testing.T) {
 		}
 		f.WriteFile("image", []byte("firmware"))
 		f.Fails("key sign plant/boot $DIR/image", refusal, "the key works")
+		f.Fails("cert issue plant/services --dns a.example --out $DIR/service", refusal)
 		f.Fails("feed trust -n plant --out $DIR/trust", refusal)
 		f.Warder("signer confirm plant/cloud --yes")
 		f.Pipe(`permit (principal, action == Action::"token.federate", resource == Signer::"plant/cloud");`, "policy put plant/cloud -")

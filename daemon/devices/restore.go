@@ -16,8 +16,8 @@ import (
 )
 
 // Restores is the part of devices in a restore.
-var Restores = feature.Restores{"public keys": {feature.NothingToList}, "devices": {
-	enrolment.FindRevocations, ca.FindRevocations, fleet.FindRevocations, delegation.FindRevocations, acme.FindRevocations,
+var Restores = feature.Restores{"public keys": {feature.NothingToList}, "CAs": {ca.FindRevocations}, "devices": {
+	enrolment.FindRevocations, fleet.FindRevocations, delegation.FindRevocations, acme.FindRevocations,
 }}
 
 // KeepRevocations keeps certificates and tokens revoked in a restored state. Servers and verifiers outside the cluster rely on
@@ -26,7 +26,8 @@ func KeepRevocations(ctx context.Context, m backup.Merge) error {
 	spared, err := kvread.View(ctx, m.Restored, func(tx *kv.Tx) (map[string]bool, error) { return fleet.SerialsOf(tx, m.Readmitted) })
 	return errors.Join(
 		err,
-		ca.KeepRevocations(ctx, m, spared), // first, because the next two read the lists
+		ca.KeepRevocations(ctx, m, spared), // first, because the next three read the lists
+		ca.KeepServiceCertificates(ctx, m),
 		fleet.KeepRevocations(ctx, m),
 		acme.KeepRevocations(ctx, m),
 		delegation.KeepRevocations(ctx, m),

@@ -77,6 +77,11 @@ func TestGrantsOfTheLastRelease(t *testing.T) {
 		} {
 			f.Fails("policy grant "+newer, "needs the feature")
 		}
+		f.Fails("device ca create shop/services --services", "needs the feature")
+		f.Warder("device ca create shop/devices")
+		f.Fails("device profile put shop/services --issuer devices --allow-dns *", "needs the feature")
+		f.WriteFile("certificates.cedar", []byte(`permit (principal, action == Action::"certificate.issue", resource);`))
+		f.Fails("policy put shop/certificates $DIR/certificates.cedar", "needs the feature")
 		f.WriteFile("owner.cedar", []byte(f.Warder("policy grant operator:shop/ann owner --dry-run")))
 		f.Fails("policy put shop/copy $DIR/owner.cedar", "needs the feature")
 

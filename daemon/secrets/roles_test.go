@@ -33,7 +33,7 @@ var rolesWith = map[string]string{
 		key.create key.read key.rotate key.sign key.destroy key.encrypt key.decrypt key.rewrap key.certify key.reset-version
 		token.inspect token.revoke token.federate token.delegate audit.read audit.acknowledge
 		backup.create backup.export backup.read backup.schedule trading.halt trading.resume trading.close exchange.configure
-		device.enrolment-token device.renew device.import device.set-state acme.order
+		device.enrolment-token device.renew device.import device.set-state acme.order certificate.issue certificate.revoke
 		database.write database.read database.connect database.revoke signer.revoke ssh.sign ssh.forward
 		alert.read alert.acknowledge alert.configure notify.read notify.write`,
 }

@@ -38,7 +38,7 @@ const openActions = `system.status cluster.read backup.read audit.read identity.
 	rotation.configure rotation.run key.create key.read key.rotate key.sign key.encrypt key.decrypt key.rewrap key.destroy key.certify
 	key.reset-version token.issue token.inspect token.revoke token.federate token.delegate database.read database.connect database.revoke
 	signer.read ssh.sign ssh.forward device.read trading.halt trading.resume trading.close limit.write limit.read alert.read
-	alert.acknowledge notify.read notify.write grant.read grant.write`
+	alert.acknowledge notify.read notify.write grant.read grant.write certificate.issue certificate.revoke`
 
 func isReserved(action string) bool {
 	for _, actions := range reservedActions {

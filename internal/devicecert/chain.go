@@ -45,7 +45,11 @@ func (chain Chain) Verify(der []byte, now time.Time) error {
 			options.Intermediates.AddCert(&known)
 		}
 	}
-	for _, usage := range leaf.ExtKeyUsage { // with several, Verify would be satisfied by one
+	usages := leaf.ExtKeyUsage // with several, Verify would be satisfied by one
+	if len(usages) > 1 && !slices.ContainsFunc(chain, limitsPurposes) {
+		usages = usages[:1] // each would verify the same signatures again
+	}
+	for _, usage := range usages {
 		options.KeyUsages = []x509.ExtKeyUsage{usage}
 		if _, err := leaf.Verify(options); err != nil {
 			return fmt.Errorf("for %s: %w", usage, err)
@@ -53,6 +57,8 @@ func (chain Chain) Verify(der []byte, now time.Time) error {
 	}
 	return chain.checkCommonNames(leaf)
 }
+
+func limitsPurposes(link *x509.Certificate) bool { return len(link.ExtKeyUsage)+len(link.UnknownExtKeyUsage) > 0 }
 
 // checkExtensions refuses an unknown critical extension. Package x509 counts name constraints as one if they have a form of name that it does
 // not know. Of those forms, a device's certificate has only the subject.

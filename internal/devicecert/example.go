@@ -31,6 +31,21 @@ func ParseAddresses(texts []string) (addresses []netip.Addr, _ error) {
 	return addresses, nil
 }
 
+// ParseNetworks parses the networks that a profile allows for services. An address stands for itself.
+func ParseNetworks(texts []string) (networks []netip.Prefix, _ error) {
+	for _, text := range texts {
+		if address, err := netip.ParseAddr(text); err == nil {
+			text = fmt.Sprintf("%s/%d", address, address.BitLen())
+		}
+		network, err := netip.ParsePrefix(text)
+		if err != nil || network != network.Masked() || network.Addr().Is4In6() {
+			return nil, fmt.Errorf("%q is neither an IP address nor a network such as 10.0.0.0/8", text)
+		}
+		networks = append(networks, network)
+	}
+	return networks, nil
+}
+
 // Try verifies a profile's certificate for a device named x. A new key signs it in place of the CA's, so that it is valid nowhere else.
 func (chain Chain) Try(p Profile, now time.Time) (err error) {
 	values := strings.NewReplacer("{name}", "x", "{namespace}", p.Namespace, "{id}", "xx", "{model}", "xx")

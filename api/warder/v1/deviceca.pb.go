@@ -38,8 +38,10 @@ type DeviceCA struct {
 	// A certificate request for the CA's key.
 	RequestPem string `protobuf:"bytes,7,opt,name=request_pem,json=requestPem,proto3" json:"request_pem,omitempty"`
 	// When the first certificate of the chain expires.
-	NotAfter      *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=not_after,json=notAfter,proto3" json:"not_after,omitempty"`
-	CrlLifetime   *durationpb.Duration   `protobuf:"bytes,9,opt,name=crl_lifetime,json=crlLifetime,proto3" json:"crl_lifetime,omitempty"`
+	NotAfter    *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=not_after,json=notAfter,proto3" json:"not_after,omitempty"`
+	CrlLifetime *durationpb.Duration   `protobuf:"bytes,9,opt,name=crl_lifetime,json=crlLifetime,proto3" json:"crl_lifetime,omitempty"`
+	// The CA takes only profiles with services, so it never has devices.
+	ForServices   bool `protobuf:"varint,10,opt,name=for_services,json=forServices,proto3" json:"for_services,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -137,6 +139,13 @@ func (x *DeviceCA) GetCrlLifetime() *durationpb.Duration {
 	return nil
 }
 
+func (x *DeviceCA) GetForServices() bool {
+	if x != nil {
+		return x.ForServices
+	}
+	return false
+}
+
 type CreateDeviceCARequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
@@ -150,7 +159,9 @@ type CreateDeviceCARequest struct {
 	// How long each revocation list is valid: 7 days to 10 years. A new list appears every day.
 	CrlLifetime *durationpb.Duration `protobuf:"bytes,7,opt,name=crl_lifetime,json=crlLifetime,proto3" json:"crl_lifetime,omitempty"`
 	// Another CA signs this one, so make no self-signed certificate.
-	External      bool `protobuf:"varint,8,opt,name=external,proto3" json:"external,omitempty"`
+	External bool `protobuf:"varint,8,opt,name=external,proto3" json:"external,omitempty"`
+	// The CA takes only profiles with services, and works while the product devices is off. This cannot be changed.
+	ForServices   bool `protobuf:"varint,9,opt,name=for_services,json=forServices,proto3" json:"for_services,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -237,6 +248,13 @@ func (x *CreateDeviceCARequest) GetCrlLifetime() *durationpb.Duration {
 func (x *CreateDeviceCARequest) GetExternal() bool {
 	if x != nil {
 		return x.External
+	}
+	return false
+}
+
+func (x *CreateDeviceCARequest) GetForServices() bool {
+	if x != nil {
+		return x.ForServices
 	}
 	return false
 }
@@ -730,7 +748,10 @@ type DeviceProfile struct {
 	// IPv4 or IPv6 addresses, for a server that devices reach without a name.
 	IpAddresses []string `protobuf:"bytes,14,rep,name=ip_addresses,json=ipAddresses,proto3" json:"ip_addresses,omitempty"`
 	// Workloads can order certificates for servers over ACME, for the names that policies permit. It needs server.
-	Acme          bool `protobuf:"varint,15,opt,name=acme,proto3" json:"acme,omitempty"`
+	Acme bool `protobuf:"varint,15,opt,name=acme,proto3" json:"acme,omitempty"`
+	// If set, the profile is for CertificateService, and no device can have it. Its lifetime is then the longest that a caller gets, and the
+	// requested common name replaces that of its subject. Of the other fields, only ca, server and crl_url may be set.
+	Services      *ServiceRules `protobuf:"bytes,16,opt,name=services,proto3" json:"services,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -870,6 +891,96 @@ func (x *DeviceProfile) GetAcme() bool {
 	return false
 }
 
+func (x *DeviceProfile) GetServices() *ServiceRules {
+	if x != nil {
+		return x.Services
+	}
+	return nil
+}
+
+// ServiceRules say which certificates a profile allows for services. They need at least one entry in dns or networks.
+type ServiceRules struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Patterns of DNS names in lower case, such as "*.shop.internal". "*" matches any text, including dots. {name} is the caller's name, if the
+	// caller is a workload of the profile's namespace.
+	Dns []string `protobuf:"bytes,1,rep,name=dns,proto3" json:"dns,omitempty"`
+	// A certificate may have a wildcard, such as "*.shop.internal", if one pattern matches all names that it stands for.
+	Wildcards bool `protobuf:"varint,2,opt,name=wildcards,proto3" json:"wildcards,omitempty"`
+	// The networks of the allowed IP addresses, such as "10.0.0.0/8".
+	Networks []string `protobuf:"bytes,3,rep,name=networks,proto3" json:"networks,omitempty"`
+	// The certificates are for TLS clients. That needs a CA with for_services. The profile needs client, server, or both.
+	Client bool `protobuf:"varint,4,opt,name=client,proto3" json:"client,omitempty"`
+	// For a request without a lifetime. If it is absent, that is the profile's lifetime.
+	DefaultLifetime *durationpb.Duration `protobuf:"bytes,5,opt,name=default_lifetime,json=defaultLifetime,proto3" json:"default_lifetime,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *ServiceRules) Reset() {
+	*x = ServiceRules{}
+	mi := &file_warder_v1_deviceca_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ServiceRules) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ServiceRules) ProtoMessage() {}
+
+func (x *ServiceRules) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_deviceca_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ServiceRules.ProtoReflect.Descriptor instead.
+func (*ServiceRules) Descriptor() ([]byte, []int) {
+	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *ServiceRules) GetDns() []string {
+	if x != nil {
+		return x.Dns
+	}
+	return nil
+}
+
+func (x *ServiceRules) GetWildcards() bool {
+	if x != nil {
+		return x.Wildcards
+	}
+	return false
+}
+
+func (x *ServiceRules) GetNetworks() []string {
+	if x != nil {
+		return x.Networks
+	}
+	return nil
+}
+
+func (x *ServiceRules) GetClient() bool {
+	if x != nil {
+		return x.Client
+	}
+	return false
+}
+
+func (x *ServiceRules) GetDefaultLifetime() *durationpb.Duration {
+	if x != nil {
+		return x.DefaultLifetime
+	}
+	return nil
+}
+
 type PutDeviceProfileRequest struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Profile *DeviceProfile         `protobuf:"bytes,1,opt,name=profile,proto3" json:"profile,omitempty"`
@@ -883,7 +994,7 @@ type PutDeviceProfileRequest struct {
 
 func (x *PutDeviceProfileRequest) Reset() {
 	*x = PutDeviceProfileRequest{}
-	mi := &file_warder_v1_deviceca_proto_msgTypes[12]
+	mi := &file_warder_v1_deviceca_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -895,7 +1006,7 @@ func (x *PutDeviceProfileRequest) String() string {
 func (*PutDeviceProfileRequest) ProtoMessage() {}
 
 func (x *PutDeviceProfileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_deviceca_proto_msgTypes[12]
+	mi := &file_warder_v1_deviceca_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -908,7 +1019,7 @@ func (x *PutDeviceProfileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutDeviceProfileRequest.ProtoReflect.Descriptor instead.
 func (*PutDeviceProfileRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{12}
+	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *PutDeviceProfileRequest) GetProfile() *DeviceProfile {
@@ -943,7 +1054,7 @@ type PutDeviceProfileResponse struct {
 
 func (x *PutDeviceProfileResponse) Reset() {
 	*x = PutDeviceProfileResponse{}
-	mi := &file_warder_v1_deviceca_proto_msgTypes[13]
+	mi := &file_warder_v1_deviceca_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -955,7 +1066,7 @@ func (x *PutDeviceProfileResponse) String() string {
 func (*PutDeviceProfileResponse) ProtoMessage() {}
 
 func (x *PutDeviceProfileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_deviceca_proto_msgTypes[13]
+	mi := &file_warder_v1_deviceca_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -968,7 +1079,7 @@ func (x *PutDeviceProfileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutDeviceProfileResponse.ProtoReflect.Descriptor instead.
 func (*PutDeviceProfileResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{13}
+	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *PutDeviceProfileResponse) GetProfile() *DeviceProfile {
@@ -995,7 +1106,7 @@ type DeleteDeviceProfileRequest struct {
 
 func (x *DeleteDeviceProfileRequest) Reset() {
 	*x = DeleteDeviceProfileRequest{}
-	mi := &file_warder_v1_deviceca_proto_msgTypes[14]
+	mi := &file_warder_v1_deviceca_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1007,7 +1118,7 @@ func (x *DeleteDeviceProfileRequest) String() string {
 func (*DeleteDeviceProfileRequest) ProtoMessage() {}
 
 func (x *DeleteDeviceProfileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_deviceca_proto_msgTypes[14]
+	mi := &file_warder_v1_deviceca_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1020,7 +1131,7 @@ func (x *DeleteDeviceProfileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteDeviceProfileRequest.ProtoReflect.Descriptor instead.
 func (*DeleteDeviceProfileRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{14}
+	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *DeleteDeviceProfileRequest) GetNamespace() string {
@@ -1045,7 +1156,7 @@ type DeleteDeviceProfileResponse struct {
 
 func (x *DeleteDeviceProfileResponse) Reset() {
 	*x = DeleteDeviceProfileResponse{}
-	mi := &file_warder_v1_deviceca_proto_msgTypes[15]
+	mi := &file_warder_v1_deviceca_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1057,7 +1168,7 @@ func (x *DeleteDeviceProfileResponse) String() string {
 func (*DeleteDeviceProfileResponse) ProtoMessage() {}
 
 func (x *DeleteDeviceProfileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_deviceca_proto_msgTypes[15]
+	mi := &file_warder_v1_deviceca_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1070,7 +1181,7 @@ func (x *DeleteDeviceProfileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteDeviceProfileResponse.ProtoReflect.Descriptor instead.
 func (*DeleteDeviceProfileResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{15}
+	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{16}
 }
 
 type CountDependentDevicesRequest struct {
@@ -1083,7 +1194,7 @@ type CountDependentDevicesRequest struct {
 
 func (x *CountDependentDevicesRequest) Reset() {
 	*x = CountDependentDevicesRequest{}
-	mi := &file_warder_v1_deviceca_proto_msgTypes[16]
+	mi := &file_warder_v1_deviceca_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1095,7 +1206,7 @@ func (x *CountDependentDevicesRequest) String() string {
 func (*CountDependentDevicesRequest) ProtoMessage() {}
 
 func (x *CountDependentDevicesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_deviceca_proto_msgTypes[16]
+	mi := &file_warder_v1_deviceca_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1108,7 +1219,7 @@ func (x *CountDependentDevicesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountDependentDevicesRequest.ProtoReflect.Descriptor instead.
 func (*CountDependentDevicesRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{16}
+	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *CountDependentDevicesRequest) GetNamespace() string {
@@ -1137,7 +1248,7 @@ type CountDependentDevicesResponse struct {
 
 func (x *CountDependentDevicesResponse) Reset() {
 	*x = CountDependentDevicesResponse{}
-	mi := &file_warder_v1_deviceca_proto_msgTypes[17]
+	mi := &file_warder_v1_deviceca_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1149,7 +1260,7 @@ func (x *CountDependentDevicesResponse) String() string {
 func (*CountDependentDevicesResponse) ProtoMessage() {}
 
 func (x *CountDependentDevicesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_deviceca_proto_msgTypes[17]
+	mi := &file_warder_v1_deviceca_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1162,7 +1273,7 @@ func (x *CountDependentDevicesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountDependentDevicesResponse.ProtoReflect.Descriptor instead.
 func (*CountDependentDevicesResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{17}
+	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *CountDependentDevicesResponse) GetCas() []*DeviceCount {
@@ -1210,7 +1321,7 @@ type DeviceCount struct {
 
 func (x *DeviceCount) Reset() {
 	*x = DeviceCount{}
-	mi := &file_warder_v1_deviceca_proto_msgTypes[18]
+	mi := &file_warder_v1_deviceca_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1222,7 +1333,7 @@ func (x *DeviceCount) String() string {
 func (*DeviceCount) ProtoMessage() {}
 
 func (x *DeviceCount) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_deviceca_proto_msgTypes[18]
+	mi := &file_warder_v1_deviceca_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1235,7 +1346,7 @@ func (x *DeviceCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceCount.ProtoReflect.Descriptor instead.
 func (*DeviceCount) Descriptor() ([]byte, []int) {
-	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{18}
+	return file_warder_v1_deviceca_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *DeviceCount) GetName() string {
@@ -1256,7 +1367,7 @@ var File_warder_v1_deviceca_proto protoreflect.FileDescriptor
 
 const file_warder_v1_deviceca_proto_rawDesc = "" +
 	"\n" +
-	"\x18warder/v1/deviceca.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x13warder/v1/key.proto\"\xf3\x02\n" +
+	"\x18warder/v1/deviceca.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x13warder/v1/key.proto\"\x96\x03\n" +
 	"\bDeviceCA\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
@@ -1267,7 +1378,9 @@ const file_warder_v1_deviceca_proto_rawDesc = "" +
 	"\vrequest_pem\x18\a \x01(\tR\n" +
 	"requestPem\x127\n" +
 	"\tnot_after\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\bnotAfter\x12<\n" +
-	"\fcrl_lifetime\x18\t \x01(\v2\x19.google.protobuf.DurationR\vcrlLifetime\"\xf6\x03\n" +
+	"\fcrl_lifetime\x18\t \x01(\v2\x19.google.protobuf.DurationR\vcrlLifetime\x12!\n" +
+	"\ffor_services\x18\n" +
+	" \x01(\bR\vforServices\"\x99\x04\n" +
 	"\x15CreateDeviceCARequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12\"\n" +
@@ -1278,7 +1391,8 @@ const file_warder_v1_deviceca_proto_rawDesc = "" +
 	"\xbaH\a\x82\x01\x04\x10\x01 \x00R\acustody\x12N\n" +
 	"\blifetime\x18\x06 \x01(\v2\x19.google.protobuf.DurationB\x17\xbaH\x14\xc8\x01\x01\xaa\x01\x0e\"\x06\b\x80\xe8\xef\xe3\v2\x04\b\x80\xa3\x05R\blifetime\x12U\n" +
 	"\fcrl_lifetime\x18\a \x01(\v2\x19.google.protobuf.DurationB\x17\xbaH\x14\xc8\x01\x01\xaa\x01\x0e\"\x06\b\x80\xe4\xe4\x96\x012\x04\b\x80\xf5$R\vcrlLifetime\x12\x1a\n" +
-	"\bexternal\x18\b \x01(\bR\bexternal\"=\n" +
+	"\bexternal\x18\b \x01(\bR\bexternal\x12!\n" +
+	"\ffor_services\x18\t \x01(\bR\vforServices\"=\n" +
 	"\x16CreateDeviceCAResponse\x12#\n" +
 	"\x02ca\x18\x01 \x01(\v2\x13.warder.v1.DeviceCAR\x02ca\"\xb8\x01\n" +
 	"\x16InstallDeviceCARequest\x12?\n" +
@@ -1303,7 +1417,7 @@ const file_warder_v1_deviceca_proto_rawDesc = "" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12\x16\n" +
 	"\x06stolen\x18\x03 \x01(\bR\x06stolen\"\x18\n" +
-	"\x16DeleteDeviceCAResponse\"\x85\x06\n" +
+	"\x16DeleteDeviceCAResponse\"\xba\x06\n" +
 	"\rDeviceProfile\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x121\n" +
@@ -1322,7 +1436,15 @@ const file_warder_v1_deviceca_proto_rawDesc = "" +
 	"\x0etpm_makers_pem\x18\f \x01(\tB\t\xbaH\x06r\x04(\x80\x80\x04R\ftpmMakersPem\x12!\n" +
 	"\acrl_url\x18\r \x01(\tB\b\xbaH\x05r\x03(\xff\x01R\x06crlUrl\x121\n" +
 	"\fip_addresses\x18\x0e \x03(\tB\x0e\xbaH\v\x92\x01\b\x10\x10\"\x04r\x02(@R\vipAddresses\x12\x12\n" +
-	"\x04acme\x18\x0f \x01(\bR\x04acme\"\x9a\x01\n" +
+	"\x04acme\x18\x0f \x01(\bR\x04acme\x123\n" +
+	"\bservices\x18\x10 \x01(\v2\x17.warder.v1.ServiceRulesR\bservices\"\xeb\x01\n" +
+	"\fServiceRules\x12!\n" +
+	"\x03dns\x18\x01 \x03(\tB\x0f\xbaH\f\x92\x01\t\x10@\"\x05r\x03(\xfd\x01R\x03dns\x12\x1c\n" +
+	"\twildcards\x18\x02 \x01(\bR\twildcards\x12*\n" +
+	"\bnetworks\x18\x03 \x03(\tB\x0e\xbaH\v\x92\x01\b\x10@\"\x04r\x02(@R\bnetworks\x12\x16\n" +
+	"\x06client\x18\x04 \x01(\bR\x06client\x12V\n" +
+	"\x10default_lifetime\x18\x05 \x01(\v2\x19.google.protobuf.DurationB\x10\xbaH\r\xaa\x01\n" +
+	"\"\x06\b\x80\xe8\xef\xe3\v2\x00R\x0fdefaultLifetime\"\x9a\x01\n" +
 	"\x17PutDeviceProfileRequest\x12:\n" +
 	"\aprofile\x18\x01 \x01(\v2\x18.warder.v1.DeviceProfileB\x06\xbaH\x03\xc8\x01\x01R\aprofile\x12(\n" +
 	"\x10move_servers_now\x18\x02 \x01(\bR\x0emoveServersNow\x12\x19\n" +
@@ -1367,7 +1489,7 @@ func file_warder_v1_deviceca_proto_rawDescGZIP() []byte {
 	return file_warder_v1_deviceca_proto_rawDescData
 }
 
-var file_warder_v1_deviceca_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
+var file_warder_v1_deviceca_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
 var file_warder_v1_deviceca_proto_goTypes = []any{
 	(*DeviceCA)(nil),                      // 0: warder.v1.DeviceCA
 	(*CreateDeviceCARequest)(nil),         // 1: warder.v1.CreateDeviceCARequest
@@ -1381,60 +1503,63 @@ var file_warder_v1_deviceca_proto_goTypes = []any{
 	(*DeleteDeviceCARequest)(nil),         // 9: warder.v1.DeleteDeviceCARequest
 	(*DeleteDeviceCAResponse)(nil),        // 10: warder.v1.DeleteDeviceCAResponse
 	(*DeviceProfile)(nil),                 // 11: warder.v1.DeviceProfile
-	(*PutDeviceProfileRequest)(nil),       // 12: warder.v1.PutDeviceProfileRequest
-	(*PutDeviceProfileResponse)(nil),      // 13: warder.v1.PutDeviceProfileResponse
-	(*DeleteDeviceProfileRequest)(nil),    // 14: warder.v1.DeleteDeviceProfileRequest
-	(*DeleteDeviceProfileResponse)(nil),   // 15: warder.v1.DeleteDeviceProfileResponse
-	(*CountDependentDevicesRequest)(nil),  // 16: warder.v1.CountDependentDevicesRequest
-	(*CountDependentDevicesResponse)(nil), // 17: warder.v1.CountDependentDevicesResponse
-	(*DeviceCount)(nil),                   // 18: warder.v1.DeviceCount
-	(KeyAlgorithm)(0),                     // 19: warder.v1.KeyAlgorithm
-	(KeyCustody)(0),                       // 20: warder.v1.KeyCustody
-	(*timestamppb.Timestamp)(nil),         // 21: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),           // 22: google.protobuf.Duration
+	(*ServiceRules)(nil),                  // 12: warder.v1.ServiceRules
+	(*PutDeviceProfileRequest)(nil),       // 13: warder.v1.PutDeviceProfileRequest
+	(*PutDeviceProfileResponse)(nil),      // 14: warder.v1.PutDeviceProfileResponse
+	(*DeleteDeviceProfileRequest)(nil),    // 15: warder.v1.DeleteDeviceProfileRequest
+	(*DeleteDeviceProfileResponse)(nil),   // 16: warder.v1.DeleteDeviceProfileResponse
+	(*CountDependentDevicesRequest)(nil),  // 17: warder.v1.CountDependentDevicesRequest
+	(*CountDependentDevicesResponse)(nil), // 18: warder.v1.CountDependentDevicesResponse
+	(*DeviceCount)(nil),                   // 19: warder.v1.DeviceCount
+	(KeyAlgorithm)(0),                     // 20: warder.v1.KeyAlgorithm
+	(KeyCustody)(0),                       // 21: warder.v1.KeyCustody
+	(*timestamppb.Timestamp)(nil),         // 22: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),           // 23: google.protobuf.Duration
 }
 var file_warder_v1_deviceca_proto_depIdxs = []int32{
-	19, // 0: warder.v1.DeviceCA.algorithm:type_name -> warder.v1.KeyAlgorithm
-	20, // 1: warder.v1.DeviceCA.custody:type_name -> warder.v1.KeyCustody
-	21, // 2: warder.v1.DeviceCA.not_after:type_name -> google.protobuf.Timestamp
-	22, // 3: warder.v1.DeviceCA.crl_lifetime:type_name -> google.protobuf.Duration
-	19, // 4: warder.v1.CreateDeviceCARequest.algorithm:type_name -> warder.v1.KeyAlgorithm
-	20, // 5: warder.v1.CreateDeviceCARequest.custody:type_name -> warder.v1.KeyCustody
-	22, // 6: warder.v1.CreateDeviceCARequest.lifetime:type_name -> google.protobuf.Duration
-	22, // 7: warder.v1.CreateDeviceCARequest.crl_lifetime:type_name -> google.protobuf.Duration
+	20, // 0: warder.v1.DeviceCA.algorithm:type_name -> warder.v1.KeyAlgorithm
+	21, // 1: warder.v1.DeviceCA.custody:type_name -> warder.v1.KeyCustody
+	22, // 2: warder.v1.DeviceCA.not_after:type_name -> google.protobuf.Timestamp
+	23, // 3: warder.v1.DeviceCA.crl_lifetime:type_name -> google.protobuf.Duration
+	20, // 4: warder.v1.CreateDeviceCARequest.algorithm:type_name -> warder.v1.KeyAlgorithm
+	21, // 5: warder.v1.CreateDeviceCARequest.custody:type_name -> warder.v1.KeyCustody
+	23, // 6: warder.v1.CreateDeviceCARequest.lifetime:type_name -> google.protobuf.Duration
+	23, // 7: warder.v1.CreateDeviceCARequest.crl_lifetime:type_name -> google.protobuf.Duration
 	0,  // 8: warder.v1.CreateDeviceCAResponse.ca:type_name -> warder.v1.DeviceCA
 	0,  // 9: warder.v1.InstallDeviceCAResponse.ca:type_name -> warder.v1.DeviceCA
 	0,  // 10: warder.v1.ListDeviceCAsResponse.cas:type_name -> warder.v1.DeviceCA
 	11, // 11: warder.v1.ListDeviceCAsResponse.profiles:type_name -> warder.v1.DeviceProfile
 	0,  // 12: warder.v1.ListDeviceCAsResponse.unconfirmed_cas:type_name -> warder.v1.DeviceCA
 	0,  // 13: warder.v1.ConfirmDeviceCAResponse.ca:type_name -> warder.v1.DeviceCA
-	22, // 14: warder.v1.DeviceProfile.lifetime:type_name -> google.protobuf.Duration
-	22, // 15: warder.v1.DeviceProfile.renew_after_expiry:type_name -> google.protobuf.Duration
-	11, // 16: warder.v1.PutDeviceProfileRequest.profile:type_name -> warder.v1.DeviceProfile
-	11, // 17: warder.v1.PutDeviceProfileResponse.profile:type_name -> warder.v1.DeviceProfile
-	18, // 18: warder.v1.CountDependentDevicesResponse.cas:type_name -> warder.v1.DeviceCount
-	18, // 19: warder.v1.CountDependentDevicesResponse.profiles:type_name -> warder.v1.DeviceCount
-	1,  // 20: warder.v1.DeviceCAService.CreateDeviceCA:input_type -> warder.v1.CreateDeviceCARequest
-	3,  // 21: warder.v1.DeviceCAService.InstallDeviceCA:input_type -> warder.v1.InstallDeviceCARequest
-	5,  // 22: warder.v1.DeviceCAService.ListDeviceCAs:input_type -> warder.v1.ListDeviceCAsRequest
-	9,  // 23: warder.v1.DeviceCAService.DeleteDeviceCA:input_type -> warder.v1.DeleteDeviceCARequest
-	7,  // 24: warder.v1.DeviceCAService.ConfirmDeviceCA:input_type -> warder.v1.ConfirmDeviceCARequest
-	12, // 25: warder.v1.DeviceCAService.PutDeviceProfile:input_type -> warder.v1.PutDeviceProfileRequest
-	14, // 26: warder.v1.DeviceCAService.DeleteDeviceProfile:input_type -> warder.v1.DeleteDeviceProfileRequest
-	16, // 27: warder.v1.DeviceCAService.CountDependentDevices:input_type -> warder.v1.CountDependentDevicesRequest
-	2,  // 28: warder.v1.DeviceCAService.CreateDeviceCA:output_type -> warder.v1.CreateDeviceCAResponse
-	4,  // 29: warder.v1.DeviceCAService.InstallDeviceCA:output_type -> warder.v1.InstallDeviceCAResponse
-	6,  // 30: warder.v1.DeviceCAService.ListDeviceCAs:output_type -> warder.v1.ListDeviceCAsResponse
-	10, // 31: warder.v1.DeviceCAService.DeleteDeviceCA:output_type -> warder.v1.DeleteDeviceCAResponse
-	8,  // 32: warder.v1.DeviceCAService.ConfirmDeviceCA:output_type -> warder.v1.ConfirmDeviceCAResponse
-	13, // 33: warder.v1.DeviceCAService.PutDeviceProfile:output_type -> warder.v1.PutDeviceProfileResponse
-	15, // 34: warder.v1.DeviceCAService.DeleteDeviceProfile:output_type -> warder.v1.DeleteDeviceProfileResponse
-	17, // 35: warder.v1.DeviceCAService.CountDependentDevices:output_type -> warder.v1.CountDependentDevicesResponse
-	28, // [28:36] is the sub-list for method output_type
-	20, // [20:28] is the sub-list for method input_type
-	20, // [20:20] is the sub-list for extension type_name
-	20, // [20:20] is the sub-list for extension extendee
-	0,  // [0:20] is the sub-list for field type_name
+	23, // 14: warder.v1.DeviceProfile.lifetime:type_name -> google.protobuf.Duration
+	23, // 15: warder.v1.DeviceProfile.renew_after_expiry:type_name -> google.protobuf.Duration
+	12, // 16: warder.v1.DeviceProfile.services:type_name -> warder.v1.ServiceRules
+	23, // 17: warder.v1.ServiceRules.default_lifetime:type_name -> google.protobuf.Duration
+	11, // 18: warder.v1.PutDeviceProfileRequest.profile:type_name -> warder.v1.DeviceProfile
+	11, // 19: warder.v1.PutDeviceProfileResponse.profile:type_name -> warder.v1.DeviceProfile
+	19, // 20: warder.v1.CountDependentDevicesResponse.cas:type_name -> warder.v1.DeviceCount
+	19, // 21: warder.v1.CountDependentDevicesResponse.profiles:type_name -> warder.v1.DeviceCount
+	1,  // 22: warder.v1.DeviceCAService.CreateDeviceCA:input_type -> warder.v1.CreateDeviceCARequest
+	3,  // 23: warder.v1.DeviceCAService.InstallDeviceCA:input_type -> warder.v1.InstallDeviceCARequest
+	5,  // 24: warder.v1.DeviceCAService.ListDeviceCAs:input_type -> warder.v1.ListDeviceCAsRequest
+	9,  // 25: warder.v1.DeviceCAService.DeleteDeviceCA:input_type -> warder.v1.DeleteDeviceCARequest
+	7,  // 26: warder.v1.DeviceCAService.ConfirmDeviceCA:input_type -> warder.v1.ConfirmDeviceCARequest
+	13, // 27: warder.v1.DeviceCAService.PutDeviceProfile:input_type -> warder.v1.PutDeviceProfileRequest
+	15, // 28: warder.v1.DeviceCAService.DeleteDeviceProfile:input_type -> warder.v1.DeleteDeviceProfileRequest
+	17, // 29: warder.v1.DeviceCAService.CountDependentDevices:input_type -> warder.v1.CountDependentDevicesRequest
+	2,  // 30: warder.v1.DeviceCAService.CreateDeviceCA:output_type -> warder.v1.CreateDeviceCAResponse
+	4,  // 31: warder.v1.DeviceCAService.InstallDeviceCA:output_type -> warder.v1.InstallDeviceCAResponse
+	6,  // 32: warder.v1.DeviceCAService.ListDeviceCAs:output_type -> warder.v1.ListDeviceCAsResponse
+	10, // 33: warder.v1.DeviceCAService.DeleteDeviceCA:output_type -> warder.v1.DeleteDeviceCAResponse
+	8,  // 34: warder.v1.DeviceCAService.ConfirmDeviceCA:output_type -> warder.v1.ConfirmDeviceCAResponse
+	14, // 35: warder.v1.DeviceCAService.PutDeviceProfile:output_type -> warder.v1.PutDeviceProfileResponse
+	16, // 36: warder.v1.DeviceCAService.DeleteDeviceProfile:output_type -> warder.v1.DeleteDeviceProfileResponse
+	18, // 37: warder.v1.DeviceCAService.CountDependentDevices:output_type -> warder.v1.CountDependentDevicesResponse
+	30, // [30:38] is the sub-list for method output_type
+	22, // [22:30] is the sub-list for method input_type
+	22, // [22:22] is the sub-list for extension type_name
+	22, // [22:22] is the sub-list for extension extendee
+	0,  // [0:22] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_deviceca_proto_init() }
@@ -1449,7 +1574,7 @@ func file_warder_v1_deviceca_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_deviceca_proto_rawDesc), len(file_warder_v1_deviceca_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   19,
+			NumMessages:   20,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

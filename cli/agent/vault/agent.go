@@ -20,6 +20,8 @@ type Engines struct {
 	// KV and Transit have the engines by their mounts. The agent connects them to the cluster.
 	KV      map[string]*KV
 	Transit map[string]*Transit
+	// PKI has the engines for certificates, by their mounts.
+	PKI map[string]*PKI
 	// Databases is as in [Server.MountDatabases].
 	Databases map[string]string
 }
@@ -57,6 +59,9 @@ func Listen(ctx context.Context, source *delivery.Source, config Config) (*Agent
 		return nil, err
 	}
 	if err := a.mountTransit(ctx); err != nil {
+		return nil, err
+	}
+	if err := a.server.mountPKI(source.Client, config.PKI); err != nil {
 		return nil, err
 	}
 	if err := a.server.MountDatabases(source.Client, source.Store.GetTagged, config.Databases); err != nil {

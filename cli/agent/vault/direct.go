@@ -132,6 +132,9 @@ func (d Direct) MountAll(server *Server, engines Engines) error {
 			return err
 		}
 	}
+	if err := server.mountPKI(d.Client, engines.PKI); err != nil {
+		return err
+	}
 	return server.mountDatabases(databases{users: d.Client, secret: d.login, roles: engines.Databases})
 }
 

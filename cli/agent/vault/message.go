@@ -158,6 +158,9 @@ type Response struct {
 	mountType string
 	top       map[string]any // members beside "data"
 	isBare    bool           // the body has only the members of top
+
+	raw         []byte // the whole body, if contentType is set
+	contentType string
 }
 
 // Error is a refusal in Vault's form.
@@ -231,6 +234,12 @@ func write(w http.ResponseWriter, response *Response, err error) {
 	}
 	if response == nil {
 		w.WriteHeader(http.StatusNoContent)
+		return
+	}
+	if response.contentType != "" {
+		w.Header().Set("Content-Type", response.contentType)
+		w.WriteHeader(http.StatusOK)
+		_, _ = w.Write(response.raw) // an error means that the program has gone
 		return
 	}
 	body := response.top

@@ -132,6 +132,9 @@ func (s *Server) answer(ctx context.Context, r *http.Request) (*Response, error)
 	if isLogin(request) {
 		return s.auth.LogIn(ctx, request)
 	}
+	if s.isPublic(request) {
+		return s.route(ctx, request)
+	}
 	return s.auth.Guard(ctx, request, s.route)
 }
 
@@ -146,6 +149,14 @@ func checkPath(path string) error {
 		}
 	}
 	return nil
+}
+
+// isPublic reports whether an engine answers a request without a token.
+func (s *Server) isPublic(r *Request) bool {
+	mount, rest, _ := s.mountOf(r.Namespace, r.Path)
+	engine, isPKI := s.mounts[mount].(*PKI)
+	_, _, hasHandler := longestPrefix(s.handlers, r.Path)
+	return isPKI && !hasHandler && engine.IsPublic(r.Operation, rest)
 }
 
 // route passes a request with a valid token to its handler or its engine.

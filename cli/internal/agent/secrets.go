@@ -81,7 +81,8 @@ The keys in --vault-signing-key sign as with "warder key sign", and verify. Sign
 	o.vault.addFlags(cmd)
 	command.GroupFlags(cmd, "files", "file template federate federate-ttl mode owner reload ready ready-timeout program once ephemeral")
 	command.GroupFlags(cmd, "Vault's clients",
-		"vault-listen vault-token-file vault-namespace vault-path vault-mount vault-key vault-signing-key vault-database")
+		"vault-listen vault-token-file vault-namespace vault-path vault-mount vault-key vault-signing-key vault-database "+
+			"vault-pki vault-pki-role")
 	return cmd
 }
 

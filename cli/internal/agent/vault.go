@@ -16,16 +16,18 @@ type engineOptions struct {
 	kv        kvOptions
 	transit   transitOptions
 	databases databaseOptions
+	pki       pkiOptions
 }
 
 func (o *engineOptions) addFlags(cmd *cobra.Command) {
 	o.kv.addFlags(cmd)
 	o.transit.addFlags(cmd)
 	o.databases.addFlags(cmd)
+	o.pki.addFlags(cmd)
 }
 
 func (o *engineOptions) isUsed() bool {
-	return o.kv.isUsed() || o.transit.isUsed() || o.databases.isUsed()
+	return slices.Contains([]bool{o.kv.isUsed(), o.transit.isUsed(), o.databases.isUsed(), o.pki.isUsed()}, true)
 }
 
 // parse returns the engines, and the secrets that the flags name one by one.
@@ -37,8 +39,11 @@ func (o *engineOptions) parse(namespace string) (_ vault.Engines, secrets []stri
 	if err := o.transit.parse(namespace); err != nil {
 		return vault.Engines{}, nil, err
 	}
+	if err := o.pki.parse(namespace); err != nil {
+		return vault.Engines{}, nil, err
+	}
 	logins, err := o.databases.parse(namespace)
-	engines := vault.Engines{KV: o.kv.engines, Transit: o.transit.engines, Databases: o.databases.roles}
+	engines := vault.Engines{KV: o.kv.engines, Transit: o.transit.engines, PKI: o.pki.engines, Databases: o.databases.roles}
 	engines.Namespaces = o.kv.namespaces
 	return engines, slices.Concat(listed, logins), err
 }

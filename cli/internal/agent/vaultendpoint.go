@@ -75,7 +75,8 @@ Beyond a loopback address, it needs TLS. See docs/guides/serve-vault.md.`,
 	cmd.MarkFlagsMutuallyExclusive("tls-cert", "tls-context")
 	command.GroupFlags(cmd, "the network", "listen tls-cert tls-key tls-context proxy-from metrics-listen drain")
 	command.GroupFlags(cmd, "Vault's mounts",
-		"vault-auth vault-auth-any-role vault-default-role vault-namespace vault-path vault-mount vault-key vault-signing-key vault-database")
+		"vault-auth vault-auth-any-role vault-default-role vault-namespace vault-path vault-mount vault-key vault-signing-key vault-database "+
+			"vault-pki vault-pki-role")
 	return cmd
 }
 

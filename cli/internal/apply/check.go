@@ -129,7 +129,12 @@ func (ch *change) remedyFor(reason warderv1.Reason) string {
 	case r.kind == databaseRole:
 		return "no file describes a database, so store it first: warder database put"
 	case r.kind == profile:
-		return "no file describes a CA, so create it first: warder device ca create " + r.namespace + "/" + settingsOf[*warderv1.DeviceProfile](ch.file).GetCa()
+		p := settingsOf[*warderv1.DeviceProfile](ch.file)
+		remedy := "no file describes a CA, so create it first: warder device ca create " + r.namespace + "/" + p.GetCa()
+		if p.GetServices() != nil {
+			remedy += " --services"
+		}
+		return remedy
 	}
 	return ""
 }

@@ -57,7 +57,7 @@ func normalize(settings proto.Message, audience string) error {
 		for i, address := range addresses {
 			s.IpAddresses[i] = address.String()
 		}
-		return errors.Join(err, checkNames("ca", s.GetCa()), checkNames("groups", s.GetGroups()...),
+		return errors.Join(err, normalizeServiceRules(s.GetServices()), checkNames("ca", s.GetCa()), checkNames("groups", s.GetGroups()...),
 			normalizeCertificates("manufacturers_pem", &s.ManufacturersPem), normalizeCertificates("tpm_makers_pem", &s.TpmMakersPem))
 	}
 	return nil

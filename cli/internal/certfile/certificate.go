@@ -107,3 +107,9 @@ func Principal(certificate *x509.Certificate) string {
 	}
 	return parts[3] + ":" + parts[2] + "/" + parts[4]
 }
+
+// ParseSerial returns a serial number as the API spells it. text is in hexadecimal, and may have colons or hyphens between its bytes.
+func ParseSerial(text string) (serial string, isValid bool) {
+	serial = strings.ToLower(strings.NewReplacer(":", "", "-", "").Replace(text))
+	return serial, serial != "" && strings.Trim(serial, "0123456789abcdef") == ""
+}

@@ -35,15 +35,18 @@ func newCACmd(sess *session.Session) *cobra.Command {
 func newCACreateCmd(sess *session.Session) *cobra.Command {
 	var subject, algorithm, custody string
 	var lifetime, crlLifetime time.Duration
-	var external bool
+	var external, forServices bool
 	cmd := &cobra.Command{
 		Use: "create NAME", Short: "Create a device CA with its key in the HSM",
 		Long: `Create a CA that issues certificates only to the devices of its namespace. It is self-signed, unless you give --external.
-Then let your root sign the request from "warder device ca show NAME --request", and run "warder device ca install".`,
+Then let your root sign the request from "warder device ca show NAME --request", and run "warder device ca install".
+
+With --services, the CA is only for "warder cert issue", and works while the product devices is off.`,
 		Example: "  warder device ca create plant/devices --subject 'CN=Acme devices,O=Acme'",
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) (err error) {
 			request := &warderv1.CreateDeviceCARequest{
 				Namespace: namespace, Name: name, Subject: subject, External: external, Lifetime: durationpb.New(lifetime), CrlLifetime: durationpb.New(crlLifetime),
+				ForServices: forServices,
 			}
 			if !c.Cmd.Flags().Changed("subject") {
 				request.Subject = "CN=" + name + ",OU=" + namespace
@@ -65,6 +68,7 @@ Then let your root sign the request from "warder device ca show NAME --request",
 	command.DurationVar(f, &lifetime, "lifetime", 7305*output.Day, "of the self-signed certificate")
 	command.DurationVar(f, &crlLifetime, "crl-lifetime", 30*output.Day, "how long a revocation list stays valid, at least 7d; a new one appears every day")
 	f.BoolVar(&external, "external", false, "your own root will sign this CA")
+	f.BoolVar(&forServices, "services", false, "the CA is for services, and never has devices; this cannot be changed")
 	cmd.MarkFlagsMutuallyExclusive("external", "lifetime")
 	return cmd
 }
@@ -79,6 +83,9 @@ func validity(ca *warderv1.DeviceCA) string {
 func addCARows(t *output.Table, ca *warderv1.DeviceCA) {
 	t.Row("device CA", output.FullName(ca.GetNamespace(), ca.GetName()))
 	t.Row("subject", ca.GetSubject())
+	if ca.GetForServices() {
+		t.Row("only for", "services")
+	}
 	t.Row("key", output.Enum(ca.GetAlgorithm())+", custody "+output.Enum(ca.GetCustody()))
 	t.Row("valid until", validity(ca))
 	t.Row("CRL lifetime", durationtext.Format(ca.GetCrlLifetime().AsDuration()))

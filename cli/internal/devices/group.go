@@ -11,6 +11,7 @@ import (
 // Group returns the commands of this package.
 func Group(sess *session.Session) command.Group {
 	return command.NewGroup("Devices", "enrol devices, verify their readings, and sign their firmware",
+		command.Named("cert", newCertCmd, sess),
 		command.Named("device", newDeviceCmd, sess),
 		command.Named("feed", newFeedCmd, sess),
 		command.Named("firmware", newFirmwareCmd, sess),

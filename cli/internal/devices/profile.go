@@ -38,6 +38,7 @@ func newProfilePutCmd(sess *session.Session) *cobra.Command {
 	var manufacturers, tpmMakers []string
 	var lifetime, grace time.Duration
 	var yes, serversNow, noCheck bool
+	var services serviceFlags
 	cmd := &cobra.Command{
 		Use: "put NAME", Short: "Create a profile, or replace all its settings",
 		Long: `Create a profile, or replace all its settings. A profile is a certificate template. Changes apply when a device renews.
@@ -47,14 +48,21 @@ takes only the public key from a device's certificate request.
 A manufacturer's CA also vouches for the devices of its other customers. So it admits only those that you have imported,
 unless you add --listed-only=false.
 
+With --allow-dns or --allow-ip, the profile is for "warder cert issue", and --lifetime is the longest that a caller gets. In a pattern,
+* matches any text, including dots, and {name} is the name of the calling workload.
+
 For an existing NAME, repeat each setting, or remove it with "none".`,
-		Example: "  warder device profile put plant/meters --issuer devices --subject 'CN={name},O=Acme'",
+		Example: "  warder device profile put plant/meters --issuer devices --subject 'CN={name},O=Acme'\n" +
+			"  warder device profile put shop/services --issuer services --allow-dns '*.shop.internal' --client --lifetime 24h",
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) (err error) {
 			if err := command.ClearNone(c.Cmd, "dns", "ip", "group", "manufacturer", "tpm-maker", "crl-url"); err != nil {
 				return err
 			}
 			p.Namespace, p.Name, p.Lifetime, p.RenewAfterExpiry = namespace, name, durationpb.New(lifetime), durationpb.New(grace)
 			p.Server = p.GetServer() || p.GetAcme()
+			if err := services.applyTo(c.Cmd, p); err != nil {
+				return err
+			}
 			if p.Ca, err = nameIn(namespace, "--issuer", p.GetCa()); err != nil {
 				return err
 			}
@@ -97,6 +105,7 @@ For an existing NAME, repeat each setting, or remove it with "none".`,
 	f.StringArrayVar(&tpmMakers, "tpm-maker", nil, "file with a CA of TPMs; the device's key must be in such a TPM; may be repeated")
 	f.StringVar(&p.CrlUrl, "crl-url", "", "address of the revocation list, for the certificates")
 	f.BoolVar(&noCheck, "no-check", false, "store the profile although the CA's chain forbids or shortens an example certificate")
+	services.add(cmd)
 	command.AddYesFlag(cmd, &yes)
 	command.GroupFlags(cmd, "servers", "server dns ip servers-now")
 	command.GroupFlags(cmd, "enrolment", "manufacturer listed-only tpm-maker")
@@ -120,6 +129,10 @@ func addProfileRows(t *output.Table, p *warderv1.DeviceProfile) {
 	}
 	t.Rows("TPM maker", subjects(p.GetTpmMakersPem()))
 	t.RowIfSet("CRL URL", p.GetCrlUrl())
+	if rules := p.GetServices(); rules != nil {
+		addServiceRows(t, rules)
+		return
+	}
 	t.Row("EST path", "/.well-known/est/"+p.GetNamespace()+"."+p.GetName())
 	if p.GetAcme() {
 		t.Row("ACME path", "/acme/"+p.GetNamespace()+"/"+p.GetName()+"/directory")

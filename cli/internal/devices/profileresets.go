@@ -21,7 +21,7 @@ func checkProfileResets(c *session.Client, stored, next *warderv1.DeviceProfile)
 	add("subject", (*warderv1.DeviceProfile).GetSubject)
 	add("dns", func(p *warderv1.DeviceProfile) string { return strings.Join(p.GetDnsNames(), ",") })
 	add("ip", func(p *warderv1.DeviceProfile) string { return strings.Join(p.GetIpAddresses(), ",") })
-	if stored.GetServer() { // otherwise --acme may switch it on
+	if stored.GetServer() || stored.GetServices() != nil { // otherwise --acme may switch it on
 		add("server", func(p *warderv1.DeviceProfile) string { return strconv.FormatBool(p.GetServer()) })
 	}
 	add("acme", func(p *warderv1.DeviceProfile) string { return strconv.FormatBool(p.GetAcme()) })
@@ -36,6 +36,9 @@ func checkProfileResets(c *session.Client, stored, next *warderv1.DeviceProfile)
 	}
 	add("tpm-maker", func(p *warderv1.DeviceProfile) string { return fileIfSet(p.GetTpmMakersPem()) })
 	add("crl-url", (*warderv1.DeviceProfile).GetCrlUrl)
+	if stored.GetServices() != nil {
+		addServiceSettings(add)
+	}
 	return command.CheckResets(c.Cmd, settings...)
 }
 

@@ -124,6 +124,9 @@ func checkSuccessor(c *session.Client, next *warderv1.DeviceCA, profiles []*ward
 		return err
 	}
 	for _, p := range profiles {
+		if p.GetServices() != nil { // only a request has its names
+			continue
+		}
 		example := devicecert.Profile{TrustDomain: trustDomain, Namespace: p.GetNamespace(), Subject: p.GetSubject(), DNSNames: p.GetDnsNames(), Server: p.GetServer()}
 		example.IPAddresses, _ = devicecert.ParseAddresses(p.GetIpAddresses()) // the node has parsed them
 		if err := chain.Try(example, time.Now()); err != nil {

@@ -87,12 +87,7 @@ func FollowIdentity(tx *kv.Tx, before, after registry.Identity, now time.Time) e
 	if err != nil {
 		return err
 	}
-	reason := ca.Released
-	if after.State == before.State {
-		reason = ca.Unspecified
-	} else if after.State == registry.Disabled {
-		reason = ca.OnHold
-	}
+	reason := ca.ReasonForHolder(before, after)
 	for _, o := range orders {
 		if len(o.Chain) > 0 { // also if it seems expired, because the clock may be wrong
 			err = errors.Join(err, o.revoke(tx, reason, now))

@@ -1,5 +1,5 @@
 // Package ca keeps the certificate authorities of devices, with their profiles and revocation lists. They are apart from the cluster's own CA:
-// each belongs to one namespace, and issues certificates only to its devices.
+// each belongs to one namespace, and issues certificates only to its devices, or by the rules of its profiles to servers and services.
 package ca
 
 import (
@@ -17,7 +17,6 @@ import (
 	"warder/daemon/core/base/identity"
 	"warder/daemon/core/base/problem"
 	"warder/daemon/core/custody/backup"
-	"warder/daemon/core/requests/product"
 	"warder/daemon/core/storage/kvread"
 	"warder/daemon/secrets/signingkey"
 	"warder/internal/devicecert"
@@ -59,6 +58,8 @@ type CA struct {
 	// TrustedUntil is when the devices of the profiles that have left this CA have all renewed or expired. Until then, some may know no later
 	// CA.
 	TrustedUntil time.Time `json:"trusted_until,omitzero"`
+	// ForServices means that the CA never has devices. Only then may a service's certificate be a client's.
+	ForServices bool `json:"for_services,omitempty"`
 }
 
 // Certificate returns the CA's own certificate, or [ErrNotValid] if it has none yet.
@@ -153,7 +154,7 @@ func add(tx *kv.Tx, ca CA) error {
 			return fmt.Errorf("%w: %s/%s", ErrExists, ca.Namespace, ca.Name)
 		}
 	}
-	if err := product.Require(tx, product.Devices); err != nil {
+	if err := requireKind(tx, ca.ForServices); err != nil {
 		return err
 	}
 	if len(others) >= maxCAs {
@@ -272,38 +273,68 @@ func (s *Store) signerOf(ctx context.Context, ca CA) (*x509.Certificate, crypto.
 	return own, signer, err
 }
 
-// Issue issues a certificate for a public key by a profile, and verifies it against the CA's whole chain.
+// Issue issues a device's certificate for a public key by a profile.
 func (s *Store) Issue(ctx context.Context, profile Profile, to Holder, public crypto.PublicKey) (pki.Certificate, error) {
+	if profile.IsForServices() {
+		return pki.Certificate{}, ErrForServices
+	}
 	template, err := profile.template(to, s.trustDomain)
 	if err != nil {
 		return pki.Certificate{}, err
 	}
+	chain, err := s.sign(ctx, profile, template, public, profile.Lifetime)
+	if isTolerated := to.HasCertificate && errors.Is(err, devicecert.ErrCommonName); err != nil && !isTolerated {
+		return pki.Certificate{}, err
+	}
+	return pki.ParseIssued(chain[:len(chain)-1]) // verifiers have the root
+}
+
+// sign completes a template, and verifies the certificate against the whole chain of the profile's CA. It returns the certificate and
+// that chain, even with [ErrConstraint].
+func (s *Store) sign(
+	ctx context.Context, profile Profile, template *x509.Certificate, public crypto.PublicKey, lifetime time.Duration,
+) ([][]byte, error) {
 	ca, err := s.Get(ctx, profile.Namespace, profile.CA)
 	if err != nil {
-		return pki.Certificate{}, err
+		return nil, err
+	}
+	if err := profile.checkIssuer(ca); err != nil {
+		return nil, err
 	}
 	own, signer, err := s.signerOf(ctx, ca)
 	if err != nil {
-		return pki.Certificate{}, err
+		return nil, err
 	}
-	chain, err := ca.issuers()
+	issuers, err := ca.issuers()
 	if err != nil {
-		return pki.Certificate{}, err
+		return nil, err
 	}
 	now := s.clock()
-	if err := setValidity(template, chain, profile.Lifetime, now); err != nil {
-		return pki.Certificate{}, err
+	if err := setValidity(template, issuers, lifetime, now); err != nil {
+		return nil, err
 	}
 	template.SignatureAlgorithm = ca.Key.Scheme().X509
 	der, err := x509.CreateCertificate(rand.Reader, template, own, public, signer)
 	if err != nil {
-		return pki.Certificate{}, fmt.Errorf("issue a certificate: %w", err)
+		return nil, fmt.Errorf("issue a certificate: %w", err)
 	}
-	if err := chain.Verify(der, now); err != nil && (!to.HasCertificate || !errors.Is(err, devicecert.ErrCommonName)) {
-		return pki.Certificate{}, fmt.Errorf("%w: %w", ErrConstraint, err)
+	chain := append([][]byte{der}, ca.Chain...)
+	if err := issuers.Verify(der, now); err != nil {
+		return chain, fmt.Errorf("%w: %w", ErrConstraint, err)
 	}
-	return pki.ParseIssued(append([][]byte{der}, ca.Chain[:len(ca.Chain)-1]...)) // verifiers have the root
+	return chain, nil
 }
 
 // IDs returns all CAs as policies name them.
 func IDs(tx *kv.Tx) ([]string, error) { return kvread.IDs(tx, caPrefix) }
+
+// IDsForDevices is [IDs] without the CAs for services.
+func IDsForDevices(tx *kv.Tx) (ids []string, _ error) {
+	all, err := List(tx, identity.Name{})
+	for _, one := range all {
+		if !one.ForServices {
+			ids = append(ids, one.Namespace.String()+"/"+one.Name.String())
+		}
+	}
+	return ids, err
+}

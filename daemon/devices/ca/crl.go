@@ -137,6 +137,10 @@ func readList(tx *kv.Tx, ca CA, number int64, now time.Time) (*x509.RevocationLi
 		Number: big.NewInt(number), SignatureAlgorithm: ca.Key.Scheme().X509, ThisUpdate: issued.Add(-caBackdate), NextUpdate: issued.Add(ca.CRLLifetime),
 	}
 	all, err := kvjson.List[revocation](tx, kv.K(revokedPrefix, ca.Namespace.String(), ca.Name.String()))
+	if err != nil {
+		return nil, err
+	}
+	all, err = expandBatches(tx, ca.Namespace, all)
 	for _, one := range all {
 		if serial, ok := new(big.Int).SetString(one.Serial, 16); ok && today.Sub(one.NotAfter) < keepExpired {
 			entry := x509.RevocationListEntry{SerialNumber: serial, RevocationTime: notAfterNow(one.Time), ReasonCode: int(one.Reason)}

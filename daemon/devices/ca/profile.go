@@ -47,6 +47,8 @@ type Profile struct {
 	CRLURL           string          `json:"crl_url,omitempty"`
 	ACME             bool            `json:"acme,omitempty"`
 	IPAddresses      []netip.Addr    `json:"ip_addresses,omitempty"`
+	// Services is nil in a profile for devices.
+	Services *ServiceRules `json:"services,omitempty"`
 	// FormerCAs are those that the profile has named before, the oldest first. Some may be deleted.
 	FormerCAs []identity.Name `json:"former_cas,omitempty"`
 	// ServerCAs are those of FormerCAs from which its servers move last.
@@ -124,6 +126,9 @@ func (p Profile) template(to Holder, trustDomain string) (template *x509.Certifi
 
 // CheckHolder returns an error if the profile cannot describe a device.
 func (p Profile) CheckHolder(to Holder) error {
+	if p.IsForServices() {
+		return ErrForServices
+	}
 	_, err := p.template(to, "")
 	return err
 }
@@ -137,6 +142,8 @@ func (p Profile) check() error {
 		return fmt.Errorf("%w: a profile that demands a TPM cannot accept manufacturers' certificates, because EST carries no attestation", signingkey.ErrInput)
 	case p.CRLURL != "" && (err != nil || !strings.HasPrefix(address.Scheme, "http") || address.Host == "" || address.String() != p.CRLURL):
 		return fmt.Errorf("%w: the address of the revocation list must be an HTTP URL in ASCII", signingkey.ErrInput)
+	case p.IsForServices():
+		return p.checkForServices()
 	}
 	return p.CheckHolder(p.example())
 }
@@ -163,8 +170,14 @@ func (s *Store) PutProfile(ctx context.Context, p Profile, moveServersNow, skips
 		return err
 	}
 	return kvwrite.Update(ctx, s.db, func(tx *kv.Tx) error {
+		if err := requireKind(tx, p.IsForServices()); err != nil {
+			return err
+		}
 		issuer, err := Get(tx, p.Namespace, p.CA)
 		if err != nil {
+			return err
+		}
+		if err := p.checkIssuer(issuer); err != nil {
 			return err
 		}
 		if err := p.checkACME(); err != nil {
@@ -174,8 +187,11 @@ func (s *Store) PutProfile(ctx context.Context, p Profile, moveServersNow, skips
 		if errors.Is(err, ErrNoProfile) {
 			old, err = newProfile(tx, p.Namespace)
 		} else if err == nil {
+			if old.IsForServices() != p.IsForServices() {
+				return errOtherKind
+			}
 			p.inherit(old)
-			err = p.noteTrust(tx, old, moveServersNow, s.clock())
+			err = p.noteTrust(tx, old, moveServersNow || issuer.ForServices, s.clock()) // such a CA has no devices to wait for
 		}
 		if err != nil {
 			return err
@@ -214,9 +230,10 @@ func newProfile(tx *kv.Tx, namespace identity.Name) (Profile, error) {
 	return p, err
 }
 
-// OldestProfile returns the oldest profile of all namespaces. found is false if there is none, or if it is unknown which one is the oldest.
+// OldestProfile returns the oldest profile for devices of all namespaces. found is false if there is none, or if it is unknown which one
+// is the oldest.
 func OldestProfile(tx *kv.Tx) (oldest Profile, found bool, err error) {
-	all, err := ListProfiles(tx, identity.Name{})
+	all, err := ListDeviceProfiles(tx, identity.Name{})
 	slices.SortFunc(all, func(a, b Profile) int { return cmp.Compare(a.Order, b.Order) })
 	if len(all) == 0 || len(all) > 1 && all[0].Order == all[1].Order {
 		return oldest, false, err
@@ -243,6 +260,12 @@ func GetProfile(tx *kv.Tx, namespace, name identity.Name) (Profile, error) {
 // ListProfiles returns the profiles of a namespace, or of all if it is zero.
 func ListProfiles(tx *kv.Tx, namespace identity.Name) ([]Profile, error) {
 	return kvjson.List[Profile](tx, below(profilePrefix, namespace))
+}
+
+// ListDeviceProfiles is [ListProfiles] without those for services.
+func ListDeviceProfiles(tx *kv.Tx, namespace identity.Name) ([]Profile, error) {
+	all, err := ListProfiles(tx, namespace)
+	return slices.DeleteFunc(all, Profile.IsForServices), err
 }
 
 // FindRevocations reports the profiles that were changed or deleted between two states. The earlier one may admit more devices.

@@ -13,6 +13,7 @@ import (
 
 	"warder/daemon/core/authorization/pki"
 	"warder/daemon/core/base/identity"
+	"warder/daemon/devices/hostname"
 	"warder/daemon/secrets/signingkey"
 )
 
@@ -25,8 +26,20 @@ func (s *Store) IssueToServer(ctx context.Context, profile Profile, to identity.
 // limitToServer leaves only the ordered names in a certificate, and only the purpose of a server. So it cannot pose as a device at a broker.
 // Its common name is one of the DNS names or missing, because verifiers and ACME clients take it for one.
 func limitToServer(template *x509.Certificate, names []string) {
-	template.URIs, template.DNSNames, template.IPAddresses = nil, nil, nil
 	template.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
+	var common string
+	if at := slices.IndexFunc(names, func(name string) bool { return !hostname.IsIP(name) && len(name) <= MaxCommonName }); at >= 0 {
+		common = names[at]
+	}
+	replaceNames(template, common, names)
+}
+
+// MaxCommonName is the greatest length of a common name (RFC 5280, appendix A).
+const MaxCommonName = 64
+
+// replaceNames leaves only these names in a certificate. The common name replaces that of the subject, which loses it if common is empty.
+func replaceNames(template *x509.Certificate, common string, names []string) {
+	template.URIs, template.DNSNames, template.IPAddresses = nil, nil, nil
 	for _, name := range names {
 		if address := net.ParseIP(name); address != nil {
 			template.IPAddresses = append(template.IPAddresses, address)
@@ -34,14 +47,12 @@ func limitToServer(template *x509.Certificate, names []string) {
 			template.DNSNames = append(template.DNSNames, name)
 		}
 	}
-	const longest = 64 // RFC 5280, appendix A
-	common := slices.IndexFunc(template.DNSNames, func(name string) bool { return len(name) <= longest })
 	var subject []pkix.AttributeTypeAndValue
 	for _, attribute := range template.Subject.ExtraNames {
 		if !attribute.Type.Equal(asn1.ObjectIdentifier{2, 5, 4, 3}) {
 			subject = append(subject, attribute)
-		} else if common >= 0 {
-			subject = append(subject, pkix.AttributeTypeAndValue{Type: attribute.Type, Value: template.DNSNames[common]})
+		} else if common != "" {
+			subject = append(subject, pkix.AttributeTypeAndValue{Type: attribute.Type, Value: common})
 		}
 	}
 	template.Subject.ExtraNames = subject

@@ -46,6 +46,9 @@ func (s *Store) try(p Profile, chain devicecert.Chain) error {
 	if err := setValidity(&x509.Certificate{}, chain, p.Lifetime, s.clock()); err != nil {
 		return err
 	}
+	if p.IsForServices() { // only a request has its names
+		return nil
+	}
 	return chain.Try(devicecert.Profile{
 		TrustDomain: s.trustDomain, Namespace: p.Namespace.String(), Subject: p.Subject, DNSNames: p.DNSNames, IPAddresses: p.IPAddresses, Server: p.Server,
 	}, s.clock())

@@ -43,6 +43,14 @@ func (s *Store) Identify(ctx context.Context, profile ca.Profile, chain []*x509.
 	if err != nil || leaf.IsCA {
 		return Application{}, ErrManufacturer
 	}
+	// A manufacturer's root may also have signed a CA for services.
+	isOfService, err := kvread.View(ctx, s.cfg.DB, func(tx *kv.Tx) (bool, error) { return ca.IsOfServiceCA(tx, paths[0]) })
+	if err != nil {
+		return Application{}, err
+	}
+	if isOfService {
+		return Application{}, ErrManufacturer
+	}
 	id := cmp.Or(leaf.Subject.SerialNumber, leaf.Subject.CommonName)
 	if id == "" || checkText("ID", id, maxText) != nil {
 		return Application{}, fmt.Errorf("%w: its subject needs a serialNumber or common name of at most %d characters", ErrManufacturer, maxText)

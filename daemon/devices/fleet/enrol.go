@@ -96,9 +96,9 @@ func ChoosesProfile(tx *kv.Tx, token *enrolment.Token) (bool, error) {
 	return profile.Server, err
 }
 
-// HasProfiles reports whether a namespace is known to have a profile.
+// HasProfiles reports whether a namespace is known to have a profile for devices.
 func (s *Store) HasProfiles(ctx context.Context, namespace identity.Name) bool {
-	profiles, _ := kvread.View(ctx, s.cfg.DB, func(tx *kv.Tx) ([]ca.Profile, error) { return ca.ListProfiles(tx, namespace) })
+	profiles, _ := kvread.View(ctx, s.cfg.DB, func(tx *kv.Tx) ([]ca.Profile, error) { return ca.ListDeviceProfiles(tx, namespace) })
 	return len(profiles) > 0
 }
 

@@ -371,6 +371,9 @@ func (s *Store) DeleteCA(ctx context.Context, namespace, name identity.Name, isS
 		if err := acme.CheckCAUnused(tx, namespace, name, s.cfg.Clock(), isStolen); err != nil {
 			return err
 		}
+		if err := ca.CheckServicesLeft(tx, namespace, name, s.cfg.Clock(), isStolen); err != nil {
+			return err
+		}
 		return checkNoneLost(tx, namespace, name, s.cfg.Clock())
 	})
 }

@@ -209,6 +209,9 @@ func (r *record) setProfile(tx *kv.Tx, text string) (err error) {
 		return fmt.Errorf("profile: %w", err)
 	}
 	profile, err := ca.GetProfile(tx, r.Principal.Namespace, r.Profile)
+	if profile.IsForServices() {
+		return ca.ErrForServices
+	}
 	isReturn := wasLost && profile.HasNamed(r.Certificates[len(r.Certificates)-1].CA)
 	if err == nil && r.registered && r.Profile != before && !isReturn {
 		r.ProfileGroups = storableGroups(profile)

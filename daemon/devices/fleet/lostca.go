@@ -13,6 +13,7 @@ import (
 	"warder/daemon/core/custody/backup"
 	"warder/daemon/devices/acme"
 	"warder/daemon/devices/ca"
+	"warder/internal/slicesx"
 	"warder/keystore/kv"
 )
 
@@ -178,12 +179,17 @@ func findLostMovesTo(issuer ca.CA, restored, later *kv.Tx) (all []*warderv1.Lost
 	return all, nil
 }
 
-// findHolders returns the selected devices whose latest certificate is from a CA, and the workloads that have one over ACME.
+// findHolders returns the selected devices whose latest certificate is from a CA, and the others that have one for a server or service.
 func findHolders(tx *kv.Tx, namespace, issuer identity.Name, selects func(Entry) bool) ([]string, error) {
 	holders, err := acme.FindHolders(tx, namespace, issuer)
 	if err != nil {
 		return nil, err
 	}
+	ofServices, err := ca.FindServiceHolders(tx, namespace, issuer)
+	if err != nil {
+		return nil, err
+	}
+	holders = slicesx.AppendNew(holders, ofServices...)
 	err = eachEntry(tx, namespace, func(e Entry) error {
 		if e.latestCA() == issuer && selects(e) {
 			holders = append(holders, e.Principal.String())

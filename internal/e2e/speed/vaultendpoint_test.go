@@ -143,33 +143,38 @@ func TestVaultEndpointAgainstVault(t *testing.T) {
 		return other.call("POST", "secret/data/static", `{"data": {"secret": "a secret of some length"}}`, nil)
 	})
 	vault := newVaultAPI(t, other.server, nil)
-	servers := []*vaultAPI{endpoint, vault}
-	for _, s := range servers {
+	for _, s := range []*vaultAPI{endpoint, vault} {
 		for range 1000 {
 			token, err := s.logIn()
 			expectNoError(t, err)
 			s.tokens = append(s.tokens, token)
 		}
 	}
-	r := &table{title: "An endpoint with its node, and Vault", columns: []string{
+	r := newEndpointTable("An endpoint with its node, and Vault")
+	compareEndpoint(t, r, endpoint, vault, "a read, in 1,000 sessions", (*vaultAPI).readInSession)
+	compareEndpoint(t, r, endpoint, vault, "login, read, lookup and revocation", (*vaultAPI).refreshAsExternalSecrets)
+	r.publish(t)
+}
+
+func newEndpointTable(title string) *table {
+	return &table{title: title, columns: []string{
 		"operation", "Warder, per CPU-second", "Vault, per CPU-second", "times Vault", "Warder, per second", "Vault, per second",
 	}}
-	compare := func(name string, job func(*vaultAPI, int64) error) {
-		all := map[*vaultAPI]rounds{}
-		for round := range 1 + shortOrLong(1, 5) {
-			for _, i := range turns(round, len(servers)) {
-				if m := servers[i].measure(t, 2*time.Second, job); round > 0 { // the first round warms up
-					all[servers[i]] = append(all[servers[i]], m)
-				}
+}
+
+// compareEndpoint lets both servers do a job in turns, and adds its row to a table.
+func compareEndpoint(t testing.TB, r *table, endpoint, vault *vaultAPI, name string, job func(*vaultAPI, int64) error) {
+	servers, all := []*vaultAPI{endpoint, vault}, map[*vaultAPI]rounds{}
+	for round := range 1 + shortOrLong(1, 5) {
+		for _, i := range turns(round, len(servers)) {
+			if m := servers[i].measure(t, 2*time.Second, job); round > 0 { // the first round warms up
+				all[servers[i]] = append(all[servers[i]], m)
 			}
 		}
-		r.add(name, spread(all[endpoint].values(perCPUSecond)), spread(all[vault].values(perCPUSecond)),
-			spread(ratios(all[vault].values(cpu), all[endpoint].values(cpu))),
-			spread(all[endpoint].values(perSecond)), spread(all[vault].values(perSecond)))
 	}
-	compare("a read, in 1,000 sessions", (*vaultAPI).readInSession)
-	compare("login, read, lookup and revocation", (*vaultAPI).refreshAsExternalSecrets)
-	r.publish(t)
+	r.add(name, spread(all[endpoint].values(perCPUSecond)), spread(all[vault].values(perCPUSecond)),
+		spread(ratios(all[vault].values(cpu), all[endpoint].values(cpu))),
+		spread(all[endpoint].values(perSecond)), spread(all[vault].values(perSecond)))
 }
 
 // TestVaultEndpointKeepsNothingOfALogin compares the endpoint's memory after some logins, and after ten times as many.

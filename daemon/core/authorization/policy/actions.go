@@ -106,6 +106,18 @@ var (
 		NeverLoosens: true, MustBeNamed: true,
 		Doc: "get one name or address into a server's certificate; only a permit that names this action gives it",
 	})
+	CertificateIssue = Declare(ActionSpec{
+		Name: "certificate.issue", Resources: on(DeviceProfile), Principals: operatorsAndWorkloads(),
+		Context:      append(serverNameContext(), ContextAttribute{Name: "ttl", Type: TypeLong, IsShared: true, Doc: "lifetime, in seconds"}),
+		NeverLoosens: true, HasParts: true, MustBeNamed: true, ExceptForAdmins: true,
+		Doc: "get one name or address into a service's certificate; " +
+			"outside the group system/admins, only a permit that names this action gives it",
+	})
+	CertificateRevoke = Declare(ActionSpec{
+		Name: "certificate.revoke", Resources: on(DeviceProfile), Principals: operatorsAndWorkloads(), NeverLoosens: true,
+		Context: []ContextAttribute{{Name: "own", Type: TypeBool, Doc: "whether the caller has asked for the certificate"}},
+		Doc:     "revoke a service's certificate",
+	})
 	ExchangeConfigure = Declare(ActionSpec{
 		Name: "exchange.configure", Resources: on(Cluster), Principals: operators(), MustBeNamed: true, ExceptForAdmins: true,
 		Doc: "store or delete a profile of an exchange; outside the group system/admins, only a permit that names this action gives it",

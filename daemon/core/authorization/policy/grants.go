@@ -48,7 +48,7 @@ func WriteOf(g grant.Grant) Write {
 	return Write{ID: g.PolicyName(), Namespace: g.PolicyNamespace(), Text: g.Text(), Grant: &g}
 }
 
-// NeedsRelease0100 reports whether a node of release 0.9.0 would find the policy invalid, because it has a part of the newer roles.
+// NeedsRelease0100 reports whether a node of release 0.9.0 would find the policy invalid, because it has a newer action or attribute.
 func (d Document) NeedsRelease0100() bool {
 	compiled, err := compileDocument(d)
 	return err == nil && slices.ContainsFunc(compiled.statements, statement.needsRelease0100)
@@ -60,10 +60,8 @@ func (s statement) needsRelease0100() bool {
 			return true
 		}
 	}
-	if s.namesAction("credential.destroy") {
-		return true
-	}
-	return s.namesAction(GrantRead) || s.namesAction(GrantWrite) || s.policy.Annotations()[shareAnnotation] == shareRole
+	newActions := []Action{GrantRead, GrantWrite, CertificateIssue, CertificateRevoke, "credential.destroy"}
+	return slices.ContainsFunc(newActions, s.namesAction) || s.policy.Annotations()[shareAnnotation] == shareRole
 }
 
 // Grants returns the stored policies that are grants, including those that have ended.

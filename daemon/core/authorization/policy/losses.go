@@ -16,7 +16,7 @@ import (
 // neededActions are the actions without which a running program stops. The value says whether it is one of bots.
 var neededActions = map[Action]bool{
 	CredentialUse: true, CredentialSign: true, CredentialReveal: false, KeySign: false, KeyDecrypt: false, "database.connect": false,
-	"token.federate": false, "ssh.sign": false,
+	"token.federate": false, "ssh.sign": false, "certificate.issue": false,
 }
 
 // exempts reports whether the statement has an exemption of "warder policy protect" for one of a workload's scopes.

@@ -177,7 +177,7 @@ func TestPoliciesPermitNothingInOtherNamespaces(t *testing.T) {
 				}
 				named := []policy.Action{
 					policy.PolicyReview, policy.ApprovalBreakGlass, policy.ExchangeConfigure, policy.KeyDecrypt,
-					policy.ACMEOrder, policy.PlanCheck, policy.GrantRead, policy.GrantWrite, policy.SSHSign,
+					policy.ACMEOrder, policy.PlanCheck, policy.GrantRead, policy.GrantWrite, policy.SSHSign, policy.CertificateIssue,
 				}
 				if kind == identity.Workload {
 					named = append(named, policy.IdentityIssueCertificate)

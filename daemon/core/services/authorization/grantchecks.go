@@ -50,7 +50,8 @@ func requiringFormats(ctx context.Context, writes ...policy.Write) context.Conte
 		return ctx
 	}
 	return kv.WithCheck(ctx, func(tx *kv.Tx) error {
-		return upgrade.Require(tx, version.Release0100, "an owner, an editor of a part, or a timed role in another namespace")
+		const what = "an owner, an editor of a part, a timed role in another namespace, or a policy about certificates for services"
+		return upgrade.Require(tx, version.Release0100, what)
 	})
 }
 
