@@ -143,7 +143,7 @@ func TestNoRPCLoosensWithoutTheFactor(t *testing.T) {
 		harmless := slices.Concat(
 			strings.Fields("TestPolicy Diagnose TailAudit SearchAudit SearchBackupAudit ReadBackupAudit InspectToken InspectBot PlanBot CheckBot "+
 				"CheckChange CheckPlan CheckCredential CountDependentDevices VerifyBackup TestReceiver ReportAgent "+
-				"ReplayPolicies ReviewAccess ReviewExposure ExportSigner PreviewGrant"), // they only look
+				"TestCall ReplayPolicies ReviewAccess ReviewExposure ExportSigner PreviewGrant"), // they only look
 			strings.Fields("HaltTrading CancelOpenOrders ClosePositions DisableIdentity RevokeIdentity RevokeToken RevokeLease RemoveFactor ResetFactors "+
 				"RemoveIssuer UnlinkAccount EndSession EndBrokerLogin RemoveMember DropOldAuthority Seal SetDeviceState DestroyKeyVersion SetMinKeyVersion "+
 				"DeleteDeviceCA DeleteDeviceProfile DeleteExchangeProfile DeleteDatabase DeleteDatabaseRole RevokeDatabaseUsers Reject DropSignerKey DeleteSigner"), // they stop something

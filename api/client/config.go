@@ -56,6 +56,8 @@ type Config struct {
 	// BeforeCall, if set, is called before each unary call, outside its Timeout. If it returns an error, the call is not made. It may use
 	// the client.
 	BeforeCall func(ctx context.Context, c *Client, request proto.Message) error
+	// Simulate, if set, answers each unary call in place of a node. method is the path of the RPC.
+	Simulate func(ctx context.Context, method string, request, response proto.Message) error
 	// OnLoosening, if set, is called after a change with each of its effects that widens access, raises a risk or weakens monitoring.
 	OnLoosening func(effect string)
 	// OnSideEffect is like OnLoosening, but only for the effects that go beyond what the request asks for.

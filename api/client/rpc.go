@@ -58,6 +58,9 @@ func (u *unaryCall) Receive(response any) error {
 			return err
 		}
 	}
+	if simulate := u.client.config.Simulate; simulate != nil {
+		return simulate(withoutCallInfo{u.ctx}, u.spec.Procedure, u.request.(proto.Message), response.(proto.Message))
+	}
 	return u.client.callWithApproval(u.ctx, u)
 }
 

@@ -1116,6 +1116,165 @@ func (x *TestPolicyResponse) GetLastMappedGroups() []string {
 	return nil
 }
 
+type TestCallRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The workload.
+	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	Name      string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// Only its method, issuer and subject count. The workload has just signed in.
+	SignIn *SignInFacts `protobuf:"bytes,3,opt,name=sign_in,json=signIn,proto3" json:"sign_in,omitempty"`
+	// The path of an RPC, such as "/warder.v1.EncryptionService/Encrypt".
+	Method string `protobuf:"bytes,4,opt,name=method,proto3" json:"method,omitempty"`
+	// Its request in protobuf's binary format.
+	Request       []byte `protobuf:"bytes,5,opt,name=request,proto3" json:"request,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TestCallRequest) Reset() {
+	*x = TestCallRequest{}
+	mi := &file_warder_v1_policy_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TestCallRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TestCallRequest) ProtoMessage() {}
+
+func (x *TestCallRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_policy_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TestCallRequest.ProtoReflect.Descriptor instead.
+func (*TestCallRequest) Descriptor() ([]byte, []int) {
+	return file_warder_v1_policy_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *TestCallRequest) GetNamespace() string {
+	if x != nil {
+		return x.Namespace
+	}
+	return ""
+}
+
+func (x *TestCallRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *TestCallRequest) GetSignIn() *SignInFacts {
+	if x != nil {
+		return x.SignIn
+	}
+	return nil
+}
+
+func (x *TestCallRequest) GetMethod() string {
+	if x != nil {
+		return x.Method
+	}
+	return ""
+}
+
+func (x *TestCallRequest) GetRequest() []byte {
+	if x != nil {
+		return x.Request
+	}
+	return nil
+}
+
+type TestCallResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The error that the workload would get. REASON_UNSPECIFIED means that the node would authorize the request.
+	Reason  Reason     `protobuf:"varint,1,opt,name=reason,proto3,enum=warder.v1.Reason" json:"reason,omitempty"`
+	Cause   ErrorCause `protobuf:"varint,2,opt,name=cause,proto3,enum=warder.v1.ErrorCause" json:"cause,omitempty"`
+	Message string     `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
+	// The action that the request needs, or "token.issue" if its token is refused. It is empty if no policy decides about the request.
+	Action string `protobuf:"bytes,4,opt,name=action,proto3" json:"action,omitempty"`
+	// The type of the resource of an authorized request, such as "key".
+	ResourceType  string `protobuf:"bytes,5,opt,name=resource_type,json=resourceType,proto3" json:"resource_type,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TestCallResponse) Reset() {
+	*x = TestCallResponse{}
+	mi := &file_warder_v1_policy_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TestCallResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TestCallResponse) ProtoMessage() {}
+
+func (x *TestCallResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_policy_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TestCallResponse.ProtoReflect.Descriptor instead.
+func (*TestCallResponse) Descriptor() ([]byte, []int) {
+	return file_warder_v1_policy_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *TestCallResponse) GetReason() Reason {
+	if x != nil {
+		return x.Reason
+	}
+	return Reason_REASON_UNSPECIFIED
+}
+
+func (x *TestCallResponse) GetCause() ErrorCause {
+	if x != nil {
+		return x.Cause
+	}
+	return ErrorCause_ERROR_CAUSE_UNSPECIFIED
+}
+
+func (x *TestCallResponse) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+func (x *TestCallResponse) GetAction() string {
+	if x != nil {
+		return x.Action
+	}
+	return ""
+}
+
+func (x *TestCallResponse) GetResourceType() string {
+	if x != nil {
+		return x.ResourceType
+	}
+	return ""
+}
+
 // PolicyFinding says whether one policy statement matches a request, and why.
 type PolicyFinding struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1136,7 +1295,7 @@ type PolicyFinding struct {
 
 func (x *PolicyFinding) Reset() {
 	*x = PolicyFinding{}
-	mi := &file_warder_v1_policy_proto_msgTypes[14]
+	mi := &file_warder_v1_policy_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1148,7 +1307,7 @@ func (x *PolicyFinding) String() string {
 func (*PolicyFinding) ProtoMessage() {}
 
 func (x *PolicyFinding) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_policy_proto_msgTypes[14]
+	mi := &file_warder_v1_policy_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1161,7 +1320,7 @@ func (x *PolicyFinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyFinding.ProtoReflect.Descriptor instead.
 func (*PolicyFinding) Descriptor() ([]byte, []int) {
-	return file_warder_v1_policy_proto_rawDescGZIP(), []int{14}
+	return file_warder_v1_policy_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *PolicyFinding) GetPolicy() string {
@@ -1207,7 +1366,7 @@ type GetPolicySchemaRequest struct {
 
 func (x *GetPolicySchemaRequest) Reset() {
 	*x = GetPolicySchemaRequest{}
-	mi := &file_warder_v1_policy_proto_msgTypes[15]
+	mi := &file_warder_v1_policy_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1219,7 +1378,7 @@ func (x *GetPolicySchemaRequest) String() string {
 func (*GetPolicySchemaRequest) ProtoMessage() {}
 
 func (x *GetPolicySchemaRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_policy_proto_msgTypes[15]
+	mi := &file_warder_v1_policy_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1232,7 +1391,7 @@ func (x *GetPolicySchemaRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPolicySchemaRequest.ProtoReflect.Descriptor instead.
 func (*GetPolicySchemaRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_policy_proto_rawDescGZIP(), []int{15}
+	return file_warder_v1_policy_proto_rawDescGZIP(), []int{17}
 }
 
 type GetPolicySchemaResponse struct {
@@ -1245,7 +1404,7 @@ type GetPolicySchemaResponse struct {
 
 func (x *GetPolicySchemaResponse) Reset() {
 	*x = GetPolicySchemaResponse{}
-	mi := &file_warder_v1_policy_proto_msgTypes[16]
+	mi := &file_warder_v1_policy_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1257,7 +1416,7 @@ func (x *GetPolicySchemaResponse) String() string {
 func (*GetPolicySchemaResponse) ProtoMessage() {}
 
 func (x *GetPolicySchemaResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_policy_proto_msgTypes[16]
+	mi := &file_warder_v1_policy_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1270,7 +1429,7 @@ func (x *GetPolicySchemaResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPolicySchemaResponse.ProtoReflect.Descriptor instead.
 func (*GetPolicySchemaResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_policy_proto_rawDescGZIP(), []int{16}
+	return file_warder_v1_policy_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *GetPolicySchemaResponse) GetCedar() string {
@@ -1288,7 +1447,7 @@ type ListOwnActionsRequest struct {
 
 func (x *ListOwnActionsRequest) Reset() {
 	*x = ListOwnActionsRequest{}
-	mi := &file_warder_v1_policy_proto_msgTypes[17]
+	mi := &file_warder_v1_policy_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1300,7 +1459,7 @@ func (x *ListOwnActionsRequest) String() string {
 func (*ListOwnActionsRequest) ProtoMessage() {}
 
 func (x *ListOwnActionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_policy_proto_msgTypes[17]
+	mi := &file_warder_v1_policy_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1313,7 +1472,7 @@ func (x *ListOwnActionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOwnActionsRequest.ProtoReflect.Descriptor instead.
 func (*ListOwnActionsRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_policy_proto_rawDescGZIP(), []int{17}
+	return file_warder_v1_policy_proto_rawDescGZIP(), []int{19}
 }
 
 type ListOwnActionsResponse struct {
@@ -1328,7 +1487,7 @@ type ListOwnActionsResponse struct {
 
 func (x *ListOwnActionsResponse) Reset() {
 	*x = ListOwnActionsResponse{}
-	mi := &file_warder_v1_policy_proto_msgTypes[18]
+	mi := &file_warder_v1_policy_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1340,7 +1499,7 @@ func (x *ListOwnActionsResponse) String() string {
 func (*ListOwnActionsResponse) ProtoMessage() {}
 
 func (x *ListOwnActionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_policy_proto_msgTypes[18]
+	mi := &file_warder_v1_policy_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1353,7 +1512,7 @@ func (x *ListOwnActionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOwnActionsResponse.ProtoReflect.Descriptor instead.
 func (*ListOwnActionsResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_policy_proto_rawDescGZIP(), []int{18}
+	return file_warder_v1_policy_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ListOwnActionsResponse) GetActions() []string {
@@ -1374,7 +1533,7 @@ var File_warder_v1_policy_proto protoreflect.FileDescriptor
 
 const file_warder_v1_policy_proto_rawDesc = "" +
 	"\n" +
-	"\x16warder/v1/policy.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18warder/v1/approval.proto\x1a\x16warder/v1/common.proto\"\x86\x02\n" +
+	"\x16warder/v1/policy.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18warder/v1/approval.proto\x1a\x16warder/v1/common.proto\x1a\x15warder/v1/error.proto\"\x86\x02\n" +
 	"\x06Policy\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -1453,7 +1612,20 @@ const file_warder_v1_policy_proto_rawDesc = "" +
 	"\x16factor_for_each_change\x18\a \x01(\bR\x13factorForEachChange\x12\x1f\n" +
 	"\vlacks_token\x18\b \x01(\bR\n" +
 	"lacksToken\x12,\n" +
-	"\x12last_mapped_groups\x18\t \x03(\tR\x10lastMappedGroups\"\x8d\x01\n" +
+	"\x12last_mapped_groups\x18\t \x03(\tR\x10lastMappedGroups\"\x86\x02\n" +
+	"\x0fTestCallRequest\x12?\n" +
+	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
+	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12/\n" +
+	"\asign_in\x18\x03 \x01(\v2\x16.warder.v1.SignInFactsR\x06signIn\x12\"\n" +
+	"\x06method\x18\x04 \x01(\tB\n" +
+	"\xbaH\ar\x05\x10\x01\x18\x80\x01R\x06method\x12&\n" +
+	"\arequest\x18\x05 \x01(\fB\f\xbaH\x06z\x04\x18\x80\x80\x04\x80\x01\x01R\arequest\"\xc1\x01\n" +
+	"\x10TestCallResponse\x12)\n" +
+	"\x06reason\x18\x01 \x01(\x0e2\x11.warder.v1.ReasonR\x06reason\x12+\n" +
+	"\x05cause\x18\x02 \x01(\x0e2\x15.warder.v1.ErrorCauseR\x05cause\x12\x18\n" +
+	"\amessage\x18\x03 \x01(\tR\amessage\x12\x16\n" +
+	"\x06action\x18\x04 \x01(\tR\x06action\x12#\n" +
+	"\rresource_type\x18\x05 \x01(\tR\fresourceType\"\x8d\x01\n" +
 	"\rPolicyFinding\x12\x16\n" +
 	"\x06policy\x18\x01 \x01(\tR\x06policy\x12\x18\n" +
 	"\aforbids\x18\x02 \x01(\bR\aforbids\x12\x18\n" +
@@ -1470,14 +1642,15 @@ const file_warder_v1_policy_proto_rawDesc = "" +
 	"\bDecision\x12\x18\n" +
 	"\x14DECISION_UNSPECIFIED\x10\x00\x12\x12\n" +
 	"\x0eDECISION_ALLOW\x10\x01\x12\x11\n" +
-	"\rDECISION_DENY\x10\x022\xd6\x04\n" +
+	"\rDECISION_DENY\x10\x022\xa0\x05\n" +
 	"\rPolicyService\x12F\n" +
 	"\tPutPolicy\x12\x1b.warder.v1.PutPolicyRequest\x1a\x1c.warder.v1.PutPolicyResponse\x12K\n" +
 	"\tGetPolicy\x12\x1b.warder.v1.GetPolicyRequest\x1a\x1c.warder.v1.GetPolicyResponse\"\x03\x90\x02\x02\x12T\n" +
 	"\fListPolicies\x12\x1e.warder.v1.ListPoliciesRequest\x1a\x1f.warder.v1.ListPoliciesResponse\"\x03\x90\x02\x02\x12O\n" +
 	"\fDeletePolicy\x12\x1e.warder.v1.DeletePolicyRequest\x1a\x1f.warder.v1.DeletePolicyResponse\x12N\n" +
 	"\n" +
-	"TestPolicy\x12\x1c.warder.v1.TestPolicyRequest\x1a\x1d.warder.v1.TestPolicyResponse\"\x03\x90\x02\x02\x12]\n" +
+	"TestPolicy\x12\x1c.warder.v1.TestPolicyRequest\x1a\x1d.warder.v1.TestPolicyResponse\"\x03\x90\x02\x02\x12H\n" +
+	"\bTestCall\x12\x1a.warder.v1.TestCallRequest\x1a\x1b.warder.v1.TestCallResponse\"\x03\x90\x02\x02\x12]\n" +
 	"\x0fGetPolicySchema\x12!.warder.v1.GetPolicySchemaRequest\x1a\".warder.v1.GetPolicySchemaResponse\"\x03\x90\x02\x02\x12Z\n" +
 	"\x0eListOwnActions\x12 .warder.v1.ListOwnActionsRequest\x1a!.warder.v1.ListOwnActionsResponse\"\x03\x90\x02\x02B\x1fZ\x1dwarder/api/warder/v1;warderv1b\x06proto3"
 
@@ -1494,7 +1667,7 @@ func file_warder_v1_policy_proto_rawDescGZIP() []byte {
 }
 
 var file_warder_v1_policy_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_warder_v1_policy_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
+var file_warder_v1_policy_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
 var file_warder_v1_policy_proto_goTypes = []any{
 	(Decision)(0),                   // 0: warder.v1.Decision
 	(*Policy)(nil),                  // 1: warder.v1.Policy
@@ -1511,54 +1684,63 @@ var file_warder_v1_policy_proto_goTypes = []any{
 	(*TestPolicyRequest)(nil),       // 12: warder.v1.TestPolicyRequest
 	(*SignInFacts)(nil),             // 13: warder.v1.SignInFacts
 	(*TestPolicyResponse)(nil),      // 14: warder.v1.TestPolicyResponse
-	(*PolicyFinding)(nil),           // 15: warder.v1.PolicyFinding
-	(*GetPolicySchemaRequest)(nil),  // 16: warder.v1.GetPolicySchemaRequest
-	(*GetPolicySchemaResponse)(nil), // 17: warder.v1.GetPolicySchemaResponse
-	(*ListOwnActionsRequest)(nil),   // 18: warder.v1.ListOwnActionsRequest
-	(*ListOwnActionsResponse)(nil),  // 19: warder.v1.ListOwnActionsResponse
-	(*timestamppb.Timestamp)(nil),   // 20: google.protobuf.Timestamp
-	(*Principal)(nil),               // 21: warder.v1.Principal
-	(*Resource)(nil),                // 22: warder.v1.Resource
-	(*durationpb.Duration)(nil),     // 23: google.protobuf.Duration
-	(*ApprovalDemand)(nil),          // 24: warder.v1.ApprovalDemand
+	(*TestCallRequest)(nil),         // 15: warder.v1.TestCallRequest
+	(*TestCallResponse)(nil),        // 16: warder.v1.TestCallResponse
+	(*PolicyFinding)(nil),           // 17: warder.v1.PolicyFinding
+	(*GetPolicySchemaRequest)(nil),  // 18: warder.v1.GetPolicySchemaRequest
+	(*GetPolicySchemaResponse)(nil), // 19: warder.v1.GetPolicySchemaResponse
+	(*ListOwnActionsRequest)(nil),   // 20: warder.v1.ListOwnActionsRequest
+	(*ListOwnActionsResponse)(nil),  // 21: warder.v1.ListOwnActionsResponse
+	(*timestamppb.Timestamp)(nil),   // 22: google.protobuf.Timestamp
+	(*Principal)(nil),               // 23: warder.v1.Principal
+	(*Resource)(nil),                // 24: warder.v1.Resource
+	(*durationpb.Duration)(nil),     // 25: google.protobuf.Duration
+	(*ApprovalDemand)(nil),          // 26: warder.v1.ApprovalDemand
+	(Reason)(0),                     // 27: warder.v1.Reason
+	(ErrorCause)(0),                 // 28: warder.v1.ErrorCause
 }
 var file_warder_v1_policy_proto_depIdxs = []int32{
-	20, // 0: warder.v1.Policy.updated_at:type_name -> google.protobuf.Timestamp
-	20, // 1: warder.v1.Policy.ends_at:type_name -> google.protobuf.Timestamp
+	22, // 0: warder.v1.Policy.updated_at:type_name -> google.protobuf.Timestamp
+	22, // 1: warder.v1.Policy.ends_at:type_name -> google.protobuf.Timestamp
 	2,  // 2: warder.v1.Policy.grant:type_name -> warder.v1.RoleGrant
-	20, // 3: warder.v1.RoleGrant.ends_at:type_name -> google.protobuf.Timestamp
+	22, // 3: warder.v1.RoleGrant.ends_at:type_name -> google.protobuf.Timestamp
 	1,  // 4: warder.v1.PutPolicyResponse.policy:type_name -> warder.v1.Policy
 	1,  // 5: warder.v1.GetPolicyResponse.policy:type_name -> warder.v1.Policy
 	1,  // 6: warder.v1.ListPoliciesResponse.policies:type_name -> warder.v1.Policy
-	21, // 7: warder.v1.TestPolicyRequest.principal:type_name -> warder.v1.Principal
-	22, // 8: warder.v1.TestPolicyRequest.resource:type_name -> warder.v1.Resource
+	23, // 7: warder.v1.TestPolicyRequest.principal:type_name -> warder.v1.Principal
+	24, // 8: warder.v1.TestPolicyRequest.resource:type_name -> warder.v1.Resource
 	11, // 9: warder.v1.TestPolicyRequest.context:type_name -> warder.v1.ContextAttribute
 	13, // 10: warder.v1.TestPolicyRequest.sign_in:type_name -> warder.v1.SignInFacts
-	23, // 11: warder.v1.SignInFacts.age:type_name -> google.protobuf.Duration
-	23, // 12: warder.v1.SignInFacts.second_factor_age:type_name -> google.protobuf.Duration
+	25, // 11: warder.v1.SignInFacts.age:type_name -> google.protobuf.Duration
+	25, // 12: warder.v1.SignInFacts.second_factor_age:type_name -> google.protobuf.Duration
 	0,  // 13: warder.v1.TestPolicyResponse.decision:type_name -> warder.v1.Decision
-	15, // 14: warder.v1.TestPolicyResponse.findings:type_name -> warder.v1.PolicyFinding
-	23, // 15: warder.v1.TestPolicyResponse.second_factor_within:type_name -> google.protobuf.Duration
-	24, // 16: warder.v1.TestPolicyResponse.approvals:type_name -> warder.v1.ApprovalDemand
-	3,  // 17: warder.v1.PolicyService.PutPolicy:input_type -> warder.v1.PutPolicyRequest
-	5,  // 18: warder.v1.PolicyService.GetPolicy:input_type -> warder.v1.GetPolicyRequest
-	7,  // 19: warder.v1.PolicyService.ListPolicies:input_type -> warder.v1.ListPoliciesRequest
-	9,  // 20: warder.v1.PolicyService.DeletePolicy:input_type -> warder.v1.DeletePolicyRequest
-	12, // 21: warder.v1.PolicyService.TestPolicy:input_type -> warder.v1.TestPolicyRequest
-	16, // 22: warder.v1.PolicyService.GetPolicySchema:input_type -> warder.v1.GetPolicySchemaRequest
-	18, // 23: warder.v1.PolicyService.ListOwnActions:input_type -> warder.v1.ListOwnActionsRequest
-	4,  // 24: warder.v1.PolicyService.PutPolicy:output_type -> warder.v1.PutPolicyResponse
-	6,  // 25: warder.v1.PolicyService.GetPolicy:output_type -> warder.v1.GetPolicyResponse
-	8,  // 26: warder.v1.PolicyService.ListPolicies:output_type -> warder.v1.ListPoliciesResponse
-	10, // 27: warder.v1.PolicyService.DeletePolicy:output_type -> warder.v1.DeletePolicyResponse
-	14, // 28: warder.v1.PolicyService.TestPolicy:output_type -> warder.v1.TestPolicyResponse
-	17, // 29: warder.v1.PolicyService.GetPolicySchema:output_type -> warder.v1.GetPolicySchemaResponse
-	19, // 30: warder.v1.PolicyService.ListOwnActions:output_type -> warder.v1.ListOwnActionsResponse
-	24, // [24:31] is the sub-list for method output_type
-	17, // [17:24] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	17, // 14: warder.v1.TestPolicyResponse.findings:type_name -> warder.v1.PolicyFinding
+	25, // 15: warder.v1.TestPolicyResponse.second_factor_within:type_name -> google.protobuf.Duration
+	26, // 16: warder.v1.TestPolicyResponse.approvals:type_name -> warder.v1.ApprovalDemand
+	13, // 17: warder.v1.TestCallRequest.sign_in:type_name -> warder.v1.SignInFacts
+	27, // 18: warder.v1.TestCallResponse.reason:type_name -> warder.v1.Reason
+	28, // 19: warder.v1.TestCallResponse.cause:type_name -> warder.v1.ErrorCause
+	3,  // 20: warder.v1.PolicyService.PutPolicy:input_type -> warder.v1.PutPolicyRequest
+	5,  // 21: warder.v1.PolicyService.GetPolicy:input_type -> warder.v1.GetPolicyRequest
+	7,  // 22: warder.v1.PolicyService.ListPolicies:input_type -> warder.v1.ListPoliciesRequest
+	9,  // 23: warder.v1.PolicyService.DeletePolicy:input_type -> warder.v1.DeletePolicyRequest
+	12, // 24: warder.v1.PolicyService.TestPolicy:input_type -> warder.v1.TestPolicyRequest
+	15, // 25: warder.v1.PolicyService.TestCall:input_type -> warder.v1.TestCallRequest
+	18, // 26: warder.v1.PolicyService.GetPolicySchema:input_type -> warder.v1.GetPolicySchemaRequest
+	20, // 27: warder.v1.PolicyService.ListOwnActions:input_type -> warder.v1.ListOwnActionsRequest
+	4,  // 28: warder.v1.PolicyService.PutPolicy:output_type -> warder.v1.PutPolicyResponse
+	6,  // 29: warder.v1.PolicyService.GetPolicy:output_type -> warder.v1.GetPolicyResponse
+	8,  // 30: warder.v1.PolicyService.ListPolicies:output_type -> warder.v1.ListPoliciesResponse
+	10, // 31: warder.v1.PolicyService.DeletePolicy:output_type -> warder.v1.DeletePolicyResponse
+	14, // 32: warder.v1.PolicyService.TestPolicy:output_type -> warder.v1.TestPolicyResponse
+	16, // 33: warder.v1.PolicyService.TestCall:output_type -> warder.v1.TestCallResponse
+	19, // 34: warder.v1.PolicyService.GetPolicySchema:output_type -> warder.v1.GetPolicySchemaResponse
+	21, // 35: warder.v1.PolicyService.ListOwnActions:output_type -> warder.v1.ListOwnActionsResponse
+	28, // [28:36] is the sub-list for method output_type
+	20, // [20:28] is the sub-list for method input_type
+	20, // [20:20] is the sub-list for extension type_name
+	20, // [20:20] is the sub-list for extension extendee
+	0,  // [0:20] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_policy_proto_init() }
@@ -1568,6 +1750,7 @@ func file_warder_v1_policy_proto_init() {
 	}
 	file_warder_v1_approval_proto_init()
 	file_warder_v1_common_proto_init()
+	file_warder_v1_error_proto_init()
 	file_warder_v1_policy_proto_msgTypes[2].OneofWrappers = []any{}
 	file_warder_v1_policy_proto_msgTypes[8].OneofWrappers = []any{}
 	file_warder_v1_policy_proto_msgTypes[10].OneofWrappers = []any{
@@ -1581,7 +1764,7 @@ func file_warder_v1_policy_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_policy_proto_rawDesc), len(file_warder_v1_policy_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   19,
+			NumMessages:   21,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -36,6 +36,8 @@ const (
 	PolicyServiceDeletePolicyProcedure = "/warder.v1.PolicyService/DeletePolicy"
 	// PolicyServiceTestPolicyProcedure is the procedure name of the PolicyService's TestPolicy RPC.
 	PolicyServiceTestPolicyProcedure = "/warder.v1.PolicyService/TestPolicy"
+	// PolicyServiceTestCallProcedure is the procedure name of the PolicyService's TestCall RPC.
+	PolicyServiceTestCallProcedure = "/warder.v1.PolicyService/TestCall"
 	// PolicyServiceGetPolicySchemaProcedure is the procedure name of the PolicyService's
 	// GetPolicySchema RPC.
 	PolicyServiceGetPolicySchemaProcedure = "/warder.v1.PolicyService/GetPolicySchema"
@@ -83,6 +85,14 @@ var (
 			IdempotencyLevel: connect.IdempotencyIdempotent,
 		}
 	})
+	policyServiceTestCallSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_policy_proto.Services().ByName("PolicyService").Methods().ByName("TestCall"),
+			Procedure:        PolicyServiceTestCallProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
 	policyServiceGetPolicySchemaSpec = sync.OnceValue(func() connect.Spec {
 		return connect.Spec{
 			StreamType:       connect.StreamTypeUnary,
@@ -114,6 +124,10 @@ type PolicyServiceClient interface {
 	// TestPolicy returns the decision that a request would get, and the policies that decide it. It does not perform the
 	// request.
 	TestPolicy(context.Context, *v1.TestPolicyRequest) (*v1.TestPolicyResponse, error)
+	// TestCall authorizes the request of another RPC as if a workload had sent it through an endpoint, with the token that it needs. It
+	// does not perform the request, which can still fail, for example because its resource does not exist. The caller needs policy.test
+	// and credential.read in the workload's namespace.
+	TestCall(context.Context, *v1.TestCallRequest) (*v1.TestCallResponse, error)
 	// GetPolicySchema returns the entity types, actions and attributes that policies can use.
 	GetPolicySchema(context.Context, *v1.GetPolicySchemaRequest) (*v1.GetPolicySchemaResponse, error)
 	// ListOwnActions tells an operator which actions the policies may permit them, so that a user interface can leave out the others.
@@ -140,6 +154,10 @@ type PolicyServiceHandler interface {
 	// TestPolicy returns the decision that a request would get, and the policies that decide it. It does not perform the
 	// request.
 	TestPolicy(context.Context, *v1.TestPolicyRequest) (*v1.TestPolicyResponse, error)
+	// TestCall authorizes the request of another RPC as if a workload had sent it through an endpoint, with the token that it needs. It
+	// does not perform the request, which can still fail, for example because its resource does not exist. The caller needs policy.test
+	// and credential.read in the workload's namespace.
+	TestCall(context.Context, *v1.TestCallRequest) (*v1.TestCallResponse, error)
 	// GetPolicySchema returns the entity types, actions and attributes that policies can use.
 	GetPolicySchema(context.Context, *v1.GetPolicySchemaRequest) (*v1.GetPolicySchemaResponse, error)
 	// ListOwnActions tells an operator which actions the policies may permit them, so that a user interface can leave out the others.
@@ -157,6 +175,7 @@ func RegisterPolicyServiceHandler(server *connect.Server, svc PolicyServiceHandl
 		connect.Method{Spec: policyServiceListPoliciesSpec(), Handler: adapter.listPolicies},
 		connect.Method{Spec: policyServiceDeletePolicySpec(), Handler: adapter.deletePolicy},
 		connect.Method{Spec: policyServiceTestPolicySpec(), Handler: adapter.testPolicy},
+		connect.Method{Spec: policyServiceTestCallSpec(), Handler: adapter.testCall},
 		connect.Method{Spec: policyServiceGetPolicySchemaSpec(), Handler: adapter.getPolicySchema},
 		connect.Method{Spec: policyServiceListOwnActionsSpec(), Handler: adapter.listOwnActions},
 	)
@@ -183,6 +202,10 @@ func (UnimplementedPolicyServiceHandler) DeletePolicy(context.Context, *v1.Delet
 
 func (UnimplementedPolicyServiceHandler) TestPolicy(context.Context, *v1.TestPolicyRequest) (*v1.TestPolicyResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.PolicyService.TestPolicy is not implemented")
+}
+
+func (UnimplementedPolicyServiceHandler) TestCall(context.Context, *v1.TestCallRequest) (*v1.TestCallResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.PolicyService.TestCall is not implemented")
 }
 
 func (UnimplementedPolicyServiceHandler) GetPolicySchema(context.Context, *v1.GetPolicySchemaRequest) (*v1.GetPolicySchemaResponse, error) {
@@ -232,6 +255,14 @@ func (c *policyServiceClient) DeletePolicy(ctx context.Context, req *v1.DeletePo
 func (c *policyServiceClient) TestPolicy(ctx context.Context, req *v1.TestPolicyRequest) (*v1.TestPolicyResponse, error) {
 	var res v1.TestPolicyResponse
 	if err := c.client.CallUnary(ctx, policyServiceTestPolicySpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *policyServiceClient) TestCall(ctx context.Context, req *v1.TestCallRequest) (*v1.TestCallResponse, error) {
+	var res v1.TestCallResponse
+	if err := c.client.CallUnary(ctx, policyServiceTestCallSpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -309,6 +340,18 @@ func (h policyServiceHandler) testPolicy(ctx context.Context, _ connect.Spec, st
 		return err
 	}
 	res, err := h.svc.TestPolicy(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h policyServiceHandler) testCall(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.TestCallRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.TestCall(ctx, &req)
 	if err != nil {
 		return err
 	}

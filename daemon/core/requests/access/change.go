@@ -317,3 +317,23 @@ func (p *Pipeline) DryRun(ctx context.Context, operation *Operation, caller Call
 	}
 	return verdict, nil
 }
+
+// DryRunAs is [Pipeline.DryRun] for any request of a registered identity that has not sent it.
+func (p *Pipeline) DryRunAs(ctx context.Context, operation *Operation, caller Caller, request *Request) (Verdict, error) {
+	if operation.Callers&Registered == 0 {
+		return Verdict{}, ErrNoDryRun
+	}
+	if operation.Open { // it is about the caller's own session, which does not exist
+		return Verdict{}, nil
+	}
+	caller.kind, caller.authenticated = Registered, p.Clock()
+	caller.SignIn.Time = caller.authenticated
+	g := &Grant{pipeline: p, operation: operation, request: request, caller: caller, isDryRun: true}
+	if err := p.resolveAndAuthorize(ctx, g); err != nil {
+		return Verdict{}, err
+	}
+	if !g.required.IsZero() || g.required.FactorForEachChange {
+		return Verdict{}, fmt.Errorf("%w without an approval or a second factor", ErrDenied)
+	}
+	return Verdict{Resource: g.target.Resource}, nil
+}

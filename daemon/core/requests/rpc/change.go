@@ -3,13 +3,9 @@ package rpc
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/url"
 	"slices"
 
-	"google.golang.org/protobuf/reflect/protoregistry"
-
-	"warder/api/codec"
 	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/base/effect"
 	"warder/daemon/core/base/problem"
@@ -94,34 +90,12 @@ type partlyDoneError struct{ error }
 func (e partlyDoneError) Unwrap() error { return e.error }
 
 func mayHaveChanged(err error) bool {
-	unknown := []warderv1.Reason{problem.OutcomeUnknown, problem.Canceled, problem.DeadlineExceeded, problem.ShuttingDown, warderv1.Reason_REASON_INTERNAL}
+	unknown := []warderv1.Reason{
+		problem.OutcomeUnknown, problem.Canceled, problem.DeadlineExceeded, problem.ShuttingDown, warderv1.Reason_REASON_INTERNAL,
+	}
 	_, isPartlyDone := errors.AsType[partlyDoneError](err)
 	return isPartlyDone || slices.Contains(unknown, ReasonOf(err))
 }
 
 // FromEffects converts effects for the API.
 func FromEffects(effects effect.List) []*warderv1.Effect { return effects.Messages() }
-
-// DryRun judges and authorizes the request of another RPC, in protobuf's binary format. Call it in a [TargetResolver].
-func DryRun(ctx context.Context, caller access.Caller, procedure string, request []byte) (access.Verdict, error) {
-	call := callFromContext(ctx)
-	s, method := call.server, methodsInSchema()[procedure]
-	operation := s.operations[procedure]
-	if operation == nil || method == nil {
-		return access.Verdict{}, fmt.Errorf("%w: method is not the path of an RPC", ErrField)
-	}
-	input, err := protoregistry.GlobalTypes.FindMessageByName(method.Input().FullName())
-	if err != nil {
-		return access.Verdict{}, err
-	}
-	message := input.New().Interface()
-	if err := codec.Binary(MaxMessage).Unmarshal(request, message); err != nil {
-		return access.Verdict{}, err
-	}
-	if err := s.checker.Check(message); err != nil {
-		return access.Verdict{}, err
-	}
-	return s.Access.DryRun(ctx, operation, caller, &access.Request{
-		ID: call.request.ID, Remote: call.request.Remote, Message: message, ClientSecret: call.request.ClientSecret,
-	})
-}

@@ -62,6 +62,10 @@ func NewPolicyService(policies *policy.Store, identities *registry.Registry, rev
 			Action: policy.PolicyTest, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: policyTestTarget,
 			Asks: access.Asks{access.Shows: {policy.PolicyRead}},
 		},
+		"TestCall": {
+			Action: policy.PolicyTest, Callers: access.Registered, Limit: ratelimit.Read, Resolve: callTestTarget,
+			Asks: access.Asks{access.Needs: {policy.CredentialRead}},
+		},
 		"GetPolicySchema": {Action: policy.PolicyRead, Callers: access.Registered | access.Local, Limit: ratelimit.Read, Resolve: rpc.OwnNamespaceTarget},
 		"ListOwnActions": {
 			Open: true, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.OperatorTarget,
