@@ -197,7 +197,7 @@ func (i *Issuer) checkTenant(further ...Condition) error {
 	if err := i.Preset.checkTenant(conditions); err != nil {
 		return err
 	}
-	return presetOfSharedURL(i.URL).checkTenant(conditions)
+	return Preset(issuerpreset.OfSharedURL(i.URL)).checkTenant(conditions)
 }
 
 func (i *Issuer) validateSPIFFE() error {

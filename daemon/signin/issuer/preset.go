@@ -28,30 +28,15 @@ const (
 	OIDC          Preset = "oidc"    // an OpenID provider for people
 )
 
-// presetRules are a preset's requirements.
+// presetRules are a preset's requirements, beside those of [issuerpreset.TenantClaims].
 type presetRules struct {
-	// tenantClaims distinguish the users of a shared issuer. A condition must demand an exact value for one of these claims.
-	// Names of repositories do not count, because a stranger can register a name that its owner has given up.
-	tenantClaims []string
-	sharedHosts  []string // where the public service runs
-	runClaim     string   // identifies the run of a CI job
+	runClaim string // identifies the run of a CI job
 }
 
 func presets() map[Preset]presetRules {
 	return map[Preset]presetRules{
-		Kubernetes: {tenantClaims: []string{"sub", "/kubernetes.io/namespace"}},
-		GitHubActions: {
-			tenantClaims: []string{"repository_id", "repository_owner_id"}, sharedHosts: []string{"token.actions.githubusercontent.com"},
-			runClaim: "run_id",
-		},
-		GitLab: {tenantClaims: []string{"project_id", "namespace_id"}, sharedHosts: []string{"gitlab.com"}, runClaim: "job_id"},
-		// All roles of an account share its issuer, and choose their own request_tags.
-		AWS: {tenantClaims: []string{"sub"}},
-		Google: {
-			tenantClaims: []string{"sub", "email", "/google/compute_engine/project_number"}, sharedHosts: []string{"accounts.google.com"},
-		},
-		Azure:     {tenantClaims: []string{"oid", "sub"}, sharedHosts: []string{"sts.windows.net", "login.microsoftonline.com"}},
-		SPIFFEJWT: {}, SPIFFEX509: {}, JWT: {}, OIDC: {}, AppRole: {},
+		GitHubActions: {runClaim: "run_id"}, GitLab: {runClaim: "job_id"},
+		Kubernetes: {}, AWS: {}, Google: {}, Azure: {}, SPIFFEJWT: {}, SPIFFEX509: {}, JWT: {}, OIDC: {}, AppRole: {},
 	}
 }
 
@@ -75,21 +60,6 @@ func (p Preset) keyUse() string {
 	return "sig"
 }
 
-// presetOfSharedURL returns the preset of a well-known public service, or JWT.
-// The rules of that preset apply even if the operator registers the service with another preset.
-func presetOfSharedURL(issuerURL string) Preset {
-	host := issuerpreset.Host(issuerURL)
-	if strings.Contains(host, ".tokens.sts.global.api.aws") { // each account has a host of its own
-		return AWS
-	}
-	for preset, rules := range presets() {
-		if slices.Contains(rules.sharedHosts, host) {
-			return preset
-		}
-	}
-	return JWT
-}
-
 // checkTenant returns an error if the conditions would admit other users of a shared issuer.
 func (p Preset) checkTenant(conditions []Condition) error {
 	isSession := func(c Condition) bool {
@@ -98,7 +68,7 @@ func (p Preset) checkTenant(conditions []Condition) error {
 	if p == AWS && slices.ContainsFunc(conditions, isSession) {
 		return errors.New("the claim sub names the role, and not its session: write it as arn:aws:iam::ACCOUNT:role/NAME")
 	}
-	claims := presets()[p].tenantClaims
+	claims := issuerpreset.TenantClaims(string(p))
 	pins := func(c Condition) bool { return slices.Contains(claims, c.Claim) && c.isExact() }
 	if len(claims) == 0 || slices.ContainsFunc(conditions, pins) {
 		return nil
