@@ -49,7 +49,7 @@ func newCredentialPutCmd(sess *session.Session, of noun) *cobra.Command {
 	var skipsCheck bool
 	var vault vaultPathOptions
 	cmd := &cobra.Command{
-		Use:   "put NAME",
+		Use:   "put [NAME]",
 		Short: "Store a new credential, password or key",
 		Long: `Store a new credential. It has up to 500 fields, with 1 MiB in all.
 
@@ -78,30 +78,45 @@ the exchange's JSON file.`,
   warder credential put orders-db --profile static --field password=-
 
   # a secret for Vault's clients; the name follows from the path
-  warder credential put shop/prod-mail --profile static --field password=- \
-      --vault-path secret/prod/mail
+  warder credential put --vault-path secret/prod/mail --namespace shop --profile static \
+      --field password=-
 
   # a TLS key with its certificate
   warder credential put web-tls --profile static --field tls.key=@tls.key --field tls.crt=@tls.crt`,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 0 && vault.path == "" {
+				return failure.New("usage: "+cmd.UseLine(), "missing argument NAME")
+			}
 			values, err := fields.read(sess)
 			if err != nil {
 				return err
 			}
-			return sess.WithClientAndName(args[0], func(c *session.Client, namespace, name string) error {
+			put := func(c *session.Client, namespace, name string) (*warderv1.PutCredentialResponse, error) {
 				request := &warderv1.PutCredentialRequest{
 					Namespace: namespace, Name: name, Profile: profile, Environment: ToEnvironment(environment), Fields: values,
 					CheckKey: !skipsCheck && profile != "static", Metadata: metadata.message,
 				}
 				if err := vault.addOrigin(request); err != nil {
-					return err
+					return nil, err
 				}
-				reply, err := c.Credentials.PutCredential(c.Context(), request)
+				return c.Credentials.PutCredential(c.Context(), request)
+			}
+			show := func(c *session.Client, reply *warderv1.PutCredentialResponse, err error) error {
+				c.LogWarnings(reply.GetWarnings())
+				return c.ShowResponse(reply, err, func(t *output.Table) { addCreationRows(t, reply.GetCredential()) })
+			}
+			if len(args) == 0 {
+				return sess.WithClient(func(c *session.Client) error {
+					reply, err := vault.putUnderFreeName(c, put)
+					return show(c, reply, err)
+				})
+			}
+			return sess.WithClientAndName(args[0], func(c *session.Client, namespace, name string) error {
+				reply, err := put(c, namespace, name)
 				if suggestion := suggestName(args[0]); suggestion != "" {
 					err = failure.WithHint(err, client.ErrInvalidArgument, "try "+suggestion)
 				}
-				c.LogWarnings(reply.GetWarnings())
-				return c.ShowResponse(reply, err, func(t *output.Table) { addCreationRows(t, reply.GetCredential()) })
+				return show(c, reply, err)
 			})
 		},
 	}

@@ -67,8 +67,11 @@ var (
 	secretPutHelp = help{"Store a new secret", `Store a new secret. It has up to 500 fields, with 1 MiB in all. You choose their names.
 
 Values are generated, or come from files, stdin or variables. A single line of text is stored without its line end, and all other
-data byte for byte. A secret with a PEM certificate expires with that certificate, unless you give --expires.`,
+data byte for byte. A secret with a PEM certificate expires with that certificate, unless you give --expires.
+
+With --vault-path, leave NAME out: it follows from the path.`,
 		`  warder secret put shop/db --generate password
+  warder secret put --vault-path secret/prod/mail --namespace shop --field password=-
   warder secret put shop/cards --field key=- --owner payments --expires 90d
   warder secret put shop/tls --field tls.key=@tls.key --field tls.crt=@tls.crt`}
 	secretShowHelp   = help{"Show a secret's owner, expiry date, revision and versions", "", "  warder secret show shop/db"}

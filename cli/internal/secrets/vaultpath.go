@@ -26,6 +26,27 @@ func (o *vaultPathOptions) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&o.mount, "vault-mount", "", "`MOUNT` of --vault-path, if it has slashes")
 }
 
+func (o vaultPathOptions) split() (mount, path string, isBelow bool) {
+	first, _, _ := strings.Cut(o.path, "/")
+	mount = cmp.Or(strings.TrimSuffix(o.mount, "/"), first)
+	path, isBelow = strings.CutPrefix(o.path, mount+"/")
+	return mount, path, isBelow
+}
+
+type putFunc func(c *session.Client, namespace, name string) (*warderv1.PutCredentialResponse, error)
+
+// putUnderFreeName stores a new secret under the first of its path's names that no other secret has, as an endpoint does.
+func (o vaultPathOptions) putUnderFreeName(c *session.Client, put putFunc) (reply *warderv1.PutCredentialResponse, err error) {
+	mount, path, _ := o.split()
+	for _, name := range vaultorigin.Names(mount, path) {
+		reply, err = put(c, c.Settings.Namespace, name)
+		if client.Cause(err) != warderv1.ErrorCause_ERROR_CAUSE_OTHER_VAULT_PATH {
+			break
+		}
+	}
+	return reply, err
+}
+
 // addOrigin adds the field that records the path to a new secret.
 func (o vaultPathOptions) addOrigin(request *warderv1.PutCredentialRequest) (err error) {
 	if o == (vaultPathOptions{}) {
@@ -58,9 +79,7 @@ func (o vaultPathOptions) addFirstOrigin(c *session.Client, request *warderv1.Ro
 
 // withOrigin returns the fields with the one that records the path. Agents derive the name from the path, so it refuses any other name.
 func (o vaultPathOptions) withOrigin(namespace, name string, fields []*warderv1.SecretField) ([]*warderv1.SecretField, error) {
-	first, _, _ := strings.Cut(o.path, "/")
-	mount := cmp.Or(strings.TrimSuffix(o.mount, "/"), first)
-	path, isBelow := strings.CutPrefix(o.path, mount+"/")
+	mount, path, isBelow := o.split()
 	switch names := vaultorigin.Names(mount, path); {
 	case !isBelow || !vaultorigin.IsPath(o.path):
 		return nil, failure.New("name a secret below the mount, as in --vault-path secret/prod/db", "invalid --vault-path %q", o.path)
@@ -68,7 +87,8 @@ func (o vaultPathOptions) withOrigin(namespace, name string, fields []*warderv1.
 		for i, name := range names {
 			names[i] = output.FullName(namespace, name)
 		}
-		return nil, failure.New("name it "+strings.Join(names, " or, if that is taken, ")+"; a mount with slashes needs --vault-mount",
+		return nil, failure.New("leave the name out, or name it "+strings.Join(names, " or, if that is taken, ")+
+			"; a mount with slashes needs --vault-mount",
 			"agents would not find the path %q of the mount %s under the name %s", path, mount, name)
 	}
 	for _, field := range fields {
