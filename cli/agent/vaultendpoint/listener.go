@@ -141,5 +141,7 @@ func clientAddress(ctx context.Context) netip.Addr { return addressOf(connOf(ctx
 
 // markAuthenticated keeps a request's connection from giving way to those of strangers.
 func markAuthenticated(ctx context.Context) {
-	connlimit.MarkAuthenticated(connlimit.WithSlot(ctx, connOf(ctx).slot))
+	if slot := connOf(ctx).slot; slot != nil { // the requests of a check have no connection
+		connlimit.MarkAuthenticated(connlimit.WithSlot(ctx, slot))
+	}
 }

@@ -28,7 +28,12 @@ type AuthMount struct {
 	Targets []LoginTarget
 	// DefaultRole, if set, is the role of a login that names none.
 	DefaultRole string
+	// Roles has Warder's names for the roles that have another one in Vault. Its keys are in lower case, as Vault's roles are.
+	Roles map[string]string
 }
+
+// rename returns the name that a login's role has in Warder.
+func (m AuthMount) rename(role string) string { return cmp.Or(m.Roles[strings.ToLower(role)], role) }
 
 // LoginTarget is a namespace or an issuer behind an auth mount.
 type LoginTarget struct {
@@ -126,7 +131,7 @@ func (a *authenticator) LogIn(ctx context.Context, r *vault.Request) (*vault.Res
 	if err := r.Decode(&body); err != nil {
 		return nil, err
 	}
-	body.Role = cmp.Or(body.Role, mount.DefaultRole)
+	body.Role = mount.rename(cmp.Or(body.Role, mount.DefaultRole))
 	requests, err := mount.requestsFor(r, body)
 	if err != nil {
 		return nil, err

@@ -21,8 +21,8 @@ type endpointOptions struct {
 	config                          vaultendpoint.Config
 	engines                         engineOptions
 	logins, anyRoleLogins, networks []string
-	defaultRoles                    []string
-	tlsContext                      string
+	defaultRoles, roles             []string
+	tlsContext, auditLog            string
 }
 
 func newAgentVaultCmd(sess *session.Session) *cobra.Command {
@@ -39,12 +39,18 @@ one issuer, and the role names it or the linked workload. --vault-auth-any-role 
 Repeat a mount to serve several namespaces or issuers there; a login tries them in turn.
 
 The endpoint serves KV reads and writes, transit, and database users. It keeps no value, so clients get status 503 during an outage.
-Beyond a loopback address, it needs TLS. See docs/guides/serve-vault.md.`,
+Beyond a loopback address, it needs TLS. See docs/guides/serve-vault.md.
+
+--check serves nothing, and changes nothing. It judges the requests of roles in Vault's audit log by their paths and operations, and
+exits with 2 if one would fail. Run it as an administrator, with the other flags of your endpoint.`,
 		Example: `  warder agent vault --listen :8200 --tls-cert tls.crt --tls-key tls.key \
       --vault-auth approle=shop --vault-auth kubernetes=shop/k8s --vault-path secret/=shop`,
 		RunE: sess.Call(func(c *session.Client) error {
 			if err := o.parse(c); err != nil {
 				return err
+			}
+			if o.auditLog != "" {
+				return checkAuditLog(c, o.config, o.auditLog)
 			}
 			lockStderr(sess)
 			defer ignoreHangups(sess)()
@@ -69,14 +75,17 @@ Beyond a loopback address, it needs TLS. See docs/guides/serve-vault.md.`,
 	f.StringArrayVar(&o.anyRoleLogins, "vault-auth-any-role", nil,
 		"auth mount that ignores the role, as `MOUNT=NAMESPACE/ISSUER`; may be repeated")
 	f.StringArrayVar(&o.defaultRoles, "vault-default-role", nil, "role of a login that names none, as `MOUNT=ROLE`; may be repeated")
+	f.StringArrayVar(&o.roles, "vault-role", nil, "role that has another name in Warder, as `MOUNT/ROLE=NAME`; may be repeated")
+	command.NotList(cmd, "vault-role")
+	f.StringVar(&o.auditLog, "check", "", "only say which requests in this audit log of Vault would fail; a `file`, or - for stdin")
 	o.engines.addFlags(cmd)
 	command.NotList(cmd, "vault-auth", "vault-auth-any-role", "vault-default-role")
 	cmd.MarkFlagsRequiredTogether("tls-cert", "tls-key")
 	cmd.MarkFlagsMutuallyExclusive("tls-cert", "tls-context")
 	command.GroupFlags(cmd, "the network", "listen tls-cert tls-key tls-context proxy-from metrics-listen drain")
 	command.GroupFlags(cmd, "Vault's mounts",
-		"vault-auth vault-auth-any-role vault-default-role vault-namespace vault-path vault-mount vault-key vault-signing-key vault-database "+
-			"vault-pki vault-pki-role")
+		"vault-auth vault-auth-any-role vault-role vault-default-role vault-namespace vault-path vault-mount vault-key vault-signing-key "+
+			"vault-database vault-pki vault-pki-role")
 	return cmd
 }
 
@@ -93,6 +102,9 @@ func (o *endpointOptions) parse(c *session.Client) (err error) {
 		return err
 	}
 	if err := o.addLogins("--vault-auth-any-role", o.anyRoleLogins, true); err != nil {
+		return err
+	}
+	if err := o.addRoles(); err != nil {
 		return err
 	}
 	if err := o.addDefaultRoles(); err != nil {
@@ -129,6 +141,25 @@ func (o *endpointOptions) addLogins(flag string, values []string, ignoresRole bo
 			return failure.New("name the issuer, as in "+flag+" kubernetes=shop/k8s", "invalid %s %q", flag, text)
 		}
 		mount.Targets = append(mount.Targets, vaultendpoint.LoginTarget{Namespace: namespace, Issuer: issuer, IgnoresRole: ignoresRole})
+		o.config.Logins[path] = mount
+	}
+	return nil
+}
+
+func (o *endpointOptions) addRoles() error {
+	for _, text := range o.roles {
+		inVault, name := cutAuthMount(text)
+		path, role, _ := strings.CutLast(inVault, "/")
+		role = strings.ToLower(role)
+		mount, isKnown := o.config.Logins[path]
+		if !isKnown || mount.Roles[role] != "" || !namespaceName().MatchString(name) {
+			return failure.New("name each role of a mount of --vault-auth once, as in --vault-role jwt/my_app=my-app",
+				"invalid --vault-role %q", text)
+		}
+		if mount.Roles == nil {
+			mount.Roles = map[string]string{}
+		}
+		mount.Roles[role] = name
 		o.config.Logins[path] = mount
 	}
 	return nil
