@@ -16,14 +16,22 @@ import (
 
 var webRole = []vaultsource.Role{{Name: "web", Policies: []string{"p0", "p1"}, RoleID: "web", NeedsSecretID: true, MaxTTL: 3600}}
 
-// draft translates policies, which get the names p0, p1 and so on. Package internal/e2e/workloads compares drafts with a real Vault.
-func draft(t *testing.T, roles []vaultsource.Role, texts ...string) (vaultdraft.Drafts, *policy.Set) {
-	t.Helper()
+// accessOf names the policies p0, p1 and so on.
+func accessOf(roles []vaultsource.Role, texts ...string) vaultsource.Access {
 	access := vaultsource.Access{Mounts: []vaultsource.Tree{{Mount: "old", Version: 1}, {Mount: "secret", Version: 2}}, Roles: roles}
+	access.Keys = []vaultsource.Key{
+		{Mount: "transit", Name: "k", Type: "aes256-gcm96"}, {Mount: "transit", Name: "derived", Type: "aes256-gcm96", IsDerived: true},
+	}
 	for i, text := range texts {
 		access.Policies = append(access.Policies, vaultsource.Policy{Name: fmt.Sprint("p", i), Text: text})
 	}
-	drafts := vaultdraft.Make(access, "shop")
+	return access
+}
+
+// draft translates policies. Package internal/e2e/workloads compares drafts with a real Vault.
+func draft(t *testing.T, roles []vaultsource.Role, texts ...string) (vaultdraft.Drafts, *policy.Set) {
+	t.Helper()
+	drafts := vaultdraft.Make(accessOf(roles, texts...), vaultdraft.Target{Namespace: "shop"})
 	var stored []policy.Stored
 	for file, text := range drafts.Files {
 		if name, isPolicy := strings.CutSuffix(path.Base(file), ".cedar"); isPolicy {
@@ -31,7 +39,7 @@ func draft(t *testing.T, roles []vaultsource.Role, texts ...string) (vaultdraft.
 			if _, _, err := policy.NewReviewer(policy.Inventory{}).Check(document); err != nil {
 				t.Fatalf("%v\n%.2000s", err, text)
 			}
-			stored = append(stored, policy.Stored{Document: document})
+			stored = append(stored, policy.Stored{Document: document, IsForWorkloads: true, HasSecretChanges: true})
 		}
 	}
 	set := policy.Compile(nil, stored)
@@ -73,14 +81,15 @@ func TestDraftsPermitWhatVaultPermits(t *testing.T) {
 		policies       []string
 		paths, leftOut string // a path with ! is refused
 	}{
-		{[]string{hcl("secret/data/prod/* read,update")}, "secret/prod/db secret/prod/eu/db !secret/prod-old/root !secret/prod !secret/prod/", `prod/\*": update$`},
-		{[]string{hcl("secret/prod/* read; old/prod/* read")}, "!secret/prod/db old/prod/db", `"secret/prod/\*": read$`},
+		{[]string{hcl("secret/data/prod/* read,sudo")},
+			"secret/prod/db secret/prod/eu/db !secret/prod-old/root !secret/prod !secret/prod/", `prod/\*": sudo, because`},
+		{[]string{hcl("secret/prod/* read; old/prod/* read")}, "!secret/prod/db old/prod/db", `"secret/prod/\*": read, because`},
 		{[]string{hcl("* read,list")}, "secret/a old/a old/ secret/a/ !other/a", "outside the key-value mounts"},
 		{[]string{hcl("secret/data/+/db read")}, "secret/a/db !secret/a/b/db !secret/a/db/x", "^$"},
 		{[]string{hcl("secret/data/+/db/* read")}, "secret/a/db/x/y !secret/a/b/db/x", "appears again"},
 		{[]string{hcl("secret/data/+/* read")}, "secret/a/b secret/a/b/c !secret/a", "^$"},
 		{[]string{hcl("secret/* read; secret/data/hr/* deny; secret/data/hr/open read")}, "secret/a !secret/hr/pay secret/hr/open", "^$"},
-		{[]string{all, hcl("secret/data/hr/* update")}, "secret/a !secret/hr/pay", "update$"},
+		{[]string{all, hcl("secret/data/hr/* update")}, "secret/a !secret/hr/pay", "^$"},
 		{[]string{hcl("secret/data/hr/* read"), hcl("secret/* deny")}, "secret/hr/pay", "^$"},
 		{[]string{all, hcl("secret/* deny")}, "!secret/a", "^$"},
 		{[]string{all, hcl("secret/data/users/{{identity.entity.id}}/x deny")}, "secret/a !secret/users/ann/x", "might match"},
@@ -91,7 +100,7 @@ func TestDraftsPermitWhatVaultPermits(t *testing.T) {
 		{[]string{hcl(`old/ü"\(*/+ read`)}, `old/ü"\(*/x !old/ü"\(y/x`, "^$"},
 		{[]string{hcl("secret/metadata/* list; secret/metadata/hr deny")}, "secret/ secret/a/ !secret/hr/ secret/hr/x/ !secret/a", "^$"},
 		{[]string{hcl("secret/* deny; secret/metadata/a/* list")}, "!secret/a/ secret/a/b/", "^$"},
-		{[]string{hcl("transit/decrypt/sops update")}, "!secret/a", "key.decrypt"},
+		{[]string{hcl("transit/decrypt/sops update")}, "!secret/a", "names no secret"},
 	} {
 		drafts, set := draft(t, webRole, test.policies...)
 		for word := range strings.FieldsSeq(test.paths) {
@@ -186,8 +195,9 @@ func TestDraftsTakeOverNothing(t *testing.T) {
 		{vaultsource.Role{Name: "web", Policies: []string{"p0"}}, nil, nil, "the workload web"},
 		{vaultsource.Role{Name: "api", Policies: []string{"p0"}}, nil, nil, ""},
 	} {
-		drafts, _ := draft(t, []vaultsource.Role{c.role}, hcl("old/a read"))
-		if got := strings.Join(drafts.Collisions([]*warderv1.Identity{{Principal: web, Groups: c.groups}}, c.issuers), ", "); got != c.want {
+		target := vaultdraft.Target{Namespace: "shop", Workloads: []*warderv1.Identity{{Principal: web, Groups: c.groups}}, Issuers: c.issuers}
+		drafts := vaultdraft.Make(accessOf([]vaultsource.Role{c.role}, hcl("old/a read")), target)
+		if got := strings.Join(drafts.Collisions, ", "); got != c.want {
 			t.Errorf("case %d: got %q, want %q", i, got, c.want)
 		}
 	}

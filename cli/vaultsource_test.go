@@ -150,7 +150,7 @@ func TestPolicyThatExpiresKeepsOnlyItsDenials(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		drafts := vaultdraft.Make(access, "shop")
+		drafts := vaultdraft.Make(access, vaultdraft.Target{Namespace: "shop"})
 		if drafts.Policies != 4 || !strings.Contains(fmt.Sprint(drafts.LeftOut), `"temporary": all, because it expires at 2030-01-02T03:04:05Z`) {
 			t.Errorf("%d policies, and left out: %q", drafts.Policies, drafts.LeftOut)
 		}

@@ -118,7 +118,7 @@ func TestImportFromVault(t *testing.T) {
 		run("teams/kv --drafts "+f.Dir+"/drafts", 2, "nothing was stored.*the workload ci", "--drafts-prefix")
 		run("teams/kv --drafts-prefix vault- --drafts "+f.Dir+"/drafts", 0, "Drafted AppRoles: 1")
 		f.Warder("apply $DIR/drafts --yes --accept-risks", "vault-ci")
-		run("teams/kv --drafts-prefix vault- --drafts "+f.Dir+"/again", 0)
+		run("teams/kv --drafts-prefix vault- --drafts "+f.Dir+"/again", 0, "!outdated")
 
 		f.set("update shop/a", "k", "mine")
 		vault.set("a", `{"k":"theirs"}`)
@@ -291,31 +291,39 @@ func TestImportDraftsPoliciesAndWorkloadsForApply(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)
 		f.Warder("policy delete shop/web --yes")
-		run := f.startFakeVault(&fakeVault{secrets: map[string]string{"prod/db": `{"k":1}`, "prod/root": `{"k":1}`, "test": `{"k":1}`}, others: map[string]string{
-			"/v1/sys/internal/ui/mounts":   `{"secret":{"teams/kv/":{"type":"kv","options":{"version":"2"}}},"auth":{"approle/":{"type":"approle"},"k8s/":{"type":"kubernetes"}}}`,
-			"/v1/sys/policies/acl":         `{"keys":["prod","no_root","root"]}`,
+		secrets := map[string]string{"prod/db": `{"k":1}`, "prod/root": `{"k":1}`, "test": `{"k":1}`}
+		vault := &fakeVault{secrets: secrets, others: map[string]string{
+			"/v1/sys/internal/ui/mounts": `{"secret":{"teams/kv/":{"type":"kv","options":{"version":"2"}}},
+				"auth":{"approle/":{"type":"approle"},"ldap/":{"type":"ldap"}}}`,
+			"/v1/sys/policies/acl":         `{"keys":["prod","prod2","no_root","root"]}`,
 			"/v1/sys/policies/acl/prod":    fmt.Sprintf(`{"policy":%q}`, `path "teams/kv/+/prod/*" { capabilities = ["read", "list", "update"] }`),
+			"/v1/sys/policies/acl/prod2":   fmt.Sprintf(`{"policy":%q}`, `path "teams/kv/data/test" { capabilities = ["read"] }`),
 			"/v1/sys/policies/acl/no_root": fmt.Sprintf(`{"policy":%q}`, `path "teams/kv/data/prod/root" { capabilities = ["deny"] }`),
 			"/v1/auth/approle/role":        `{"keys":["api","web"]}`,
 			"/v1/auth/approle/role/web":    `{"token_policies":["prod","no_root"],"token_bound_cidrs":["192.0.2.0/24"]}`,
 			"/v1/auth/approle/role/api":    `{"token_policies":["prod"],"bind_secret_id":true,"token_period":60}`,
 
 			"/v1/auth/approle/role/api/role-id": `{"role_id":"0: #ü"}`,
-		}})
+		}}
+		run := f.startFakeVault(vault)
 		flags := "teams/kv --drafts " + filepath.Join(f.Dir, "drafts")
 		run(flags+" --dry-run", 2, "would take over the workload web")
 		f.Warder("identity groups workload:shop/web vault-earlier") // as if from an earlier import
-		run(flags+" --dry-run", 0, "policies: 1. Drafted workloads: 2. Drafted AppRoles: 1", "!warder apply")
-		run(flags, 0, `left out: policy "prod": path "teams/kv/\+/prod/\*": update`, "role/web: its login.*192.0.2.0/24", "auth/k8s/",
-			"role/api: its periodic tokens", "warder apply", "agent vault: --vault-auth approle=shop --vault-mount")
+		run(flags+" --dry-run", 0, "policies: 2. Drafted workloads: 2. Drafted AppRoles: 1", "!warder apply")
+		run(flags, 0, "left out: auth/approle/role/web: its login.*192.0.2.0/24", "auth/ldap/", "warder apply",
+			"context.yaml --vault-auth approle=shop --vault-namespace eu --vault-mount teams/kv=kv-v2 --vault-path teams/kv/=shop\n")
 		run(flags, 1, "exists")
-		f.Match("the notes", f.ReadFile("drafts/LEFT-OUT.md"), []string{": update"})
-		f.Warder("apply $DIR/drafts --yes", "done: .*policy shop/vault-prod", "done: update workload shop/web", "!issuer shop/web")
+		f.Match("the notes", f.ReadFile("drafts/LEFT-OUT.md"), []string{"192.0.2.0/24"})
+		f.Warder("apply $DIR/drafts --yes", "done: .*policy shop/vault-prod", "done: update workload shop/web", "!issuer shop/web",
+			"!Group::")
 		f.Warder("apply $DIR/drafts --check")
 		f.Warder("issuer secret-id add shop/api", "role_id +0: #ü\n")
 		expect := f.startVaultAgent("teams/kv/")
 		for path, want := range map[string]string{"data/prod/db": "^200", "data/prod/root": "^403", "data/test": "^403", "metadata/prod?list=true": `"db","root"`} {
 			expect(path, want)
 		}
+		run("teams/kv", 0, "!outdated")
+		vault.others["/v1/auth/approle/role"] = `{"keys":["web"]}`
+		run("teams/kv", 0, "outdated: the workload shop/api: .*warder identity disable workload:shop/api", "!workload shop/web")
 	})
 }

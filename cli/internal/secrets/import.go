@@ -84,6 +84,8 @@ You need the actions credential.write, credential.rotate, credential.read and cr
 				return failure.New("write it as in --from-vault secret/prod --namespace shop", "--from-vault needs a path, and no argument")
 			case vault.draftsPrefix != "" && vault.drafts == "":
 				return failure.New("add --drafts, or leave it out", "--drafts-prefix needs --drafts")
+			case len(vault.draftsIssuers) > 0 && vault.drafts == "":
+				return failure.New("add --drafts, or leave it out", "--drafts-issuer needs --drafts")
 			case isFromVault:
 				if err := input.CheckOneOf("--existing", existing, "refuse", "skip", "replace"); err != nil {
 					return err
@@ -141,8 +143,12 @@ You need the actions credential.write, credential.rotate, credential.read and cr
 	cmd.Flags().BoolVar(&allowEmpty, "allow-empty", false, "let an empty value replace that of an existing field")
 	cmd.Flags().StringVar(&vault.path, "from-vault", "", "copy a mount, folder or secret at this `path` of Vault's KV engine, instead of a file")
 	cmd.Flags().BoolVar(&vault.renameCollisions, "rename-collisions", false, "with --from-vault: add a hash of the path to a name that is taken")
-	cmd.Flags().StringVar(&vault.drafts, "drafts", "", "with --from-vault: new `directory` for drafts of Vault's policies and AppRoles, for warder apply")
+	cmd.Flags().StringVar(&vault.drafts, "drafts", "",
+		"with --from-vault: new `directory` for drafts of Vault's policies and roles, for warder apply")
 	cmd.Flags().StringVar(&vault.draftsPrefix, "drafts-prefix", "", "with --drafts: `text` to put before the names of the drafted workloads")
+	cmd.Flags().StringArrayVar(&vault.draftsIssuers, "drafts-issuer", nil,
+		"with --drafts: the claim iss of an auth mount's tokens, if Vault does not know it, as `MOUNT=URL`; may be repeated")
+	command.NotList(cmd, "drafts-issuer")
 	cmd.MarkFlagsMutuallyExclusive("from-vault", "type")
 	command.CompleteFlagValues(cmd, "existing", "refuse", "skip", "replace", "update")
 	return cmd

@@ -23,6 +23,7 @@ import (
 type vaultImportOptions struct {
 	path, existing, drafts     string
 	draftsPrefix               string
+	draftsIssuers              []string
 	isDryRun, renameCollisions bool
 }
 
@@ -36,6 +37,8 @@ type vaultImport struct {
 	Differences []string     `json:"differences"`
 	AgentFlags  []string     `json:"agentFlags"`
 	Drafts      *vaultDrafts `json:"drafts,omitempty"`
+	// Outdated names what earlier drafts have created for roles and policies that Vault no longer has.
+	Outdated []string `json:"outdated,omitempty"`
 
 	options vaultImportOptions
 	cluster *session.Client
@@ -55,14 +58,12 @@ func importFromVault(sess *session.Session, o vaultImportOptions) error {
 			return err
 		}
 		c.Noticef("reading %s/%s (KV version %d) from %s", tree.Mount, tree.Root, tree.Version, source)
-		if source.HasNamespace() {
+		if source.Namespace() != "" {
 			c.Notice("Vault's community edition ignores the namespace; import each namespace into one of its own")
 		}
 		run := &vaultImport{DryRun: o.isDryRun, Source: source.String(), Differences: []string{}, options: o, cluster: c, tree: tree}
-		if o.drafts != "" {
-			if run.Drafts, err = makeDrafts(c, source, o.drafts, o.draftsPrefix); err != nil {
-				return err
-			}
+		if err := run.readAccess(source); err != nil {
+			return err
 		}
 		if err := c.WithProgress(run.run); err != nil {
 			return err
@@ -72,6 +73,18 @@ func importFromVault(sess *session.Session, o vaultImportOptions) error {
 		}
 		return run.outcome()
 	})
+}
+
+func (v *vaultImport) readAccess(source *vaultsource.Client) (err error) {
+	if v.options.drafts == "" {
+		v.Outdated, err = v.findOutdated(source)
+		return err
+	}
+	if v.Drafts, err = v.makeDrafts(source); err != nil {
+		return err
+	}
+	v.Outdated = v.Drafts.Outdated
+	return nil
 }
 
 func (v *vaultImport) run(report output.ReportFunc) error {
@@ -90,6 +103,7 @@ func (v *vaultImport) run(report output.ReportFunc) error {
 		return err
 	}
 	v.AgentFlags = v.agentFlags()
+	v.setEndpointFlags()
 	for _, s := range v.Secrets {
 		if s.Action == updates {
 			if err := v.cluster.CheckUsersGoOn(s.update()); err != nil {
@@ -221,9 +235,7 @@ func (v *vaultImport) count(actions ...vaultAction) (n int) {
 
 // agentFlags returns the flags with which "agent secrets" serves the tree.
 func (v *vaultImport) agentFlags() (flags []string) {
-	if v.tree.Version == 1 || strings.Contains(v.tree.Mount, "/") {
-		flags = append(flags, "--vault-mount", fmt.Sprintf("%s=kv-v%d", v.tree.Mount, v.tree.Version))
-	}
+	flags = mountFlags(*v.tree)
 	hasFolder := false
 	for _, s := range v.Secrets {
 		if v.tree.Root != v.tree.Folder() && s.Path == v.fullPath(v.tree.Root) && s.Name != "" {
@@ -260,7 +272,10 @@ func (v *vaultImport) addRows(t *output.Table) {
 	if olderVersions > 0 {
 		t.AppendText(fmt.Sprintf("Secrets whose older versions stay only in Vault: %d.\n", olderVersions))
 	}
-	v.Drafts.addText(t, v.DryRun)
+	v.Drafts.addText(t)
+	for _, line := range v.Outdated {
+		t.AppendText("outdated: " + output.Safe(line) + "\n")
+	}
 	if v.DryRun {
 		t.AppendText("This was a dry run: nothing was stored.\n")
 		return
@@ -272,9 +287,7 @@ func (v *vaultImport) addRows(t *output.Table) {
 	if len(v.AgentFlags) > 0 {
 		t.AppendText("For Vault's clients, give warder agent secrets: " + output.Safe(shellWords(v.AgentFlags)) + "\n")
 	}
-	if logins := v.Drafts.authFlags(v.cluster.Settings.Namespace); logins != nil {
-		t.AppendText("Or give warder agent vault: " + output.Safe(shellWords(append(logins, v.AgentFlags...))) + "\n")
-	}
+	v.Drafts.addNextSteps(t)
 }
 
 func shellWords(words []string) string {

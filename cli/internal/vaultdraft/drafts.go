@@ -1,9 +1,8 @@
-// Package vaultdraft translates Vault's policies and AppRoles into files for "warder apply".
+// Package vaultdraft translates Vault's policies and roles into files for "warder apply".
 //
-// A policy becomes a Cedar policy for a group, and an AppRole becomes a workload in the groups of its policies, and an issuer.
-// Only the reads and lists of key-value mounts are translated. In Vault, a rule of one policy can override a broader rule of another.
-// So a permit has an exception for the group of each such policy, and no combination of groups may do more than a token with those
-// policies.
+// A policy becomes a Cedar policy for a group. A role becomes an issuer, and a workload in the groups of its policies.
+// In Vault, a rule of one policy can override a broader rule of another. So a permit has an exception for the group of each such policy,
+// and no combination of groups may do more than a token with those policies.
 package vaultdraft
 
 import (
@@ -13,12 +12,29 @@ import (
 	"strings"
 	"time"
 
+	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/vaultsource"
 	"warder/internal/vaultorigin"
 )
 
-// maxGroups is how many groups an identity can have.
-const maxGroups = 64
+// Target describes the namespace for which the drafts are.
+type Target struct {
+	Namespace string
+	// Prefix begins the names of the workloads and issuers.
+	Prefix string
+	// Places are the folders and secrets of Vault that the namespace has, with their mounts. A folder ends with a slash. Nil means all.
+	Places []string
+	// IsOneTeam means that the import is that of a folder, so a role that uses none of Places is somebody else's.
+	IsOneTeam bool
+
+	// The namespace has these already.
+	Workloads []*warderv1.Identity
+	Issuers   []*warderv1.Issuer
+	Policies  []*warderv1.Policy
+	Keys      []*warderv1.Key
+	Databases *warderv1.ListDatabasesResponse
+	CAs       *warderv1.ListDeviceCAsResponse
+}
 
 // Drafts is the result of a translation.
 type Drafts struct {
@@ -26,98 +42,88 @@ type Drafts struct {
 	Policies  int               `json:"policies"`
 	Workloads int               `json:"workloads"`
 	AppRoles  int               `json:"appRoles"`
-	// AuthMounts are the paths of the AppRoles' mounts, below auth/.
+	JWTRoles  int               `json:"jwtRoles"` // with those for Kubernetes
+	// AuthMounts are the paths of the drafted roles' mounts, below auth/.
 	AuthMounts []string `json:"authMounts"`
 	// LeftOut names what Vault permits and the drafts do not, and what Vault demands of a sign-in.
 	LeftOut []string `json:"leftOut"`
-
-	workloads []workload
+	// Outdated names what earlier drafts have created and these lack, each with the command that ends it.
+	Outdated []string `json:"-"`
+	// Flags are those of "warder agent vault" for the logins and the engines other than KV.
+	Flags []string `json:"-"`
+	// Collisions names the workloads and issuers of the namespace that the drafts would take over.
+	Collisions []string `json:"-"`
 }
 
 const leftOutIntroduction = `# What the drafts leave out
 
-They permit only to read and list key-value secrets in one namespace, and metadata only together with the secret. A list is refused if a rule
-refuses its folder with or without the last slash. The drafts do not know the policies of Vault's entities and groups, or of Sentinel.
-Vault cannot export secret IDs, so store each one with "warder issuer secret-id add".
+- The drafts do not know the policies of Vault's entities and groups, or of Sentinel.
+- A secret's metadata can be read only together with the secret.
+- One permit covers all ways to delete a secret, so it needs "delete" below both data/ and metadata/. No draft destroys a value.
+- A list is refused if a rule refuses its folder with or without the last slash.
+- Warder does not ask Kubernetes about a token, so the token of a deleted pod logs in until it expires.
+- A role for Kubernetes without an audience accepts only the API server's, whereas Vault accepts any.
+- Vault cannot export secret IDs, so store each one with "warder issuer secret-id add".
+
+Warder does not tell these apart, so a draft gives them together:
+
+- Updating a secret, patching it, and changing its metadata. With the permit to delete, also undeleting it.
+- Encrypting, and making data keys. Signing or verifying, and reading the public key.
+- Issuing a certificate, and signing a request for one.
 
 `
 
+// drafter is one translation.
 type drafter struct {
-	namespace              string
-	mounts                 []string
-	reads, metadata, lists []endpoint
-	policies               []*policy
-	work                   work
+	Drafts
+	target    Target
+	namespace string
+	access    vaultsource.Access
+	kv        kvEndpoints
+	objects   []*object
+	policies  []*policy
+	roles     []*role
+	work      work
 }
 
-func (d *drafter) groupOf(p *policy) string { return fmt.Sprintf("Group::%q", d.namespace+"/"+p.group) }
+func (d *drafter) leaveOutf(format string, args ...any) {
+	d.LeftOut = append(d.LeftOut, fmt.Sprintf(format, args...))
+}
+
+func (d *drafter) addFile(kind, name, text string) {
+	d.Files[path.Join(d.namespace, kind, name)] = text
+}
 
 // Make returns the drafts for a namespace of Warder.
-func Make(access vaultsource.Access, namespace string) Drafts {
-	return MakeWithPrefix(access, namespace, "")
-}
+func Make(access vaultsource.Access, target Target) Drafts {
+	d := &drafter{target: target, namespace: target.Namespace, access: access, kv: newKVEndpoints(access.Mounts)}
+	d.Drafts = Drafts{Files: map[string]string{}, AuthMounts: []string{}, LeftOut: []string{}}
+	d.findObjects()
+	d.parsePolicies()
+	d.findRoles()
+	d.leaveOutOtherTeams()
+	d.nameGroups()
+	d.nameRoles()
 
-// MakeWithPrefix is like [Make], and begins the names of the workloads and issuers with a prefix.
-func MakeWithPrefix(access vaultsource.Access, namespace, prefix string) Drafts {
-	d, drafts := newDrafter(access, namespace), Drafts{Files: map[string]string{}, AuthMounts: []string{}, LeftOut: []string{}}
 	var allTexts strings.Builder
 	for _, p := range d.policies {
-		if !p.expires.IsZero() {
-			drafts.LeftOut = append(drafts.LeftOut, fmt.Sprintf("policy %q: all, because it expires at %s; what it refuses stays refused after that",
-				p.name, p.expires.UTC().Format(time.RFC3339)))
-			continue
-		}
-		if text := d.translate(p); text != "" {
-			drafts.Files[path.Join(namespace, "policies", p.group+".cedar")] = text
-			drafts.Policies++
-			allTexts.WriteString(text)
-		}
-		d.noteLosses(p)
-		for _, note := range p.notes {
-			drafts.LeftOut = append(drafts.LeftOut, fmt.Sprintf("policy %q: %s", p.name, note))
-		}
+		allTexts.WriteString(d.addPolicy(p))
 	}
-	names := chooseNames(access.Roles, func(r vaultsource.Role) (string, string) { return r.Mount, prefix + r.Name })
-	for i, role := range access.Roles {
-		notef := func(format string, args ...any) {
-			drafts.LeftOut = append(drafts.LeftOut, role.Mount+"/role/"+role.Name+": "+fmt.Sprintf(format, args...))
-		}
-		var groups []string
-		for _, p := range d.policiesOf(role) {
-			if strings.Contains(allTexts.String(), d.groupOf(p)) {
-				groups = append(groups, p.group)
-			}
-		}
-		if len(groups) > maxGroups {
-			notef("all, because a workload can be in only %d groups", maxGroups)
-			continue
-		}
-		drafts.Files[path.Join(namespace, "workloads", names[i]+".yaml")] = "groups: [" + strings.Join(groups, ", ") + "]\n"
-		drafts.Workloads++
-		drafts.addAppRole(role, namespace, names[i], notef)
-		_, hasIssuer := drafts.Files[issuerFile(namespace, names[i])]
-		drafts.workloads = append(drafts.workloads, workload{names[i], role.RoleID, groups, hasIssuer})
+	for _, r := range d.roles {
+		d.addRole(r, allTexts.String())
 	}
-	drafts.LeftOut = append(drafts.LeftOut, access.Unread...)
-	drafts.Files["LEFT-OUT.md"] = leftOutIntroduction + "    " + strings.Join(drafts.LeftOut, "\n    ") + "\n"
-	return drafts
+	d.addObjects()
+	d.compareWithNamespace()
+	d.LeftOut = append(d.LeftOut, access.Unread...)
+	d.Files["LEFT-OUT.md"] = leftOutIntroduction + "Also left out:\n\n    " + strings.Join(d.LeftOut, "\n    ") + "\n"
+	return d.Drafts
 }
 
-func newDrafter(access vaultsource.Access, namespace string) *drafter {
-	d := &drafter{namespace: namespace}
-	for _, tree := range access.Mounts {
-		data, metadata := tree.Mount, tree.Mount
-		if tree.Version == 2 {
-			data, metadata = data+"/data", metadata+"/metadata"
-			d.metadata = append(d.metadata, endpoint{tree.Mount, metadata, "read"})
-		}
-		d.mounts, d.reads, d.lists = append(d.mounts, tree.Mount), append(d.reads, endpoint{tree.Mount, data, "read"}), append(d.lists, endpoint{tree.Mount, metadata, "list"})
-	}
-	// With the prefix, a workload joins no existing group such as "admins", and no existing policy is replaced.
-	groups := chooseNames(access.Policies, func(p vaultsource.Policy) (string, string) { return "policy", groupPrefix + p.Name })
+func (d *drafter) parsePolicies() {
 	ruleCount := 0
-	for i, source := range access.Policies {
-		p := &policy{name: source.Name, group: groups[i], expires: source.Expires, kept: map[string][]string{}, isNoted: map[string]bool{}}
+	for _, source := range d.access.Policies {
+		p := newPolicy(source.Name)
+		p.expires = source.Expires
 		rules, err := parseRules(source.Text)
 		if err != nil {
 			source.Problem = fmt.Sprintf("Warder cannot parse it: %.300s", err)
@@ -128,25 +134,46 @@ func newDrafter(access vaultsource.Access, namespace string) *drafter {
 			rules, p.notes = unknownRules, []string{"all, and all other permits of whoever has it; " + source.Problem}
 		}
 		ruleCount += len(rules)
-		p.rules, p.combined = rules, map[*policy]bool{p: true}
+		p.rules = rules
 		d.policies = append(d.policies, p)
 	}
-	for _, role := range access.Roles {
-		own := d.policiesOf(role)
-		for _, p := range own {
-			for _, other := range own {
+}
+
+// nameGroups gives each policy its name in Warder, and notes which policies a workload has together.
+func (d *drafter) nameGroups() {
+	// With the prefix, a workload joins no existing group such as "admins", and no existing policy is replaced.
+	groups := chooseNames(d.policies, func(p *policy) (string, string) {
+		return "policy" + p.filling, groupPrefix + p.name + p.suffix
+	})
+	for i, p := range d.policies {
+		p.group = groups[i]
+	}
+	for w := range d.workloads {
+		for _, p := range w.policies {
+			for _, other := range w.policies {
 				p.combined[other] = true
 			}
 		}
 	}
-	return d
 }
 
-// policiesOf returns those policies of a role that exist.
-func (d *drafter) policiesOf(role vaultsource.Role) []*policy {
-	return slices.DeleteFunc(slices.Clone(d.policies), func(p *policy) bool {
-		return !slices.ContainsFunc(role.Policies, func(name string) bool { return strings.EqualFold(strings.TrimSpace(name), p.name) })
-	})
+// addPolicy returns the text that it has drafted, or "".
+func (d *drafter) addPolicy(p *policy) string {
+	if !p.expires.IsZero() {
+		d.leaveOutf("policy %s: all, because it expires at %s; what it refuses stays refused after that",
+			p, p.expires.UTC().Format(time.RFC3339))
+		return ""
+	}
+	text := d.translate(p)
+	if text != "" {
+		d.addFile("policies", p.group+".cedar", text)
+		d.Policies++
+	}
+	d.noteLosses(p)
+	for _, note := range p.notes {
+		d.leaveOutf("policy %s: %s", p, note)
+	}
+	return text
 }
 
 // chooseNames returns a name in Warder for each object. Objects that would have the same name all get a hash of their own.
@@ -165,4 +192,13 @@ func chooseNames[T any](objects []T, inVault func(T) (place, name string)) (name
 		names = append(names, choices[0])
 	}
 	return names
+}
+
+// quoteList returns a list in YAML.
+func quoteList(texts []string) string {
+	quoted := slices.Clone(texts)
+	for i, text := range quoted {
+		quoted[i] = fmt.Sprintf("%q", text)
+	}
+	return "[" + strings.Join(quoted, ", ") + "]"
 }

@@ -1,13 +1,48 @@
 package vaultdraft
 
-import "strings"
+import (
+	"slices"
+	"strings"
+
+	"warder/cli/internal/vaultsource"
+)
 
 // endpoint is one kind of request to a key-value mount, such as the reads below secret/data.
 type endpoint struct {
 	mount      string
 	folder     string // in Vault's API, without a slash at its end
-	capability string // read or list
+	capability string // such as read or list
 }
+
+// kvEndpoints has the endpoints of all key-value mounts, by what their requests do.
+type kvEndpoints struct {
+	mounts                        []string
+	reads, metadata, lists        []endpoint
+	creations, updates, deletions []endpoint
+	// wholeDeletions remove a secret with all its versions.
+	wholeDeletions []endpoint
+}
+
+func newKVEndpoints(mounts []vaultsource.Tree) (kv kvEndpoints) {
+	for _, tree := range mounts {
+		data, metadata := tree.Mount, tree.Mount
+		if tree.Version == 2 {
+			data, metadata = data+"/data", metadata+"/metadata"
+			kv.metadata = append(kv.metadata, endpoint{tree.Mount, metadata, "read"})
+		}
+		kv.mounts = append(kv.mounts, tree.Mount)
+		kv.reads = append(kv.reads, endpoint{tree.Mount, data, "read"})
+		kv.lists = append(kv.lists, endpoint{tree.Mount, metadata, "list"})
+		kv.creations = append(kv.creations, endpoint{tree.Mount, data, "create"})
+		kv.updates = append(kv.updates, endpoint{tree.Mount, data, "update"})
+		kv.deletions = append(kv.deletions, endpoint{tree.Mount, data, "delete"})
+		kv.wholeDeletions = append(kv.wholeDeletions, endpoint{tree.Mount, metadata, "delete"})
+	}
+	return kv
+}
+
+// ofValues returns the endpoints that read or store a secret's value.
+func (kv kvEndpoints) ofValues() []endpoint { return slices.Concat(kv.reads, kv.creations, kv.updates) }
 
 // within returns the secrets or folders of the endpoint that are in a pattern. found is false if there are none.
 func (e endpoint) within(p pattern) (_ pattern, found bool) {

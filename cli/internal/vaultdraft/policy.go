@@ -6,26 +6,49 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"warder/internal/policynote"
 )
 
 const (
-	// maxCondition is the size of one condition in bytes. It keeps a policy within the nodes' limits on text and terms.
+	// maxCondition is the size of one condition in bytes. It keeps a statement within the nodes' limit on terms.
 	maxCondition = 11 << 10
-	// maxSpareExceptions is how many exceptions a condition has for policies that no AppRole combines with its own.
+	// maxDraft is the size of a policy in bytes. It leaves room for the statements' scopes within the nodes' limit.
+	maxDraft = 60 << 10
+	// maxSpareExceptions is how many exceptions a condition has for policies that no role combines with its own.
 	maxSpareExceptions = 20
 )
 
 // policy is one of Vault's policies while it is translated.
 type policy struct {
-	name     string // in Vault
-	group    string // in Warder, where the policy has this name too
-	rules    []rule
-	combined map[*policy]bool    // the policies that an AppRole has together with this one, and itself
-	kept     map[string][]string // a rule's path -> the capabilities that the draft has
-	notes    []string
-	isNoted  map[string]bool
-	expires  time.Time // zero for never
+	name  string // in Vault
+	group string // in Warder, where the policy has this name too
+	// filling has the paths that templates have become in this copy of a policy, and suffix their values. See template.go.
+	filling, suffix string
+	isOfRole        bool // a role has it
+	rules           []rule
+	combined        map[*policy]bool    // the policies that a workload has together with this one, and itself
+	statements      string              // that are drafted so far
+	kept            map[string][]string // a rule's path -> the capabilities that the draft has
+	notes           []string
+	isNoted         map[string]bool
+	expires         time.Time // zero for never
 }
+
+func newPolicy(name string) *policy {
+	p := &policy{name: name, kept: map[string][]string{}, isNoted: map[string]bool{}}
+	p.combined = map[*policy]bool{p: true}
+	return p
+}
+
+func (p *policy) String() string {
+	if p.suffix == "" {
+		return fmt.Sprintf("%q", p.name)
+	}
+	return fmt.Sprintf("%q for %q", p.name, p.suffix[1:])
+}
+
+func (d *drafter) groupOf(p *policy) string { return fmt.Sprintf("Group::%q", d.namespace+"/"+p.group) }
 
 func (p *policy) notef(r rule, format string, args ...any) {
 	if note := fmt.Sprintf("path %q: ", r.path) + fmt.Sprintf(format, args...); !p.isNoted[note] {
@@ -51,24 +74,79 @@ type exception struct {
 // translate returns a policy in Cedar, or "" if it permits nothing.
 func (d *drafter) translate(p *policy) string {
 	secrets := fmt.Sprintf("resource is Credential in Namespace::%q", d.namespace)
-	var statements string
-	add := func(action, resource, conditions string) {
-		statements += fmt.Sprintf("\npermit (principal in %s, action == Action::%q, %s)%s;\n", d.groupOf(p), action, resource, conditions)
-	}
-	if reads := d.condition(p, d.reads); reads != "" {
-		add("credential.reveal", secrets, reads)
-		if metadata := d.condition(p, d.metadata); metadata != "" { // Warder's metadata has the names of the fields, and Vault's has not
-			add("credential.read", secrets, metadata+strings.TrimPrefix(reads, metadata))
+	if reads := d.condition(p, d.kv.reads); reads != "" {
+		d.permit(p, "credential.reveal", secrets, reads)
+		if metadata := d.condition(p, d.kv.metadata); metadata != "" { // Warder's metadata has the names of the fields, and Vault's has not
+			d.permit(p, "credential.read", secrets, metadata+strings.TrimPrefix(reads, metadata))
 		}
 	}
-	if lists := d.condition(p, d.lists); lists != "" {
-		add("credential.read", fmt.Sprintf("resource == Namespace::%q", d.namespace), lists)
+	if lists := d.condition(p, d.kv.lists); lists != "" {
+		d.permit(p, "credential.read", fmt.Sprintf("resource == Namespace::%q", d.namespace), lists)
 	}
-	if statements == "" {
+	d.permitChange(p, "credential.write", secrets, d.condition(p, d.kv.creations))
+	d.permitChange(p, "credential.rotate", secrets, d.condition(p, d.kv.updates))
+	d.permitChange(p, "credential.delete", secrets, d.conditionToDelete(p))
+	d.permitObjects(p)
+	if p.statements == "" {
 		return ""
 	}
-	add("token.issue", "resource", "")
-	return "// Drafted from Vault's policy \"" + escape(p.name, "*") + "\".\n" + statements
+	d.permit(p, "token.issue", "resource", "")
+	return "// Drafted from Vault's policy \"" + escape(p.name, "*") + "\".\n" + d.noteEmptyGroups(p) + p.statements
+}
+
+// noteEmptyGroups returns the comments that keep a node from taking a group without members for a misspelling of a similar one.
+func (d *drafter) noteEmptyGroups(p *policy) (notes string) {
+	for _, other := range d.policies {
+		if !other.isOfRole && len(p.statements)+len(notes) < maxDraft && strings.Contains(p.statements, d.groupOf(other)) {
+			notes += policynote.MayBeMissing(d.groupOf(other)) + "\n"
+		}
+	}
+	return notes
+}
+
+func (d *drafter) permit(p *policy, action, resource, conditions string) {
+	p.statements += fmt.Sprintf("\npermit (principal in %s, action == Action::%q, %s)%s;\n", d.groupOf(p), action, resource, conditions)
+}
+
+// permitChange names the kind Workload, because only such a permit lets a workload change a secret.
+func (d *drafter) permitChange(p *policy, action, resource, conditions string) {
+	if conditions != "" {
+		const format = "\npermit (principal is Workload in %s, action == Action::%q, %s)%s\nunless { context.moves || context.destroys };\n"
+		p.statements += fmt.Sprintf(format, d.groupOf(p), action, resource, conditions)
+	}
+}
+
+// conditionToDelete demands both of Vault's ways to delete, because one action in Warder covers them.
+func (d *drafter) conditionToDelete(p *policy) string {
+	hasPartner := func(r rule) bool {
+		return mayShare(r, d.kv.deletions, p, d.kv.wholeDeletions) || mayShare(r, d.kv.wholeDeletions, p, d.kv.deletions)
+	}
+	latest, whole := d.condition(p, d.kv.deletions), d.condition(p, d.kv.wholeDeletions)
+	isDrafted := latest != "" && whole != "" && len(p.statements)+len(latest)+len(whole) <= maxDraft
+	for _, r := range p.rules {
+		if !isDrafted || !hasPartner(r) {
+			p.kept[r.path] = slices.DeleteFunc(p.kept[r.path], func(capability string) bool { return capability == "delete" })
+		}
+	}
+	if !isDrafted {
+		return ""
+	}
+	return latest + strings.TrimPrefix(whole, latest)
+}
+
+// mayShare reports whether a rule at its endpoints, and one of a policy's rules at the other endpoints, permit the same secret.
+// Both lists have one endpoint for each mount.
+func mayShare(r rule, own []endpoint, p *policy, others []endpoint) bool {
+	for i, e := range own {
+		permitted, isPermitted := e.permitted(r)
+		if isPermitted && slices.ContainsFunc(p.rules, func(other rule) bool {
+			also, isAlso := others[i].permitted(other)
+			return isAlso && also.overlaps(permitted)
+		}) {
+			return true
+		}
+	}
+	return false
 }
 
 // condition returns the "when" and "unless" for what a policy permits at some endpoints, or "" if that is nothing.
@@ -108,7 +186,7 @@ func (d *drafter) condition(p *policy, endpoints []endpoint) string {
 			}
 		}
 		text := strings.Join(parts, " &&\n        ")
-		if size+len(text) > maxCondition {
+		if size+len(text) > min(maxCondition, maxDraft-len(p.statements)) {
 			p.notef(c.rule, "%s: the draft would be too long", c.capability)
 			continue
 		}
@@ -169,54 +247,4 @@ func (d *drafter) clause(r rule, e endpoint, permitted pattern) (clause, error) 
 		}
 	}
 	return c, nil
-}
-
-// noteLosses names the rules and capabilities that a translated policy lacks.
-func (d *drafter) noteLosses(p *policy) {
-	builtIn := 0
-	for _, r := range p.rules {
-		isInMount := func(mount string) bool { return strings.HasPrefix(r.path, mount+"/") }
-		reachesMount := func(mount string) bool {
-			_, found := r.below(mount)
-			return found
-		}
-		lost := slices.DeleteFunc(slices.Clone(r.capabilities), func(capability string) bool { return slices.Contains(p.kept[r.path], capability) })
-		switch first := r.segments[0]; {
-		case r.denies() || len(r.capabilities) == 0:
-			continue
-		case p.name == "default" && (first == "sys" || first == "identity" || first == "cubbyhole" || strings.HasPrefix(r.path, "auth/token/")):
-			builtIn++
-			continue
-		case r.isTemplate:
-			p.notef(r, "all, because it is a template")
-			continue
-		case !slices.ContainsFunc(d.mounts, reachesMount):
-			p.notef(r, "all, because it is in no key-value mount%s", adviceFor(r.path))
-			continue
-		case r.restriction != "":
-			p.notef(r, "all, because Warder cannot enforce %s", r.restriction)
-			continue
-		case len(lost) > 0:
-			p.notef(r, "%s", strings.Join(lost, ", "))
-		}
-		if slices.Contains(p.kept[r.path], "list") && !r.isExact() && !r.isPrefix && r.last() != "" {
-			p.notef(r, "lists of the folders that it matches without their slash")
-		}
-		if !slices.ContainsFunc(d.mounts, isInMount) {
-			p.notef(r, "what it permits outside the key-value mounts")
-		}
-	}
-	if builtIn > 0 {
-		p.notes = append(p.notes, fmt.Sprintf("%d rules for Vault's own paths below sys, auth/token, identity and cubbyhole", builtIn))
-	}
-}
-
-// adviceFor names the action for a path of the transit or database engine. A draft cannot know what the key or role is called in Warder.
-func adviceFor(path string) string {
-	for _, pair := range [][2]string{{"/encrypt/", "key.encrypt"}, {"/decrypt/", "key.decrypt"}, {"/rewrap/", "key.rewrap"}, {"/creds/", "database.connect"}} {
-		if strings.Contains(path, pair[0]) {
-			return "; Warder's action is " + pair[1]
-		}
-	}
-	return ""
 }

@@ -30,7 +30,7 @@ var oldCapabilities = map[string]string{
 	"deny": "deny", "read": "read list", "write": "create read update delete list", "sudo": "create read update delete list sudo",
 }
 
-// parseRules parses a policy in HCL or JSON. It merges the rules for the same path, as Vault does.
+// parseRules parses a policy in HCL or JSON.
 func parseRules(text string) (rules []rule, err error) {
 	defer func() {
 		if recover() != nil { // the library panics for some malformed strings
@@ -44,21 +44,29 @@ func parseRules(text string) (rules []rule, err error) {
 	if err != nil {
 		return nil, err
 	}
-	positions := map[string]int{}
 	for _, item := range file.Node.(*ast.ObjectList).Filter("path").Items {
 		r, err := parseRule(item)
 		if err != nil {
 			return nil, err
 		}
+		rules = append(rules, r)
+	}
+	return mergeRules(rules), nil
+}
+
+// mergeRules joins the rules for the same path, as Vault does.
+func mergeRules(rules []rule) (merged []rule) {
+	positions := map[string]int{}
+	for _, r := range rules {
 		at, isKnown := positions[r.path]
 		if !isKnown {
-			at = len(rules)
-			positions[r.path], rules = at, append(rules, r)
+			at = len(merged)
+			positions[r.path], merged = at, append(merged, r)
 		}
-		rules[at].capabilities = slices.Compact(slices.Sorted(slices.Values(slices.Concat(rules[at].capabilities, r.capabilities))))
-		rules[at].restriction = cmp.Or(rules[at].restriction, r.restriction)
+		merged[at].capabilities = slices.Compact(slices.Sorted(slices.Values(slices.Concat(merged[at].capabilities, r.capabilities))))
+		merged[at].restriction = cmp.Or(merged[at].restriction, r.restriction)
 	}
-	return rules, nil
+	return merged
 }
 
 func parseRule(item *ast.ObjectItem) (r rule, err error) {
@@ -73,21 +81,58 @@ func parseRule(item *ast.ObjectItem) (r rule, err error) {
 	if err := hcl.DecodeObject(&decoded, body); err != nil {
 		return r, err
 	}
-	r.path = strings.TrimPrefix(item.Keys[0].Token.Value().(string), "/")
+	r.setPath(item.Keys[0].Token.Value().(string))
 	if len(r.path) > maxPath {
 		return r, fmt.Errorf("the path %.40q is longer than %d bytes", r.path, maxPath)
 	}
-	r.stem = r.path[:strings.IndexAny(r.path+"*", "+*{")]
-	r.pattern, r.capabilities = parsePattern(r.path), append(decoded.Capabilities, strings.Fields(oldCapabilities[decoded.Policy])...)
-	if start, _, isTemplate := strings.Cut(r.path, "{{"); isTemplate {
-		r.pattern, r.isTemplate = parsePattern(start+"*"), true
-	}
+	r.capabilities = append(decoded.Capabilities, strings.Fields(oldCapabilities[decoded.Policy])...)
 	for _, setting := range body.List.Items {
 		if key := fmt.Sprint(setting.Keys[0].Token.Value()); !slices.Contains([]string{"capabilities", "policy", "comment", "subscribe_event_types"}, key) {
 			r.restriction = key
 		}
 	}
 	return r, nil
+}
+
+func (r *rule) setPath(path string) {
+	r.path = strings.TrimPrefix(path, "/")
+	r.stem = r.path[:strings.IndexAny(r.path+"*", "+*{")]
+	start, _, isTemplate := strings.Cut(r.path, "{{")
+	if isTemplate {
+		start += "*"
+	}
+	r.pattern, r.isTemplate = parsePattern(start), isTemplate
+}
+
+// isBuiltIn reports whether the rule is for Vault's own paths.
+func (r rule) isBuiltIn() bool {
+	return slices.Contains([]string{"sys", "identity", "cubbyhole"}, r.segments[0]) || strings.HasPrefix(r.path, "auth/token/")
+}
+
+func (r rule) matches(path string) bool {
+	return r.overlaps(pattern{segments: strings.Split(path, "/")})
+}
+
+// permitAt returns the rule that decides about a path, among those without a template, and whether it gives a capability.
+func permitAt(rules []rule, path, capability string) (deciding rule, permits bool) {
+	isFound := false
+	for _, r := range rules {
+		if r.isTemplate || !r.matches(path) {
+			continue
+		}
+		isSamePath := r.path == deciding.path && r.permits(capability) // Vault joins the rules of several policies for one path
+		if !isFound || isSamePath || r.overrides(deciding) {
+			deciding, isFound = r, true
+		}
+	}
+	return deciding, isFound && deciding.permits(capability)
+}
+
+// isOverridden reports whether one of some rules may take away a capability that a rule gives at a path.
+func isOverridden(r rule, others []rule, path, capability string) bool {
+	return slices.ContainsFunc(others, func(other rule) bool {
+		return !other.permits(capability) && other.matches(path) && other.overrides(r)
+	})
 }
 
 func (r rule) denies() bool { return slices.Contains(r.capabilities, "deny") }

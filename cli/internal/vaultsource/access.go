@@ -1,6 +1,7 @@
 package vaultsource
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"net/http"
@@ -16,8 +17,15 @@ type Access struct {
 	Mounts   []Tree // of the key-value engine, without a root
 	Policies []Policy
 	Roles    []Role
-	// Unread names the auth methods whose roles are missing, each with the reason.
-	Unread []string
+	Keys     []Key
+	// DatabaseRoles and CertificateRoles are those of the engines database and pki.
+	DatabaseRoles    []DatabaseRole
+	CertificateRoles []CertificateRole
+	// Entities is empty unless a policy's template needs them.
+	Entities map[Alias]Entity
+	// Unread names what is missing, each with the reason. LacksRoles means that some roles of Roles' methods are among that.
+	Unread     []string
+	LacksRoles bool
 }
 
 // Policy is an ACL policy. If Vault does not return it, Problem says why.
@@ -26,29 +34,28 @@ type Policy struct {
 	Expires             time.Time // only OpenBao sets it
 }
 
-// Role is an AppRole.
-type Role struct {
-	Mount, Name   string   `json:"-"`
-	Policies      []string `json:"token_policies"` // with "default", unless HasNoDefault
-	HasNoDefault  bool     `json:"token_no_default_policy"`
-	SecretIDCIDRs []string `json:"secret_id_bound_cidrs"`
-	TokenCIDRs    []string `json:"token_bound_cidrs"`
-	SecretIDUses  int      `json:"secret_id_num_uses"`
-	TokenUses     int      `json:"token_num_uses"`
-	// RoleID is empty if Vault does not return it.
-	RoleID string `json:"role_id"`
-	// NeedsSecretID is false if the role ID is enough for a login.
-	NeedsSecretID bool `json:"bind_secret_id"`
-	// These are in seconds. Renewals prolong a token up to MaxTTL, or for ever if it has a Period.
-	MaxTTL         int `json:"token_max_ttl"`
-	ExplicitMaxTTL int `json:"token_explicit_max_ttl"`
-	Period         int `json:"token_period"`
-}
-
 // mount is Vault's description of an engine or an auth method.
 type mount struct {
-	Path, Type string
-	Options    struct{ Version string }
+	Path, Type, Accessor string
+	Options              struct{ Version string }
+	Config               Lifetimes
+}
+
+// Lifetimes are a mount's defaults for tokens and leases, in seconds.
+type Lifetimes struct {
+	DefaultTTL int `json:"default_lease_ttl"`
+	MaxTTL     int `json:"max_lease_ttl"`
+}
+
+// Of returns how long a lease lasts at first, and with all renewals. Its arguments are a role's settings in seconds, or 0.
+func (l Lifetimes) Of(roleTTL, roleMaxTTL int) (ttl, maxTTL time.Duration) {
+	const systemDefault = 768 * 60 * 60
+	longest := cmp.Or(l.MaxTTL, systemDefault)
+	if roleMaxTTL > 0 {
+		longest = min(longest, roleMaxTTL)
+	}
+	first := min(cmp.Or(roleTTL, l.DefaultTTL, systemDefault), longest)
+	return time.Duration(first) * time.Second, time.Duration(longest) * time.Second
 }
 
 // kvVersion returns the version of the key-value engine, or 0 for another engine.
@@ -62,7 +69,7 @@ func (m mount) kvVersion() int {
 	return 1
 }
 
-// ReadAccess returns all policies, and the mounts and AppRoles that the token can see.
+// ReadAccess returns all policies, and the mounts and roles that the token can see.
 func (c *Client) ReadAccess(ctx context.Context) (access Access, err error) {
 	var mounts struct{ Secret, Auth map[string]mount }
 	var policies []string
@@ -70,7 +77,7 @@ func (c *Client) ReadAccess(ctx context.Context) (access Access, err error) {
 		policies, err = c.list(ctx, "sys/policies/acl")
 	}
 	if statusOf(err) != 0 {
-		return access, failure.Refusal("let the token list and read sys/policies/acl/* and auth/approle/role/*, or leave out --drafts",
+		return access, failure.Refusal("let the token list and read sys/policies/acl/* and the roles below auth/, or leave out --drafts",
 			"%s does not list its policies: %w", c, err)
 	} else if err != nil {
 		return access, err
@@ -86,7 +93,7 @@ func (c *Client) ReadAccess(ctx context.Context) (access Access, err error) {
 			Expiration time.Time
 		}
 		switch err := c.get(ctx, "sys/policies/acl/"+name, "", &answer); {
-		case name == "root": // it has no text, and no AppRole can have it
+		case name == "root": // it has no text, and no role can have it
 		case statusOf(err) != 0:
 			access.Policies = append(access.Policies, Policy{Name: name, Problem: "Vault does not return it: " + err.Error()})
 		case err != nil:
@@ -95,55 +102,54 @@ func (c *Client) ReadAccess(ctx context.Context) (access Access, err error) {
 			access.Policies = append(access.Policies, Policy{Name: name, Text: answer.Policy, Expires: answer.Expiration})
 		}
 	}
-	hasAppRoles := false
-	for _, path := range slices.Sorted(maps.Keys(mounts.Auth)) {
-		switch kind := mounts.Auth[path].Type; kind {
-		case "token", "ns_token":
-		case "approle":
-			hasAppRoles = true
-			if err := c.readRoles(ctx, "auth/"+strings.TrimSuffix(path, "/"), &access); err != nil {
-				return access, err
-			}
-		default:
-			access.Unread = append(access.Unread, "auth/"+path+": the roles and users of the method "+kind)
-		}
+	r := accessReader{c, &access}
+	if err := r.readAuthMethods(ctx, mounts.Auth); err != nil {
+		return access, err
 	}
-	if !hasAppRoles {
-		access.Unread = append(access.Unread, "AppRoles: Vault shows the token no mount of that method")
+	if err := r.readEngines(ctx, mounts.Secret); err != nil {
+		return access, err
 	}
-	return access, nil
+	err = r.readEntities(ctx)
+	return access, err
 }
 
-func (c *Client) readRoles(ctx context.Context, mount string, into *Access) error {
-	check := func(path string, err error) (found bool, _ error) {
-		if status := statusOf(err); status == 0 {
-			return err == nil, err
-		} else if status != http.StatusNotFound {
-			into.Unread = append(into.Unread, path+": Vault does not return it: "+err.Error())
-		}
-		return false, nil
+// accessReader adds to an [Access]. It notes what Vault refuses, and goes on.
+type accessReader struct {
+	client *Client
+	*Access
+}
+
+// check returns only those errors that are not Vault's answer about the path.
+func (r accessReader) check(path string, err error) (found bool, _ error) {
+	status := statusOf(err)
+	if status == 0 {
+		return err == nil, err
 	}
-	names, err := c.list(ctx, mount+"/role")
-	if _, err := check(mount+"/role", err); err != nil {
-		return err
+	if status != http.StatusNotFound {
+		r.Unread = append(r.Unread, path+": Vault does not return it: "+err.Error())
+	}
+	return false, nil
+}
+
+func (r accessReader) read(ctx context.Context, path string, data any) (found bool, _ error) {
+	return r.check(path, r.client.get(ctx, path, "", data))
+}
+
+// readEach returns the objects of a folder. newObject returns the value into which it decodes one.
+func readEach[T any](ctx context.Context, r accessReader, folder string, newObject func(name string) T) (all []T, _ error) {
+	names, err := r.client.list(ctx, folder)
+	if _, err := r.check(folder, err); err != nil {
+		return nil, err
 	}
 	for _, name := range names {
-		role := Role{Mount: mount, Name: name}
-		path := mount + "/role/" + name
-		found, err := check(path, c.get(ctx, path, "", &role))
+		object := newObject(name)
+		found, err := r.read(ctx, folder+"/"+name, &object)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		if !found {
-			continue
+		if found {
+			all = append(all, object)
 		}
-		if _, err := check(path+"/role-id", c.get(ctx, path+"/role-id", "", &role)); err != nil {
-			return err
-		}
-		if !role.HasNoDefault {
-			role.Policies = append(role.Policies, "default")
-		}
-		into.Roles = append(into.Roles, role)
 	}
-	return nil
+	return all, nil
 }

@@ -1,4 +1,4 @@
-// Package vaultsource reads a tree of secrets, the policies and the AppRoles of a running Vault or OpenBao. It changes nothing there.
+// Package vaultsource reads a tree of secrets, the policies and the roles of a running Vault or OpenBao. It changes nothing there.
 package vaultsource
 
 import (
@@ -39,6 +39,7 @@ const (
 type Client struct {
 	address, namespace, token string
 	http                      *http.Client
+	network                   sockets.Network
 }
 
 // New returns a client for the server that the variables of the vault or bao command name. The caller must close it.
@@ -67,6 +68,7 @@ func New(network sockets.Network, getenv func(string) string, home string) (*Cli
 	if err != nil {
 		return nil, err
 	}
+	c.network = network
 	transport := &http.Transport{
 		DialContext: network.DialFunc, TLSClientConfig: config, Proxy: http.ProxyFromEnvironment, MaxIdleConnsPerHost: concurrentRequests,
 	}
@@ -115,8 +117,8 @@ func (c *Client) String() string {
 	return c.address + ", namespace " + c.namespace
 }
 
-// HasNamespace reports whether the requests name a namespace.
-func (c *Client) HasNamespace() bool { return c.namespace != "" }
+// Namespace returns the namespace that the requests name, or "".
+func (c *Client) Namespace() string { return c.namespace }
 
 // statusError is an answer about one path, after which the others can still be read.
 type statusError struct {

@@ -39,7 +39,10 @@ func (s *Store) verifyJWT(ctx context.Context, issuer *Issuer, presented attempt
 	var payload []byte
 	err = s.keys.verifyWith(ctx, issuer, func(keys []jose.JSONWebKey) (err error) {
 		for _, key := range keys {
-			if header.KeyID != "" && header.KeyID != key.KeyID || key.Algorithm != "" && key.Algorithm != header.Algorithm {
+			if header.KeyID != "" && key.KeyID != "" && header.KeyID != key.KeyID { // a key that was given in PEM has no ID
+				continue
+			}
+			if key.Algorithm != "" && key.Algorithm != header.Algorithm {
 				continue
 			}
 			if payload, err = signed.Verify(key.Key); err == nil {

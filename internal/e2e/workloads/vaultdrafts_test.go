@@ -124,7 +124,7 @@ func TestDraftsNeverPermitMoreThanVault(t *testing.T) {
 
 	folder := filepath.Join(t.TempDir(), "drafts")
 	cluster.Env = programs.VaultEnv(t.TempDir(), vault.Address, vault.Token)
-	for _, flags := range []string{"secret --drafts " + folder, "teams/kv", "old"} {
+	for _, flags := range []string{"teams/kv", "old", "secret --drafts " + folder} {
 		cluster.Run(t, strings.Fields("credential import --namespace shop --rename-collisions --from-vault "+flags)...)
 	}
 	for i := appRoles; i < workloads; i++ {

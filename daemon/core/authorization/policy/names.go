@@ -52,10 +52,14 @@ func (r statementReviewer) checkExists(uid types.EntityUID) {
 	case !isMissing:
 	case isNeeded:
 		r.refuseUnlessMeant(uid, message, hint)
-	case uid.Type == "Group" && r.IsPlan && !r.resemblesAnother(uid): // a folder often has a group's policy before its first member
+	case uid.Type == "Group" && r.IsPlan && r.isSpeltAsMeant(uid): // a folder often has a group's policy before its first member
 	default:
 		r.warn(string(uid.ID), message, hint)
 	}
+}
+
+func (r statementReviewer) isSpeltAsMeant(uid types.EntityUID) bool {
+	return policynote.Has(r.text.document, uid.String()) || !r.resemblesAnother(uid)
 }
 
 // refuseUnlessMeant only warns if the policy says that the entity may be missing.

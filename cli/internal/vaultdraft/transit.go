@@ -1,0 +1,67 @@
+package vaultdraft
+
+import (
+	"slices"
+
+	warderv1 "warder/api/warder/v1"
+	"warder/cli/internal/vaultsource"
+	"warder/internal/slicesx"
+)
+
+var signingKeyTypes = []string{"ecdsa-p256", "ecdsa-p384", "ed25519", "rsa-2048", "rsa-3072", "rsa-4096"}
+
+func (d *drafter) keys() (all []*object) {
+	for _, key := range d.access.Keys {
+		o := &object{mount: key.Mount, inVault: key.Name, kind: "Key", uses: usesOfKey(key), isForeign: d.hasOwnKey}
+		o.draft = func(o *object) { d.addKey(o, key) }
+		if key.IsDerived {
+			o.problem = "Warder has no derived keys"
+		} else if key.Type != "aes256-gcm96" && !slices.Contains(signingKeyTypes, key.Type) {
+			o.problem = "Warder has no keys of the type " + key.Type
+		}
+		all = append(all, o)
+	}
+	return all
+}
+
+// usesOfKey lacks datakey, because its action key.encrypt gives more. The endpoint reads a key before it signs or verifies.
+func usesOfKey(key vaultsource.Key) []use {
+	at := func(verb string) string { return key.Mount + "/" + verb + "/" + key.Name }
+	uses := []use{{at("keys"), "read", []string{"key.read"}}}
+	if !slices.Contains(signingKeyTypes, key.Type) {
+		for _, verb := range []string{"encrypt", "decrypt", "rewrap"} {
+			uses = append(uses, use{at(verb), "update", []string{"key." + verb}})
+		}
+		return uses
+	}
+	hashes := []string{""}
+	if key.Type == "ecdsa-p256" { // Warder's key has only this hash
+		hashes = append(hashes, "/sha2-256")
+	}
+	for _, hash := range hashes {
+		uses = append(uses, use{at("sign") + hash, "update", []string{"key.read", "key.sign"}})
+		uses = append(uses, use{at("verify") + hash, "update", []string{"key.read"}})
+	}
+	return uses
+}
+
+func (d *drafter) storedKey(name string) *warderv1.Key {
+	return slicesx.First(d.target.Keys, func(key *warderv1.Key) bool { return key.GetName() == name })
+}
+
+// hasOwnKey reports whether a key was generated in Warder, and so cannot be Vault's.
+func (d *drafter) hasOwnKey(name string) bool {
+	key := d.storedKey(name)
+	return key != nil && !slices.ContainsFunc(key.GetVersions(), (*warderv1.KeyVersion).GetImported)
+}
+
+func (d *drafter) addKey(o *object, key vaultsource.Key) {
+	flag := "--vault-key"
+	if slices.Contains(signingKeyTypes, key.Type) {
+		flag = "--vault-signing-key"
+	}
+	d.Flags = append(d.Flags, flag, key.Mount+"/"+key.Name+"="+d.fullName(o))
+	if d.storedKey(o.name) == nil {
+		d.leaveOutf("%s/keys/%s: the key itself; export it, and store it with warder key import %s", key.Mount, key.Name, d.fullName(o))
+	}
+}
