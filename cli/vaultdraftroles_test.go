@@ -88,13 +88,16 @@ func TestRolesBecomeIssuersThatAdmitNoMore(t *testing.T) {
 	wantInDrafts(t, drafts, "issuers/web.yaml\npreset: approle", "--vault-role kubernetes/web=kubernetes-web", "!no_child_tokens")
 }
 
-// decide asks about a drafted workload. target is a path in Vault, or TYPE:NAME.
+// decide asks about a drafted workload. target is a path in Vault, PATH@ENDPOINT, or TYPE:NAME.
 func decide(drafts vaultdraft.Drafts, set *policy.Set, workload, action, target string) bool {
 	shop := identity.MustName("shop")
 	request := policy.Request{
 		Principal: identity.Principal{Kind: identity.Workload, Namespace: shop, Name: shop}, Action: policy.Action(action),
 		Resource: policy.Resource{Type: policy.Credential, Namespace: shop, Name: shop}, Context: map[string]any{"vault_path": target},
 		Loosens: new(false), Destroys: new(false),
+	}
+	if path, endpoint, isDeletion := strings.Cut(target, "@"); isDeletion {
+		request.Context = map[string]any{"vault_path": path, "vault_endpoint": endpoint}
 	}
 	if kind, name, isObject := strings.Cut(target, ":"); isObject {
 		request.Resource.Type, request.Resource.Name, request.Context = policy.ResourceType(kind), identity.MustName(name), nil
@@ -110,7 +113,8 @@ func TestDraftsOfWritesAndKeys(t *testing.T) {
 		{"secret/data/a/* create", "x read", "credential.write secret/a/x", "!credential.rotate secret/a/x", "!credential.write secret/b"},
 		{"secret/* update", "secret/data/a read", "credential.rotate secret/b", "!credential.rotate secret/a", "!credential.write secret/b"},
 		{"secret/data/a patch", "x read", "!credential.rotate secret/a"},
-		{"secret/data/* delete; secret/metadata/a delete", "x read", "credential.delete secret/a", "!credential.delete secret/b"},
+		{"secret/data/* delete; secret/metadata/a delete", "x read", "credential.delete secret/b@data", "!credential.delete secret/b@metadata"},
+		{"secret/* update", "secret/destroy/a deny", "credential.delete secret/a@delete", "!credential.delete secret/a@destroy"},
 		{"secret/data/* delete; old/a delete", "x read", "credential.delete old/a", "!credential.delete secret/a"},
 		{"transit/encrypt/* update", "x read", "key.encrypt Key:k", "!key.decrypt Key:k", "!key.encrypt Key:derived"},
 		{"transit/* update; transit/decrypt/k read", "transit/rewrap/+ deny", "key.encrypt Key:k", "!key.decrypt Key:k", "!key.rewrap Key:k"},

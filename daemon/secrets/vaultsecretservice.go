@@ -28,6 +28,7 @@ var credentialDestroy = policy.Declare(policy.ActionSpec{
 	Doc: "with credential.delete, destroy values for good through Vault's API; only a permit that names this action gives it",
 	Context: []policy.ContextAttribute{
 		{Name: policy.VaultPathAttribute, Type: policy.TypeString, Default: "", Doc: "the secret's path in Vault, such as secret/prod/db"},
+		policy.VaultEndpointContext(),
 	},
 })
 
@@ -147,6 +148,7 @@ func (s vaultSecretService) deletionTarget(ctx context.Context, caller access.Ca
 	if err != nil {
 		return target, err
 	}
+	target.Context = contextOfDeletion(request.GetVaultPath(), endpointOf(request))
 	mayDestroyWith := func(action policy.Action) bool {
 		asked := caller.PolicyRequest(action, target.Resource, target.Context)
 		asked.Loosens, asked.Destroys = new(false), new(true)
@@ -155,6 +157,23 @@ func (s vaultSecretService) deletionTarget(ctx context.Context, caller access.Ca
 	wantsToDestroy := request.GetDeletion() != warderv1.VaultDeletion_VAULT_DELETION_VERSIONS
 	target.Object = wantsToDestroy && mayDestroyWith(credentialDestroy) && mayDestroyWith(policy.CredentialDelete)
 	return target, nil
+}
+
+func contextOfDeletion(path, endpoint string) map[string]any {
+	return map[string]any{policy.VaultPathAttribute: path, policy.VaultEndpointAttribute: endpoint}
+}
+
+// endpointOf returns the endpoint at which Vault serves a deletion.
+func endpointOf(request *warderv1.DeleteVaultSecretRequest) string {
+	switch deletion := toVaultDeletion(request); {
+	case deletion.IsWhole:
+		return "metadata"
+	case deletion.ShowsDestroyed:
+		return "destroy"
+	case len(deletion.Versions) > 0:
+		return "delete"
+	}
+	return "data"
 }
 
 func toVaultDeletion(request *warderv1.DeleteVaultSecretRequest) credential.VaultDeletion {
@@ -204,8 +223,9 @@ func (s vaultSecretService) DeleteVaultSecret(
 }
 
 func (s vaultSecretService) undeletionTarget(ctx context.Context, _ access.Caller, message any) (access.Target, error) {
-	target, err := s.existingPathTarget(ctx, message, message.(*warderv1.UndeleteVaultSecretRequest).GetVaultPath())
-	target.Also = &access.Permission{Action: policy.CredentialDelete, Resource: target.Resource, Context: target.Context}
+	path := message.(*warderv1.UndeleteVaultSecretRequest).GetVaultPath()
+	target, err := s.existingPathTarget(ctx, message, path)
+	target.Also = &access.Permission{Action: policy.CredentialDelete, Resource: target.Resource, Context: contextOfDeletion(path, "undelete")}
 	return target, err
 }
 
@@ -221,7 +241,7 @@ func (s vaultSecretService) UndeleteVaultSecret(
 func actionsBehindVault() []policy.Action {
 	return []policy.Action{
 		policy.CredentialRead, policy.CredentialReveal, policy.CredentialWrite, policy.CredentialRotate, policy.CredentialDelete,
-		policy.KeyRead, policy.KeyEncrypt, policy.KeyDecrypt, policy.KeyRewrap, policy.KeySign, databaseConnect,
+		policy.KeyRead, policy.KeyEncrypt, policy.KeyDecrypt, policy.KeyRewrap, policy.KeySign, databaseConnect, policy.CertificateIssue,
 	}
 }
 
@@ -233,28 +253,27 @@ func (s vaultSecretService) ListVaultRights(
 		return nil, err
 	}
 	caller, policies, response := rpc.CallerOf(ctx), s.policies.Latest(ctx), &warderv1.ListVaultRightsResponse{}
+	facts := contextOfDeletion(request.GetVaultPath(), request.GetVaultEndpoint())
 	for _, action := range actionsBehindVault() {
-		if mayBePermitted(policies, caller.PolicyRequest(action, resource, nil), request.GetVaultPath()) {
+		if mayBePermitted(policies, caller.PolicyRequest(action, resource, nil), facts) {
 			response.Actions = append(response.Actions, string(action))
 		}
 	}
 	return response, nil
 }
 
-// mayBePermitted reports whether the policies permit some ordinary request for a path in Vault, and the token that it needs.
-func mayBePermitted(policies *policy.Set, use policy.Request, path string) bool {
+// mayBePermitted reports whether the policies permit some ordinary request with these facts, and the token that it needs.
+func mayBePermitted(policies *policy.Set, use policy.Request, facts map[string]any) bool {
 	spec := use.Action.Spec()
 	if !slices.Contains(spec.Resources, use.Resource.Type) || !policies.Reaches(use) {
 		return false
 	}
 	asked := policy.Question{Request: use}
-	asked.Loosens, asked.Destroys = new(false), new(false)
+	asked.Loosens, asked.Destroys, asked.Context = new(false), new(false), map[string]any{}
 	for _, attribute := range spec.Context {
-		switch attribute.Name {
-		case policy.VaultPathAttribute:
-			asked.Context = credential.ContextOfPath(path)
-		case policy.MovesAttribute:
-		default:
+		if value, isKnown := facts[attribute.Name]; isKnown {
+			asked.Context[attribute.Name] = value
+		} else if attribute.Name != policy.MovesAttribute {
 			asked.Unknown = append(asked.Unknown, attribute.Name)
 		}
 	}

@@ -20,8 +20,7 @@ const maxCapabilityPaths = 100
 // need is what one of Vault's capabilities on a path takes in Warder.
 type need struct {
 	capability string
-	resource   *warderv1.Resource
-	vaultPath  string
+	question   *warderv1.ListVaultRightsRequest
 	actions    []string // all of them; none if every caller has the capability
 }
 
@@ -88,16 +87,16 @@ func (s *Server) needs(namespace, path string) []need {
 
 // capabilities returns the capabilities whose actions the caller has, sorted, or only "deny".
 func (d Direct) capabilities(ctx context.Context, needs []need) (capabilities []string, _ error) {
-	rights := map[*warderv1.Resource][]string{}
+	rights := map[*warderv1.ListVaultRightsRequest][]string{}
 	for _, n := range needs {
-		if _, isKnown := rights[n.resource]; !isKnown && len(n.actions) > 0 {
-			reply, err := d.vaultSecrets().ListVaultRights(ctx, &warderv1.ListVaultRightsRequest{Resource: n.resource, VaultPath: n.vaultPath})
+		if _, isKnown := rights[n.question]; !isKnown && len(n.actions) > 0 {
+			reply, err := d.vaultSecrets().ListVaultRights(ctx, n.question)
 			if err != nil {
 				return nil, err
 			}
-			rights[n.resource] = reply.GetActions()
+			rights[n.question] = reply.GetActions()
 		}
-		isLacking := func(action string) bool { return !slices.Contains(rights[n.resource], action) }
+		isLacking := func(action string) bool { return !slices.Contains(rights[n.question], action) }
 		if !slices.ContainsFunc(n.actions, isLacking) {
 			capabilities = append(capabilities, n.capability)
 		}
@@ -130,16 +129,18 @@ func (k *KV) needs(mount, path string) (needs []need) {
 	mount = strings.TrimPrefix(mount, k.Namespace)
 	if namespace := k.namespaceOf(asFolder(path)); namespace != "" && (k.IsVersion1 || endpoint == "metadata") {
 		folder := &warderv1.Resource{Type: "namespace", Namespace: namespace}
-		needs = append(needs, need{"list", folder, mount + "/" + asFolder(path), []string{"credential.read"}})
+		question := &warderv1.ListVaultRightsRequest{Resource: folder, VaultPath: mount + "/" + asFolder(path)}
+		needs = append(needs, need{"list", question, []string{"credential.read"}})
 	}
 	at, isServed := k.locate(mount, path)
 	if !isServed {
 		return needs
 	}
 	secret := &warderv1.Resource{Type: "credential", Namespace: at.namespace, Name: at.names()[0]}
+	question := &warderv1.ListVaultRightsRequest{Resource: secret, VaultPath: at.full(), VaultEndpoint: endpoint}
 	for capability, verbs := range kvActions[endpoint] {
 		if capability == "read" || (k.writer != nil && at.name == "") {
-			needs = append(needs, need{capability, secret, at.full(), withPrefix("credential.", strings.Fields(verbs))})
+			needs = append(needs, need{capability, question, withPrefix("credential.", strings.Fields(verbs))})
 		}
 	}
 	return needs
@@ -180,6 +181,14 @@ func (m databaseMount) needs(mount, path string) []need {
 	return needOfObject("read", "database.connect", "databaserole", target)
 }
 
+func (p *PKI) needs(_, path string) []need {
+	verb, role, _ := strings.Cut(path, "/")
+	if verb != "issue" && verb != "sign" {
+		return nil
+	}
+	return needOfObject("update", "certificate.issue", "deviceprofile", p.Roles[role].Profile)
+}
+
 // needOfObject returns nothing for an empty name, which stands for a path that no flag maps.
 func needOfObject(capability, action, resourceType, fullName string) []need {
 	if fullName == "" {
@@ -187,5 +196,5 @@ func needOfObject(capability, action, resourceType, fullName string) []need {
 	}
 	namespace, name := input.SplitName(fullName, "")
 	object := &warderv1.Resource{Type: resourceType, Namespace: namespace, Name: name}
-	return []need{{capability: capability, resource: object, actions: []string{action}}}
+	return []need{{capability, &warderv1.ListVaultRightsRequest{Resource: object}, []string{action}}}
 }

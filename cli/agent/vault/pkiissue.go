@@ -62,9 +62,9 @@ func (p *PKI) certify(ctx context.Context, r *Request, roleName string, hasCSR b
 	if err != nil {
 		return nil, err
 	}
-	var key *pem.Block
+	var key *privateKey
 	if !hasCSR {
-		if publicKey, key, err = generateKey(role.KeyType, body.KeyFormat == "pkcs8"); err != nil {
+		if publicKey, key, err = generateKey(role.KeyType); err != nil {
 			return nil, err
 		}
 	}
@@ -84,8 +84,11 @@ func (p *PKI) certify(ctx context.Context, r *Request, roleName string, hasCSR b
 	return &Response{Data: data, Warnings: append(warnings, reply.GetWarnings()...)}, nil
 }
 
-// generateKey returns a SubjectPublicKeyInfo, and its private key in the type's own format or in PKCS #8.
-func generateKey(keyType string, isPKCS8 bool) (public []byte, private *pem.Block, _ error) {
+// privateKey has a key in PKCS #8, and in its type's own format.
+type privateKey struct{ pkcs8, own *pem.Block }
+
+// generateKey returns a SubjectPublicKeyInfo, and its private key.
+func generateKey(keyType string) (public []byte, _ *privateKey, _ error) {
 	key, err := keyGenerators[keyType]()
 	if err != nil {
 		return nil, nil, err
@@ -93,19 +96,23 @@ func generateKey(keyType string, isPKCS8 bool) (public []byte, private *pem.Bloc
 	if public, err = x509.MarshalPKIXPublicKey(key.Public()); err != nil {
 		return nil, nil, err
 	}
-	if rsaKey, isRSA := key.(*rsa.PrivateKey); isRSA && !isPKCS8 {
-		return public, &pem.Block{Type: "RSA PRIVATE KEY", Bytes: x509.MarshalPKCS1PrivateKey(rsaKey)}, nil
+	pkcs8 := &pem.Block{Type: "PRIVATE KEY"}
+	if pkcs8.Bytes, err = x509.MarshalPKCS8PrivateKey(key); err != nil {
+		return nil, nil, err
 	}
-	if ecKey, isEC := key.(*ecdsa.PrivateKey); isEC && !isPKCS8 {
-		der, err := x509.MarshalECPrivateKey(ecKey)
-		return public, &pem.Block{Type: "EC PRIVATE KEY", Bytes: der}, err
+	own := pkcs8
+	switch key := key.(type) {
+	case *rsa.PrivateKey:
+		own = &pem.Block{Type: "RSA PRIVATE KEY", Bytes: x509.MarshalPKCS1PrivateKey(key)}
+	case *ecdsa.PrivateKey:
+		own = &pem.Block{Type: "EC PRIVATE KEY"}
+		own.Bytes, err = x509.MarshalECPrivateKey(key)
 	}
-	der, err := x509.MarshalPKCS8PrivateKey(key)
-	return public, &pem.Block{Type: "PRIVATE KEY", Bytes: der}, err
+	return public, &privateKey{pkcs8, own}, err
 }
 
 // describe returns a new certificate in the requested format. key is nil if the client has its own.
-func (q *pkiRequest) describe(reply *warderv1.IssueServiceCertificateResponse, key *pem.Block) map[string]any {
+func (q *pkiRequest) describe(reply *warderv1.IssueServiceCertificateResponse, key *privateKey) map[string]any {
 	encode := func(block *pem.Block) string {
 		if q.Format == "der" {
 			return base64.StdEncoding.EncodeToString(block.Bytes)
@@ -130,7 +137,10 @@ func (q *pkiRequest) describe(reply *warderv1.IssueServiceCertificateResponse, k
 	}
 	bundle := chain
 	if key != nil {
-		data["private_key"], bundle = encode(key), append([]string{encode(key)}, chain...)
+		data["private_key"], bundle = encode(key.own), append([]string{encode(key.own)}, chain...)
+		if q.KeyFormat == "pkcs8" { // Vault leaves the bundle as it is
+			data["private_key"] = encode(key.pkcs8)
+		}
 	}
 	if q.Format == "pem_bundle" {
 		data["certificate"] = strings.Join(bundle, "\n")

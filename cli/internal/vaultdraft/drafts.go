@@ -59,7 +59,7 @@ const leftOutIntroduction = `# What the drafts leave out
 
 - The drafts do not know the policies of Vault's entities and groups, or of Sentinel.
 - A secret's metadata can be read only together with the secret.
-- One permit covers all ways to delete a secret, so it needs "delete" below both data/ and metadata/. No draft destroys a value.
+- No draft destroys a value: an operator can restore what a client destroys. Undeleting also needs the permit to update.
 - A list is refused if a rule refuses its folder with or without the last slash.
 - Warder does not ask Kubernetes about a token, so the token of a deleted pod logs in until it expires.
 - A role for Kubernetes without an audience accepts only the API server's, whereas Vault accepts any.
@@ -67,7 +67,7 @@ const leftOutIntroduction = `# What the drafts leave out
 
 Warder does not tell these apart, so a draft gives them together:
 
-- Updating a secret, patching it, and changing its metadata. With the permit to delete, also undeleting it.
+- Updating a secret, patching it, and changing its metadata.
 - Encrypting, and making data keys. Signing or verifying, and reading the public key.
 - Issuing a certificate, and signing a request for one.
 

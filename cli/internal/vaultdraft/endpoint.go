@@ -1,6 +1,7 @@
 package vaultdraft
 
 import (
+	"path"
 	"slices"
 	"strings"
 
@@ -16,18 +17,20 @@ type endpoint struct {
 
 // kvEndpoints has the endpoints of all key-value mounts, by what their requests do.
 type kvEndpoints struct {
-	mounts                        []string
-	reads, metadata, lists        []endpoint
-	creations, updates, deletions []endpoint
-	// wholeDeletions remove a secret with all its versions.
-	wholeDeletions []endpoint
+	mounts                 []string
+	reads, metadata, lists []endpoint
+	creations, updates     []endpoint
+	// deletions has the ways to delete, by what policies see as context.vault_endpoint.
+	deletions map[string][]endpoint
 }
 
 func newKVEndpoints(mounts []vaultsource.Tree) (kv kvEndpoints) {
+	kv.deletions = map[string][]endpoint{}
 	for _, tree := range mounts {
-		data, metadata := tree.Mount, tree.Mount
+		data, metadata, deletions := tree.Mount, tree.Mount, map[string]string{"": "delete"}
 		if tree.Version == 2 {
 			data, metadata = data+"/data", metadata+"/metadata"
+			deletions = map[string]string{"data": "delete", "metadata": "delete", "delete": "update", "undelete": "update", "destroy": "update"}
 			kv.metadata = append(kv.metadata, endpoint{tree.Mount, metadata, "read"})
 		}
 		kv.mounts = append(kv.mounts, tree.Mount)
@@ -35,8 +38,9 @@ func newKVEndpoints(mounts []vaultsource.Tree) (kv kvEndpoints) {
 		kv.lists = append(kv.lists, endpoint{tree.Mount, metadata, "list"})
 		kv.creations = append(kv.creations, endpoint{tree.Mount, data, "create"})
 		kv.updates = append(kv.updates, endpoint{tree.Mount, data, "update"})
-		kv.deletions = append(kv.deletions, endpoint{tree.Mount, data, "delete"})
-		kv.wholeDeletions = append(kv.wholeDeletions, endpoint{tree.Mount, metadata, "delete"})
+		for name, capability := range deletions {
+			kv.deletions[name] = append(kv.deletions[name], endpoint{tree.Mount, path.Join(tree.Mount, name), capability})
+		}
 	}
 	return kv
 }

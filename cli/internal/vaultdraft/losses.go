@@ -45,10 +45,6 @@ func (d *drafter) noteLossesInKV(p *policy, r rule) {
 		kept = append(slices.Clone(kept), "patch")
 	}
 	lost := slices.DeleteFunc(slices.Clone(r.capabilities), func(capability string) bool { return slices.Contains(kept, capability) })
-	if slices.Contains(lost, "delete") {
-		p.notef(r, `delete, because Warder's permit needs "delete" below both data/ and metadata/ in one policy`)
-		lost = slices.DeleteFunc(lost, func(capability string) bool { return capability == "delete" })
-	}
 	if len(lost) > 0 {
 		p.notef(r, "%s, because Warder has no permit for that alone at this path", strings.Join(lost, ", "))
 	}

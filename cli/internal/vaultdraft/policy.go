@@ -85,7 +85,7 @@ func (d *drafter) translate(p *policy) string {
 	}
 	d.permitChange(p, "credential.write", secrets, d.condition(p, d.kv.creations))
 	d.permitChange(p, "credential.rotate", secrets, d.condition(p, d.kv.updates))
-	d.permitChange(p, "credential.delete", secrets, d.conditionToDelete(p))
+	d.permitDeletions(p, secrets)
 	d.permitObjects(p)
 	if p.statements == "" {
 		return ""
@@ -116,37 +116,21 @@ func (d *drafter) permitChange(p *policy, action, resource, conditions string) {
 	}
 }
 
-// conditionToDelete demands both of Vault's ways to delete, because one action in Warder covers them.
-func (d *drafter) conditionToDelete(p *policy) string {
-	hasPartner := func(r rule) bool {
-		return mayShare(r, d.kv.deletions, p, d.kv.wholeDeletions) || mayShare(r, d.kv.wholeDeletions, p, d.kv.deletions)
-	}
-	latest, whole := d.condition(p, d.kv.deletions), d.condition(p, d.kv.wholeDeletions)
-	isDrafted := latest != "" && whole != "" && len(p.statements)+len(latest)+len(whole) <= maxDraft
-	for _, r := range p.rules {
-		if !isDrafted || !hasPartner(r) {
-			p.kept[r.path] = slices.DeleteFunc(p.kept[r.path], func(capability string) bool { return capability == "delete" })
+// permitDeletions gives one permit to the ways to delete that have the same condition.
+func (d *drafter) permitDeletions(p *policy, secrets string) {
+	ways := map[string][]string{}
+	for _, name := range slices.Sorted(maps.Keys(d.kv.deletions)) {
+		if condition := d.condition(p, d.kv.deletions[name]); condition != "" {
+			ways[condition] = append(ways[condition], name)
 		}
 	}
-	if !isDrafted {
-		return ""
-	}
-	return latest + strings.TrimPrefix(whole, latest)
-}
-
-// mayShare reports whether a rule at its endpoints, and one of a policy's rules at the other endpoints, permit the same secret.
-// Both lists have one endpoint for each mount.
-func mayShare(r rule, own []endpoint, p *policy, others []endpoint) bool {
-	for i, e := range own {
-		permitted, isPermitted := e.permitted(r)
-		if isPermitted && slices.ContainsFunc(p.rules, func(other rule) bool {
-			also, isAlso := others[i].permitted(other)
-			return isAlso && also.overlaps(permitted)
-		}) {
-			return true
+	for _, condition := range slices.Sorted(maps.Keys(ways)) {
+		if len(p.statements)+len(condition) > maxDraft {
+			p.notes = append(p.notes, "a permit to delete, because the draft would be too long")
+			continue
 		}
+		d.permitChange(p, "credential.delete", secrets, "\nwhen { "+quoteList(ways[condition])+".contains(context.vault_endpoint) }"+condition)
 	}
-	return false
 }
 
 // condition returns the "when" and "unless" for what a policy permits at some endpoints, or "" if that is nothing.

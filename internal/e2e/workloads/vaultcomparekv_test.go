@@ -94,18 +94,6 @@ func (w *kvWorld) capabilities(role, folder, endpoint string, isNarrow bool) (ca
 func (w *kvWorld) adapt(c *comparison) {
 	permits := `permit (principal == Workload::"shop/` + adminRole + `",
 		action in [Action::"credential.delete", Action::"credential.destroy"], resource);`
-	// TEMP-BEGIN
-	for key, rights := range w.rights {
-		for right, action := range map[string]string{"create": "write", "update": "rotate", "delete": "delete"} {
-			if slices.Contains(rights, right) {
-				permits += fmt.Sprintf(`permit (principal == Workload::"shop/%s", action == Action::"credential.%s", resource)
-					when { context.vault_path like "%s*" } unless { %t && context.vault_path like "secret/*/locked" };`,
-					key[0], action, key[1], key[0] != adminRole)
-			}
-		}
-	}
-	permits += `permit (principal is Workload, action == Action::"token.issue", resource);`
-	// TEMP-END
 	c.cluster.Run(c, "policy", "put", "shop/destroying", writeVaultFile(c.T, "destroying.cedar", permits))
 }
 
@@ -128,7 +116,8 @@ func (w *kvWorld) draw(c *comparison, role string) vaultRequest {
 		return slices.Contains(w.capabilities(role, folder, endpoint, false), capability) &&
 			!slices.Contains(w.capabilities(role, folder, endpoint, true), capability)
 	}
-	if w.isNarrow[role] && !isLocked && slices.ContainsFunc(strings.Fields(capability), isOnlyWide) {
+	isDeletion := r.method == "DELETE" || !slices.Contains([]string{"data", "metadata", "subkeys"}, endpoint)
+	if w.isNarrow[role] && !isLocked && !isDeletion && slices.ContainsFunc(strings.Fields(capability), isOnlyWide) {
 		r.facts = append(r.facts, isImplied)
 	}
 	if role == adminRole && endpoint == "destroy" {

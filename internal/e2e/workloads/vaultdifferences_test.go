@@ -56,7 +56,7 @@ var intendedDifferences = []struct {
 	matches      func(difference) bool
 }{{
 	"one action covers several of Vault's paths",
-	"a secret is one resource: who may read, change or delete its data may do so with its metadata and its single versions",
+	"a secret is one resource: who may read or change its data may do so with its metadata",
 	func(d difference) bool {
 		return d.has(isImplied) && !d.isEffect && d.atVault.status == http.StatusForbidden
 	},

@@ -282,7 +282,7 @@ func TestTeamsMoveWithThePrintedCommands(t *testing.T) {
 	}
 	failed = slices.Compact(slices.Sorted(slices.Values(failed)))
 	want := []string{
-		"approle/billing secret/data/billing/new", "approle/billing sys/tools/random", "approle/billing transit/encrypt/later",
+		"approle/billing sys/tools/random", "approle/billing transit/encrypt/later",
 		"approle/shop_web transit/hmac/cards", "jwt/ci_deploy legacy/old",
 	}
 	if !slices.Equal(failed, want) || !slices.Equal(named, want) {

@@ -69,7 +69,7 @@ var (
 	CredentialWrite  = declare("credential.write", on(Credential), operators(), changeContext(), "store a new credential")
 	CredentialRotate = declare("credential.rotate", on(Credential), operators(), changeContext(),
 		"replace or check the secrets of a credential, change its settings, or log in with it")
-	CredentialDelete = declare("credential.delete", on(Credential), operators(), changeContext(),
+	CredentialDelete = declare("credential.delete", on(Credential), operators(), append(changeContext(), VaultEndpointContext()),
 		"delete a credential, or destroy one version")
 )
 
@@ -243,6 +243,15 @@ func issuerContext() []ContextAttribute {
 
 // VaultPathAttribute lets policies name the folders of Vault, which the names of credentials do not keep apart.
 const VaultPathAttribute = "vault_path"
+
+// VaultEndpointAttribute tells Vault's ways to delete apart, as Vault's own policies do.
+const VaultEndpointAttribute = "vault_endpoint"
+
+// VaultEndpointContext declares [VaultEndpointAttribute].
+func VaultEndpointContext() ContextAttribute {
+	const doc = "for a client of Vault's KV version 2: data, delete, undelete, destroy or metadata; otherwise empty"
+	return ContextAttribute{Name: VaultEndpointAttribute, Type: TypeString, Default: "", Doc: doc}
+}
 
 // AudienceAttribute is the audience of a federated token. It can be longer than an attribute in the audit log.
 const AudienceAttribute = "audience"

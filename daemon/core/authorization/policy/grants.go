@@ -56,7 +56,7 @@ func (d Document) NeedsRelease0100() bool {
 
 func (s statement) needsRelease0100() bool {
 	for term := range terms(s.tree().Conditions) {
-		if name := mentionedAttribute(term); name == MovesAttribute || name == RestoredPathAttribute {
+		if slices.Contains([]string{MovesAttribute, RestoredPathAttribute, VaultEndpointAttribute}, mentionedAttribute(term)) {
 			return true
 		}
 	}
