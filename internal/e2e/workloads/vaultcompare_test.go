@@ -26,11 +26,15 @@ import (
 // Vault is the specification. This test sends the same random requests to a real Vault and to Warder, and fails at each difference
 // that [intendedDifferences] does not list. To compare further routes, add a [routeGroup] to [routeGroups].
 
-func routeGroups() []routeGroup { return []routeGroup{kvRoutes(), systemRoutes()} }
+func routeGroups() []routeGroup {
+	return []routeGroup{kvRoutes(), systemRoutes(), tokenRoutes(), transitRoutes(), certificateRoutes(), databaseRoutes()}
+}
 
 // routeGroup is a part of Vault's API. Only weight and draw are required.
 type routeGroup struct {
 	weight int // its share of the requests
+	// isOnlyAtEndpoint is for the routes about a login, which the local agent's token does not have.
+	isOnlyAtEndpoint bool
 	// prepare sets Vault up before the import, and returns the agents' flags.
 	prepare func(*comparison) (flags []string)
 	// rules returns a role's random rules in Vault's language. The import translates them.
@@ -44,6 +48,8 @@ type routeGroup struct {
 type vaultRequest struct {
 	role, method, path, body string
 	header                   map[string]string
+	// exact, if set, names the only fields of "data" and "auth" whose values count. The others are random, and need only be there.
+	exact []string
 	// effects are reads by [adminRole] that must give the same at both sides afterwards.
 	effects []vaultRequest
 	// reset, if set, gives both sides the same state again after they have differed.
@@ -51,6 +57,9 @@ type vaultRequest struct {
 	// facts say what the group knows about the request, for [intendedDifferences].
 	facts []fact
 }
+
+// lastLease stands in a body for the ID of the last lease that the side has given to the role.
+const lastLease = "LEASE"
 
 func (r vaultRequest) String() string {
 	return fmt.Sprintf("%s: %s %s %s %v", r.role, r.method, r.path, r.body, r.header)
@@ -70,6 +79,11 @@ type vaultSide struct {
 	address string
 	client  *http.Client
 	tokens  map[string]string // by role
+	leases  map[string]string // by role
+}
+
+func newVaultSide(address string, client *http.Client) vaultSide {
+	return vaultSide{address, client, map[string]string{}, map[string]string{}}
 }
 
 // adminRole may do everything. It is the workload of the local agent, too.
@@ -93,12 +107,12 @@ func (c *comparison) pick(choices ...string) string { return choices[c.IntN(len(
 func TestVaultIsTheSpecification(t *testing.T) {
 	t.Parallel()
 	c := &comparison{T: t, Rand: seedtest.Rand(t), vault: programs.StartVault(t), counts: map[string]int{}}
-	c.cluster = testcluster.New(t, testcluster.Options{Nodes: 1})
+	c.cluster = testcluster.New(t, testcluster.Options{Nodes: 1, Config: withLocalDatabases})
 	c.roles = []string{adminRole, "r1", "r2", "r3", "r4", "r5", "r6", "r7"}
 	groups, count := routeGroups(), seedtest.Size(1000, 10_000)
 	flags := append(c.moveToWarder(groups), "--vault-namespace=admin")
 
-	c.atVault = vaultSide{c.vault.Address, http.DefaultClient, map[string]string{}}
+	c.atVault = newVaultSide(c.vault.Address, http.DefaultClient)
 	c.atWarder = c.startEndpoint(flags)
 	for _, role := range c.roles {
 		c.logIn(role)
@@ -107,8 +121,9 @@ func TestVaultIsTheSpecification(t *testing.T) {
 
 	c.cluster.Run(t, "identity", "issue", "workload:shop/"+adminRole, "--out", filepath.Join(c.cluster.Dir, adminRole))
 	address, token := startVaultAgent(t, c.cluster, flags...)
-	c.atWarder = vaultSide{address, http.DefaultClient, map[string]string{adminRole: token}}
-	c.run(groups, []string{adminRole}, count/10)
+	c.atWarder = newVaultSide(address, http.DefaultClient)
+	c.atWarder.tokens[adminRole], c.atVault.leases[adminRole] = token, ""
+	c.run(slices.DeleteFunc(groups, func(group routeGroup) bool { return group.isOnlyAtEndpoint }), []string{adminRole}, count/10)
 
 	for _, name := range slices.Sorted(maps.Keys(c.counts)) {
 		t.Logf("%5d  %s", c.counts[name], name)
@@ -163,7 +178,7 @@ func (c *comparison) startEndpoint(flags []string) vaultSide {
 	trust := &tls.Config{RootCAs: x509.NewCertPool(), ServerName: "localhost"}
 	trust.RootCAs.AppendCertsFromPEM(authority)
 	endpoint := c.cluster.StartVaultEndpoint(c, testcluster.FreeAddress(c), append(flags, "--drain=0s", "--vault-auth=approle=shop")...)
-	return vaultSide{"https://" + endpoint.Address, &http.Client{Transport: &http.Transport{TLSClientConfig: trust}}, map[string]string{}}
+	return newVaultSide("https://"+endpoint.Address, &http.Client{Transport: &http.Transport{TLSClientConfig: trust}})
 }
 
 // logIn uses the same role_id and secret_id at both sides.
@@ -240,7 +255,12 @@ func (c *comparison) compare(request vaultRequest) (outcome string) {
 }
 
 func (c *comparison) ask(side vaultSide, request vaultRequest) plainAnswer {
+	request.body = strings.ReplaceAll(request.body, lastLease, side.leases[request.role])
 	status, body := c.send(side, request)
+	if lease, _ := body["lease_id"].(string); lease != "" {
+		side.leases[request.role] = lease
+	}
+	request.hideRandomValues(body)
 	answer, kept := plainAnswer{status: status}, map[string]any{}
 	if messages, _ := body["errors"].([]any); len(messages) > 0 {
 		answer.errors, kept["has errors"] = fmt.Sprint(messages), true // clients take an empty list for a missing secret
@@ -255,7 +275,18 @@ func (c *comparison) ask(side vaultSide, request vaultRequest) plainAnswer {
 	return answer
 }
 
-// normalize replaces times, and leaves out the [ignoredFields].
+func (r vaultRequest) hideRandomValues(body map[string]any) {
+	for _, name := range []string{"data", "auth"} {
+		fields, _ := body[name].(map[string]any)
+		for field := range fields {
+			if r.exact != nil && !slices.Contains(r.exact, field) {
+				fields[field] = "any"
+			}
+		}
+	}
+}
+
+// normalize replaces times, ciphertexts and the seconds of leases, and leaves out the [ignoredFields].
 func normalize(name string, value any) any {
 	switch value := value.(type) {
 	case map[string]any:
@@ -263,7 +294,18 @@ func normalize(name string, value any) any {
 		for field, inner := range value {
 			value[field] = normalize(field, inner)
 		}
+	case json.Number:
+		if seconds, _ := value.Int64(); name == "lease_duration" {
+			return (time.Duration(seconds) * time.Second).Round(10 * time.Second).String()
+		}
+	case []any:
+		for i, inner := range value {
+			value[i] = normalize(name, inner)
+		}
 	case string:
+		if name == "ciphertext" {
+			return fmt.Sprintf("%.9s and %d characters", value, len(value))
+		}
 		if at, err := time.Parse(time.RFC3339Nano, value); err == nil && strings.HasSuffix(name, "_time") {
 			return fmt.Sprint("a time of today: ", time.Since(at).Abs() < 24*time.Hour)
 		}

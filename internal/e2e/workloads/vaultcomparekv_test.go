@@ -22,7 +22,7 @@ type kvWorld struct {
 
 func kvRoutes() routeGroup {
 	w := &kvWorld{rights: map[[2]string][]string{}, isNarrow: map[string]bool{"r1": true, "r2": true}}
-	return routeGroup{weight: 19, prepare: prepareKV, rules: w.rules, adapt: w.adapt, draw: w.draw}
+	return routeGroup{weight: 16, prepare: prepareKV, rules: w.rules, adapt: w.adapt, draw: w.draw}
 }
 
 func prepareKV(c *comparison) []string {
