@@ -3,6 +3,8 @@
 package workloads_test
 
 import (
+	"crypto/ed25519"
+	"crypto/x509"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
@@ -47,14 +49,21 @@ func transitRoutes() routeGroup {
 
 func prepareComparedKeys(c *comparison) []string {
 	c.vault.Call(c, "POST", "sys/mounts/transit", `{"type": "transit"}`)
-	for _, key := range [][3]string{{"app", "aes256-gcm96", "encryption"}, {"sig", "ed25519", "signing"}} {
-		name, purpose := key[0], key[2]
-		c.vault.Call(c, "POST", "transit/keys/"+name, map[string]any{"type": key[1], "exportable": true})
-		c.vault.Call(c, "POST", "transit/keys/"+name+"/rotate", `{}`)
-		settings, _ := json.Marshal(c.vault.Call(c, "GET", "transit/keys/"+name, nil)) // both were JSON
-		versions, _ := json.Marshal(c.vault.Call(c, "GET", "transit/export/"+purpose+"-key/"+name, nil))
-		c.cluster.Run(c, "key", "import", "shop/"+name, writeVaultFile(c.T, "key.json", string(settings)+string(versions)), "--purpose", purpose)
+	c.vault.Call(c, "POST", "transit/keys/app", `{"exportable": true}`)
+	c.vault.Call(c, "POST", "transit/keys/app/rotate", `{}`)
+	settings, _ := json.Marshal(c.vault.Call(c, "GET", "transit/keys/app", nil)) // both were JSON
+	versions, _ := json.Marshal(c.vault.Call(c, "GET", "transit/export/encryption-key/app", nil))
+	c.cluster.Run(c, "key", "import", "shop/app", writeVaultFile(c.T, "key.json", string(settings)+string(versions)), "--purpose", "encryption")
+
+	c.vault.Call(c, "POST", "transit/keys/sig", `{"type": "ed25519", "exportable": true}`) // its signatures are not random
+	exported := c.vault.Call(c, "GET", "transit/export/signing-key/sig", nil)["data"].(map[string]any)["keys"].(map[string]any)["1"]
+	private, _ := base64.StdEncoding.DecodeString(exported.(string))
+	der, err := x509.MarshalPKCS8PrivateKey(ed25519.PrivateKey(private))
+	if err != nil {
+		c.Fatal(err)
 	}
+	c.cluster.Run(c, "key", "import", "shop/sig", writeVaultFile(c.T, "key.der", string(der)),
+		"--owner", "workload:shop/"+adminRole, "--shared", "--custody", "sealed")
 	return []string{"--vault-key=transit/app=shop/app", "--vault-signing-key=transit/sig=shop/sig"}
 }
 
@@ -84,9 +93,9 @@ func drawTransitRequest(c *comparison, role string) vaultRequest {
 		r.exact = []string{"key_version"}
 		return r
 	case "sign":
-		key, item = "sig", fmt.Sprintf(`{"input":%q%s}`, text, c.pick(version, `,"marshaling_algorithm":"jws"`, `,"salt_length":"auto"`))
+		key, item = "sig", fmt.Sprintf(`{"input":%q%s}`, text, c.pick("", `,"key_version":1`, `,"marshaling_algorithm":"jws"`, `,"salt_length":"auto"`))
 	case "verify":
-		signature := madeByVault("sign/sig", "signature", fmt.Sprintf(`{"input":%q%s}`, text, version))
+		signature := madeByVault("sign/sig", "signature", fmt.Sprintf(`{"input":%q}`, text))
 		key, item = "sig", fmt.Sprintf(`{"input":%q,"signature":%q}`, c.pick(text, text, "YQ=="), signature)
 	}
 	r.path, r.body = "transit/"+verb+"/"+key, item
