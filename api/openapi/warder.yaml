@@ -9729,6 +9729,12 @@ components:
           description: |
             What policies see as context.vault_path.
             string.max_bytes = 4096
+        vaultEndpoint:
+          type: string
+          title: vault_endpoint
+          description: |
+            What policies see as context.vault_endpoint.
+            string.max_bytes = 16
       title: ListVaultRightsRequest
       required:
         - resource
@@ -15719,6 +15725,61 @@ components:
           title: wait
           $ref: '#/components/schemas/google.protobuf.Duration'
       title: TakeTurnResponse
+      additionalProperties: false
+    warder.v1.TestCallRequest:
+      type: object
+      properties:
+        namespace:
+          type: string
+          title: namespace
+          maxLength: 63
+          pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
+          description: The workload.
+        name:
+          type: string
+          title: name
+          maxLength: 63
+          pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
+        signIn:
+          title: sign_in
+          description: Only its method, issuer and subject count. The workload has just signed in.
+          $ref: '#/components/schemas/warder.v1.SignInFacts'
+        method:
+          type: string
+          title: method
+          maxLength: 128
+          minLength: 1
+          description: The path of an RPC, such as "/warder.v1.EncryptionService/Encrypt".
+        request:
+          type: string
+          title: request
+          maxLength: 65536
+          format: byte
+          description: Its request in protobuf's binary format.
+      title: TestCallRequest
+      additionalProperties: false
+    warder.v1.TestCallResponse:
+      type: object
+      properties:
+        reason:
+          title: reason
+          description: The error that the workload would get. REASON_UNSPECIFIED means that the node would authorize the request.
+          $ref: '#/components/schemas/warder.v1.Reason'
+        cause:
+          title: cause
+          $ref: '#/components/schemas/warder.v1.ErrorCause'
+        message:
+          type: string
+          title: message
+        action:
+          type: string
+          title: action
+          description: The action that the request needs, or "token.issue" if its token is refused. It is empty if no policy decides about the request.
+        resourceType:
+          type: string
+          title: resource_type
+          description: The type of the resource of an authorized request, such as "key".
+      title: TestCallResponse
       additionalProperties: false
     warder.v1.TestOrder:
       type: object
@@ -23013,6 +23074,45 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/warder.v1.PutPolicyResponse'
+  /warder.v1.PolicyService/TestCall:
+    post:
+      tags:
+        - PolicyService
+      summary: TestCall
+      description: |-
+        TestCall authorizes the request of another RPC as if a workload had sent it through an endpoint, with the token that it needs. It
+         does not perform the request, which can still fail, for example because its resource does not exist. The caller needs policy.test
+         and credential.read in the workload's namespace.
+      operationId: PolicyService_TestCall
+      parameters:
+        - name: Connect-Protocol-Version
+          in: header
+          required: true
+          schema:
+            $ref: '#/components/schemas/connect-protocol-version'
+        - name: Connect-Timeout-Ms
+          in: header
+          schema:
+            $ref: '#/components/schemas/connect-timeout-header'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/warder.v1.TestCallRequest'
+        required: true
+      responses:
+        default:
+          description: Error
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/connect.error'
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/warder.v1.TestCallResponse'
   /warder.v1.PolicyService/TestPolicy:
     post:
       tags:

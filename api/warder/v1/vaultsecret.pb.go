@@ -579,7 +579,9 @@ type ListVaultRightsRequest struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Resource *Resource              `protobuf:"bytes,1,opt,name=resource,proto3" json:"resource,omitempty"`
 	// What policies see as context.vault_path.
-	VaultPath     string `protobuf:"bytes,2,opt,name=vault_path,json=vaultPath,proto3" json:"vault_path,omitempty"`
+	VaultPath string `protobuf:"bytes,2,opt,name=vault_path,json=vaultPath,proto3" json:"vault_path,omitempty"`
+	// What policies see as context.vault_endpoint.
+	VaultEndpoint string `protobuf:"bytes,3,opt,name=vault_endpoint,json=vaultEndpoint,proto3" json:"vault_endpoint,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -624,6 +626,13 @@ func (x *ListVaultRightsRequest) GetResource() *Resource {
 func (x *ListVaultRightsRequest) GetVaultPath() string {
 	if x != nil {
 		return x.VaultPath
+	}
+	return ""
+}
+
+func (x *ListVaultRightsRequest) GetVaultEndpoint() string {
+	if x != nil {
+		return x.VaultEndpoint
 	}
 	return ""
 }
@@ -720,11 +729,12 @@ const file_warder_v1_vaultsecret_proto_rawDesc = "" +
 	"vault_path\x18\x03 \x01(\tB\n" +
 	"\xbaH\ar\x05 \x01(\x80 R\tvaultPath\x12%\n" +
 	"\bversions\x18\x04 \x03(\rB\t\xbaH\x06\x92\x01\x03\x10\xe8\aR\bversions\"\x1d\n" +
-	"\x1bUndeleteVaultSecretResponse\"z\n" +
+	"\x1bUndeleteVaultSecretResponse\"\xaa\x01\n" +
 	"\x16ListVaultRightsRequest\x127\n" +
 	"\bresource\x18\x01 \x01(\v2\x13.warder.v1.ResourceB\x06\xbaH\x03\xc8\x01\x01R\bresource\x12'\n" +
 	"\n" +
-	"vault_path\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80 R\tvaultPath\"3\n" +
+	"vault_path\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80 R\tvaultPath\x12.\n" +
+	"\x0evault_endpoint\x18\x03 \x01(\tB\a\xbaH\x04r\x02(\x10R\rvaultEndpoint\"3\n" +
 	"\x17ListVaultRightsResponse\x12\x18\n" +
 	"\aactions\x18\x01 \x03(\tR\aactions*\x8a\x01\n" +
 	"\rVaultDeletion\x12\x1e\n" +
