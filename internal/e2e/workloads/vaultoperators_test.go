@@ -49,7 +49,7 @@ func TestExternalSecretsAndCertManagerWorkAsAtVault(t *testing.T) {
 		"PATH="+filepath.Dir(os.Getenv(testcluster.BinaryEnv))+":"+filepath.Dir(programs.Path(t, "kubectl"))+":"+os.Getenv("PATH"),
 		"KUBECONFIG="+api.Config, "WARDER_CONTEXT="+cluster.ContextFile(),
 		"SERVER=https://"+api.Address, "SERVER_CA="+api.CAFile, "API_SERVER=https://kubernetes.default.svc.cluster.local")
-	keepRoot := strings.ReplaceAll(manualBlock(t, "guides/mtls.md", "Keep Vault's root"), "shop/services", "shop/pki")
+	keepRoot := manualBlock(t, "guides/mtls.md", "Keep Vault's root")
 	s.want(0, "", preparePods+prepareVaultPKI+prepareVaultForOperators+keepRoot+moveWithDrafts)
 
 	printed, err := os.ReadFile(filepath.Join(s.dir, "drafts", "ENDPOINT.md"))

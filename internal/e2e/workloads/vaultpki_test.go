@@ -28,7 +28,7 @@ vault write -f -field=secret_id auth/approle/role/web/secret-id >secret-id
 `
 
 const prepareWarderPKI = `
-warder device profile put shop/web --issuer services --client --allow-dns '*.shop.internal' --allow-wildcards \
+warder device profile put shop/web --issuer pki --client --allow-dns '*.shop.internal' --allow-wildcards \
 	--allow-ip 0.0.0.0/0,::/0 --default-lifetime 24h --lifetime 72h
 warder issuer add shop/web --preset approle --identity workload:shop/web
 warder issuer secret-id add shop/web --secret @secret-id --ttl never
@@ -46,7 +46,7 @@ func TestVaultsClientsGetCertificates(t *testing.T) {
 		"PATH="+filepath.Dir(os.Getenv(testcluster.BinaryEnv))+":"+filepath.Dir(programs.Path(t, "vault"))+":"+os.Getenv("PATH"))
 	s.want(0, "", prepareVaultPKI+manualBlock(t, "guides/mtls.md", "Keep Vault's root")+prepareWarderPKI)
 
-	flags := strings.Fields("--vault-pki pki=shop/services --vault-pki-role pki/web=shop/web:ec-256 --vault-pki-role pki/default=shop/web")
+	flags := strings.Fields("--vault-pki pki=shop/pki --vault-pki-role pki/web=shop/web:ec-256 --vault-pki-role pki/default=shop/web")
 	root, withTLS := "ROOT="+filepath.Join(s.dir, "root.pem"), "VAULT_CACERT="+cluster.PrepareVaultEndpoints(t)
 	endpoint := cluster.StartVaultEndpoint(t, testcluster.FreeAddress(t), append(flags, "--drain=0s", "--vault-auth=approle=shop")...)
 	run := func(address string, env ...string) string {
