@@ -51,7 +51,8 @@ func judgeBy(read historyReader, clock func() time.Time, judge func(*credential.
 
 func judgeDeletion(clock func() time.Time) access.Judge {
 	undoable := withPresent(clock, func(history *credential.History, change *access.Change) {
-		if history.Keeps() {
+		isMissingInVault := !history.Exists() && conditionOf(change.Message).Path != "" // the condition then refuses the request
+		if history.Keeps() || isMissingInVault {
 			change.AddQuoting("", effect.Interrupts("deletes a secret, which running programs can no longer read; it can be restored"))
 		} else {
 			change.AddQuoting("", destroysSecret)

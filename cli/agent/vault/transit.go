@@ -84,7 +84,8 @@ func (i transitItem) keyVersion() (uint32, error) {
 // checkFields refuses the fields with which the client expects another result than it would get. A fixed field may have only its one value.
 func (i transitItem) checkFields(fixed map[string]string, known ...string) error {
 	for _, field := range slices.Sorted(maps.Keys(i)) {
-		if !slices.Contains(known, field) && i.isSet(field) && i.text(field) != fixed[field] {
+		isKnown := slices.Contains(known, field) || field == "name" // hvac repeats the key's name, and the path's counts
+		if !isKnown && i.isSet(field) && i.text(field) != fixed[field] {
 			return Errorf(http.StatusBadRequest, "Warder's agent does not support the field %.40q", field)
 		}
 	}

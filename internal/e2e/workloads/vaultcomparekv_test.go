@@ -93,7 +93,8 @@ func (w *kvWorld) capabilities(role, folder, endpoint string, isNarrow bool) (ca
 // adapt lets the administrator destroy values for good, which no draft does.
 func (w *kvWorld) adapt(c *comparison) {
 	permits := `permit (principal == Workload::"shop/` + adminRole + `",
-		action in [Action::"credential.delete", Action::"credential.destroy"], resource);`
+		action in [Action::"credential.delete", Action::"credential.destroy"], resource)
+		when { context.vault_path like "secret/app/*" || context.vault_path like "secret/team/*" };`
 	c.cluster.Run(c, "policy", "put", "shop/destroying", writeVaultFile(c.T, "destroying.cedar", permits))
 }
 

@@ -15,6 +15,8 @@ var ignoredFields = map[string]string{
 	"created_by":             "the audit log says who has changed a secret",
 	"deleted_by":             "the audit log says who has changed a secret",
 	"last_updated_by":        "the audit log says who has changed a secret",
+	"last_renewal":           "the audit log has a token's renewals",
+	"last_renewal_time":      "the audit log has a token's renewals",
 	"description":            "the agents' flags make the mounts, and describe none",
 	"accessor":               "it is random",
 	"uuid":                   "it is random",

@@ -275,7 +275,8 @@ func TestTeamsMoveWithThePrintedCommands(t *testing.T) {
 			if wasServed && status != before {
 				failed = append(failed, logins[i].role+" "+path)
 			}
-			if !wasServed && status < 300 && !strings.HasPrefix(path, "sys/internal/") {
+			isImplied := strings.HasPrefix(path, "sys/internal/") || moveRequests[j] == "GET secret/metadata/shop/db" // by reading its data
+			if !wasServed && status < 300 && !isImplied {
 				t.Errorf("%s: %s: Vault answers %d, and the endpoint %d", logins[i].role, moveRequests[j], before, status)
 			}
 		}
@@ -294,7 +295,7 @@ func TestTeamsMoveWithThePrintedCommands(t *testing.T) {
 		t.Error("the import does not report the one deleted role")
 	}
 	if one := run("warder secret import --from-vault secret/shop --namespace shop --drafts shop; ls shop/shop/workloads"); strings.Contains(
-		one, "billing.yaml") || !strings.Contains(one, "--from-vault secret/shared") {
+		one, "\nbilling.yaml") || !strings.Contains(one, "--from-vault secret/shared") {
 		t.Error("the import of a folder drafts another team's role, or is silent about the shared folder")
 	}
 }

@@ -27,7 +27,7 @@ vault kv metadata patch -cas-required=false -custom-metadata=tier=1 secret/web/a
 show secret/web/app
 describe secret/web/app
 fails vault kv metadata put -cas-required=false secret/prod/db
-vault token capabilities secret/data/prod/db
+vault token capabilities secret/metadata/prod/db
 vault kv metadata delete secret/web/app
 vault kv put -field=version secret/web/app user=bob
 
