@@ -13,6 +13,7 @@ func (d *drafter) noteLosses(p *policy) {
 		switch {
 		case r.denies() || len(r.capabilities) == 0:
 		case r.path == "auth/token/create" && r.permits("update"): // the issuer has that
+		case p.name == "default-ceiling" && !p.isOfRole: // Vault's own, which only bounds the agents of its registry
 		case p.name == "default" && r.isBuiltIn():
 			builtIn++
 		case r.isTemplate:

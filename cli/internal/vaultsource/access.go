@@ -94,7 +94,6 @@ func (c *Client) ReadAccess(ctx context.Context) (access Access, err error) {
 		}
 		switch err := c.get(ctx, "sys/policies/acl/"+name, "", &answer); {
 		case name == "root": // it has no text, and no role can have it
-		case name == "default-ceiling": // it gives nothing, and only bounds the agents of Vault's registry
 		case statusOf(err) != 0:
 			access.Policies = append(access.Policies, Policy{Name: name, Problem: "Vault does not return it: " + err.Error()})
 		case err != nil:
