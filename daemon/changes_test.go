@@ -150,8 +150,9 @@ func TestNoRPCLoosensWithoutTheFactor(t *testing.T) {
 			strings.Fields("StepDown RotateRoot RotateData RotateTokenKeys RotateAuthority RotateKey RotateDelegationKey "+
 				"RotateDatabasePassword CreateBackup StartDrill "+
 				"FinishDrill PutCredential CreateKey CreateEncryptionKey TakeTurn PrepareSignerKey"), // they give nobody a right
-			strings.Fields("RevokeEnrolmentTokens RevokeSecretID EndGrant"),   // they stop something
-			strings.Fields("CheckSession SignInThroughEndpoint RenewSession"), // they only check a session or a proof, as its issuer says
+			strings.Fields("IssueServiceCertificate"),                                                // it uses a right
+			strings.Fields("RevokeEnrolmentTokens RevokeSecretID EndGrant RevokeServiceCertificate"), // they stop something
+			strings.Fields("CheckSession SignInThroughEndpoint RenewSession"),                        // they only check a session or a proof, as its issuer says
 			// These only say who uses which version.
 			strings.Fields("WaitForSecrets ReportUse ReportMember ReportTrial ForgetConsumers ForgetMissingReads"),
 			strings.Fields("OfferProbe ReportProbe"), // they only say whether the caller's program works

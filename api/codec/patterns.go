@@ -15,6 +15,7 @@ var patterns = map[string]string{
 	`^[!#-\[\]-~]+$`:                        `printable ASCII characters without spaces, double quotes and backslashes, and not empty`,
 	`^[A-Za-z0-9_][A-Za-z0-9._@:/+-]*$`:     `one name of letters (a to z), digits and the characters ._@:/+-, such as "deploy"`,
 	`^sha256:[0-9a-f]{64}$`:                 `"sha256:" and 64 lower-case hexadecimal digits`,
+	`^[0-9a-f]+$`:                           `lower-case hexadecimal digits`,
 	`^[0-9a-f]{32}$`:                        `32 lower-case hexadecimal digits`,
 	`^\P{Cc}+$`:                             `one line without control characters, and not empty`,
 	"^[!#$%&'*+.^_`|~0-9A-Za-z-]+$":         "letters (a to z), digits and the characters !#$%&'*+-.^_`|~, and not empty",

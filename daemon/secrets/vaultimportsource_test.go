@@ -41,6 +41,7 @@ func TestImportFromVaultLeavesTheFieldsOfASource(t *testing.T) {
 		f.Warder("credential export shop/app --type env", "host=four", "password="+rotated+"", "!port")
 
 		// A client of Vault can patch the other fields too.
+		f.ConnectAsOperator()
 		patch := func(text string) error {
 			_, err := f.Node.Client.Credentials.RotateCredential(t.Context(), &warderv1.RotateCredentialRequest{
 				Namespace: "shop", Name: "app", IfVault: &warderv1.VaultCondition{Path: "teams/kv/app"}, VaultPatch: []byte(text),

@@ -128,14 +128,14 @@ func (s vaultSecretService) AnnotateVaultSecret(
 	return &warderv1.AnnotateVaultSecretResponse{}, err
 }
 
-// existingPathTarget resolves a change of a path that must exist, so that nobody is asked to approve a change of nothing.
-func (s vaultSecretService) existingPathTarget(ctx context.Context, message any, path string) (access.Target, error) {
-	secret, err := rpc.NamedResource(policy.Credential, message)
+// checking returns a target's check, so that nobody is asked to approve a change of nothing.
+func (s vaultSecretService) checking(
+	ctx context.Context, secret policy.Resource, check func(*kv.Tx, credential.Handle) error,
+) func(access.Caller) error {
 	h := credential.Handle{Namespace: secret.Namespace, Name: secret.Name}
-	check := func(access.Caller) error {
-		return s.credentials.View(ctx, func(tx *kv.Tx) error { return credential.CheckVaultPath(tx, h, path) })
+	return func(access.Caller) error {
+		return s.credentials.View(ctx, func(tx *kv.Tx) error { return check(tx, h) })
 	}
-	return access.Target{Resource: secret, Context: credential.ContextOfPath(path), Check: check}, err
 }
 
 // deletionTarget has the object true if the request destroys values for good.
@@ -144,18 +144,22 @@ func (s vaultSecretService) deletionTarget(ctx context.Context, caller access.Ca
 	if request.GetDeletion() == warderv1.VaultDeletion_VAULT_DELETION_DESTROY_VERSIONS && len(request.GetVersions()) == 0 {
 		return access.Target{}, fmt.Errorf("%w: name the versions to destroy", rpc.ErrField)
 	}
-	target, err := s.existingPathTarget(ctx, message, request.GetVaultPath())
+	secret, err := rpc.NamedResource(policy.Credential, message)
 	if err != nil {
-		return target, err
+		return access.Target{}, err
 	}
-	target.Context = contextOfDeletion(request.GetVaultPath(), endpointOf(request))
+	target := access.Target{Resource: secret, Context: contextOfDeletion(request.GetVaultPath(), endpointOf(request))}
 	mayDestroyWith := func(action policy.Action) bool {
 		asked := caller.PolicyRequest(action, target.Resource, target.Context)
 		asked.Loosens, asked.Destroys = new(false), new(true)
 		return !s.policies.Latest(ctx).Decide(asked).Denied()
 	}
 	wantsToDestroy := request.GetDeletion() != warderv1.VaultDeletion_VAULT_DELETION_VERSIONS
-	target.Object = wantsToDestroy && mayDestroyWith(credentialDestroy) && mayDestroyWith(policy.CredentialDelete)
+	isFinal := wantsToDestroy && mayDestroyWith(credentialDestroy) && mayDestroyWith(policy.CredentialDelete)
+	target.Object = isFinal
+	target.Check = s.checking(ctx, secret, func(tx *kv.Tx, h credential.Handle) error {
+		return toVaultDeletion(request).Check(tx, h, isFinal, s.clock())
+	})
 	return target, nil
 }
 
@@ -224,9 +228,12 @@ func (s vaultSecretService) DeleteVaultSecret(
 
 func (s vaultSecretService) undeletionTarget(ctx context.Context, _ access.Caller, message any) (access.Target, error) {
 	path := message.(*warderv1.UndeleteVaultSecretRequest).GetVaultPath()
-	target, err := s.existingPathTarget(ctx, message, path)
-	target.Also = &access.Permission{Action: policy.CredentialDelete, Resource: target.Resource, Context: contextOfDeletion(path, "undelete")}
-	return target, err
+	secret, err := rpc.NamedResource(policy.Credential, message)
+	check := func(tx *kv.Tx, h credential.Handle) error { return credential.CheckUndeletion(tx, h, path, s.clock()) }
+	return access.Target{
+		Resource: secret, Context: credential.ContextOfPath(path), Check: s.checking(ctx, secret, check),
+		Also: &access.Permission{Action: policy.CredentialDelete, Resource: secret, Context: contextOfDeletion(path, "undelete")},
+	}, err
 }
 
 func (s vaultSecretService) UndeleteVaultSecret(

@@ -67,6 +67,13 @@ func readAtNode(ctx context.Context, node Node, at kvPath, number uint32) (secre
 	err = at.find(ctx, node, func(name string) error {
 		request := &warderv1.RevealCredentialRequest{Namespace: at.namespace, Name: name, VaultPath: at.full(), VaultVersion: &number}
 		reply, err := node.RevealVersion(ctx, request)
+		if IsFromOlderNode(err) && number == 0 {
+			request.VaultVersion = nil
+			reply, err = node.RevealVersion(ctx, request)
+			secret = newKVSecret(at.namespace+"/"+name, secretOf(reply))
+			secret.version.CreatedAt = reply.GetCreatedAt()
+			return err
+		}
 		secret = newKVSecret(at.namespace+"/"+name, secretOf(reply))
 		secret.version, secret.labels = reply.GetVaultVersion(), labelsOf(reply.GetVaultLabels())
 		return err

@@ -235,6 +235,10 @@ func (d Direct) create(
 	err = claimName(at, func(name string) error {
 		request := &warderv1.PutCredentialRequest{Namespace: at.namespace, Name: name, Profile: "static", Fields: fields, IfVault: condition}
 		reply, err := d.Credentials.PutCredential(client.Linearizable(ctx), request)
+		if needsVersion := slices.Max(append([]uint32{0}, condition.GetVersions()...)) > 0; IsFromOlderNode(err) && !needsVersion {
+			request.IfVault = nil
+			reply, err = d.Credentials.PutCredential(client.Linearizable(ctx), request)
+		}
 		number := int64(reply.GetCredential().GetActiveVersion()) + reply.GetVaultOffset()
 		response = written(reply.GetCredential(), number, reply.GetVaultLabels())
 		return err

@@ -204,7 +204,7 @@ func toError(err error) *Error {
 		message = strings.Replace(message, remote.Error(), remote.Message, 1)
 	}
 	switch {
-	case why == warderv1.Reason_REASON_UNKNOWN_FIELD, connect.CodeOf(err) == connect.CodeUnimplemented:
+	case IsFromOlderNode(err):
 		return &Error{http.StatusNotImplemented, "Warder's nodes are older than the agent; upgrade the nodes first: " + message}
 	case errors.Is(err, client.ErrInvalidArgument):
 		return &Error{http.StatusBadRequest, message}
@@ -259,4 +259,10 @@ func newRequestID() string {
 	var id [16]byte
 	_, _ = rand.Read(id[:]) // never fails
 	return fmt.Sprintf("%x-%x-%x-%x-%x", id[:4], id[4:6], id[6:8], id[8:10], id[10:])
+}
+
+// IsFromOlderNode reports whether a node of the last release has not understood a request. Helm replaces an endpoint before the nodes,
+// so reads, writes and renewals then take that release's way.
+func IsFromOlderNode(err error) bool {
+	return client.Reason(err) == warderv1.Reason_REASON_UNKNOWN_FIELD || connect.CodeOf(err) == connect.CodeUnimplemented
 }

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"warder/cli/agent/vaultaudit"
 	"warder/cli/internal/failure"
-	"warder/cli/internal/vaultaudit"
 )
 
 // This file says what would become of the requests in Vault's audit log. It sends each to an endpoint that does not listen, and
@@ -137,7 +137,7 @@ func (c *checker) judge(ctx context.Context, request vaultaudit.Request) (found 
 	secret := request.Namespace + secretIn(request.Path)
 	_, isWritten := c.written.Get(secret)
 	key := fmt.Sprintln(request.Role, request.Operation, request.Namespace, request.Path, leasePath(request),
-		request.IsWrapped, request.IsFound, isWritten)
+		request.IsWrapped, request.IsFound, isWritten, request.IsByChild, request.Options)
 	found, isKnown := c.verdicts.Get(key)
 	if !isKnown {
 		if found, err = c.replay(ctx, request, isWritten); err != nil {

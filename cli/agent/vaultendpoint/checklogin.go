@@ -11,7 +11,7 @@ import (
 	"warder/api/client"
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
-	"warder/cli/internal/vaultaudit"
+	"warder/cli/agent/vaultaudit"
 	"warder/internal/slicesx"
 	"warder/internal/vaultorigin"
 )

@@ -29,6 +29,7 @@ type simulatedNode struct {
 	// These are about the present request.
 	session      session
 	isWritten    bool    // its secret counts as stored
+	isCreation   bool    // Vault had no such path then, although the import may have copied it since
 	wasAsked     bool    // the node has authorized one of its calls, or has not found the call's object
 	isAuthorized bool    // it has reached the call that does its work, and the node would serve that
 	refusal      verdict // the first one
@@ -41,7 +42,7 @@ func newSimulatedNode(ctx context.Context, cluster *client.Client) *simulatedNod
 
 func (n *simulatedNode) begin(s session, isWritten bool) {
 	n.session, n.isWritten = s, isWritten
-	n.wasAsked, n.isAuthorized, n.refusal = false, false, verdict{}
+	n.isCreation, n.wasAsked, n.isAuthorized, n.refusal = false, false, false, verdict{}
 }
 
 // errNotPerformed ends a route at the call that would do its work.
@@ -59,6 +60,11 @@ func (n *simulatedNode) answer(_ context.Context, method string, request, respon
 		return n.signIn(request, response)
 	case *warderv1.RevokeServiceCertificateRequest:
 		return n.revokeCertificate(request)
+	case *warderv1.PutCredentialRequest:
+		if n.isCreation && n.mayCreate(request) {
+			n.isAuthorized = true
+			return errNotPerformed
+		}
 	case *warderv1.IssueServiceCertificateRequest:
 		if err := n.chooseName(request); err != nil {
 			return n.refuseIfMissing(err)
@@ -237,21 +243,29 @@ func (n *simulatedNode) revokeCertificate(request *warderv1.RevokeServiceCertifi
 	if err != nil {
 		return n.fail(err)
 	}
-	s := n.session
+	own := &warderv1.ContextAttribute{Name: "own", Value: &warderv1.ContextAttribute_BoolValue{BoolValue: true}}
 	for _, profile := range profiles {
-		decision, err := n.cluster.Policies.TestPolicy(n.ctx, &warderv1.TestPolicyRequest{
-			Principal: &warderv1.Principal{Kind: warderv1.PrincipalKind_PRINCIPAL_KIND_WORKLOAD, Namespace: s.namespace, Name: s.workload},
-			Action:    action, SignIn: s.facts(),
-			Resource: &warderv1.Resource{Type: "deviceprofile", Namespace: request.GetNamespace(), Name: profile.GetName()},
-			Context:  []*warderv1.ContextAttribute{{Name: "own", Value: &warderv1.ContextAttribute_BoolValue{BoolValue: true}}},
-		})
-		if err != nil {
-			return n.fail(err)
-		}
-		if decision.GetDecision() == warderv1.Decision_DECISION_ALLOW {
+		if n.permits(action, &warderv1.Resource{Type: "deviceprofile", Namespace: request.GetNamespace(), Name: profile.GetName()}, own) {
 			n.isAuthorized = true
 			return errNotPerformed
 		}
 	}
 	return n.refuse(&warderv1.TestCallResponse{Reason: warderv1.Reason_REASON_PERMISSION_DENIED, Message: "permission denied", Action: action})
+}
+
+// mayCreate asks whether the workload could store a secret if its path were new.
+func (n *simulatedNode) mayCreate(request *warderv1.PutCredentialRequest) bool {
+	secret := &warderv1.Resource{Type: "credential", Namespace: request.GetNamespace(), Name: request.GetName()}
+	path := &warderv1.ContextAttribute_StringValue{StringValue: request.GetIfVault().GetPath()}
+	return n.permits("credential.write", secret, &warderv1.ContextAttribute{Name: "vault_path", Value: path})
+}
+
+// permits asks the policies alone, for a request that no call can show today.
+func (n *simulatedNode) permits(action string, resource *warderv1.Resource, fact *warderv1.ContextAttribute) bool {
+	s := n.session
+	decision, err := n.cluster.Policies.TestPolicy(n.ctx, &warderv1.TestPolicyRequest{
+		Principal: &warderv1.Principal{Kind: warderv1.PrincipalKind_PRINCIPAL_KIND_WORKLOAD, Namespace: s.namespace, Name: s.workload},
+		Action:    action, SignIn: s.facts(), Resource: resource, Context: []*warderv1.ContextAttribute{fact},
+	})
+	return n.fail(err) == nil && decision.GetDecision() == warderv1.Decision_DECISION_ALLOW
 }

@@ -11,7 +11,7 @@ import (
 	"net/url"
 	"strings"
 
-	"warder/cli/internal/vaultaudit"
+	"warder/cli/agent/vaultaudit"
 )
 
 // maxCause is the length of a cause in bytes.
@@ -55,10 +55,17 @@ func (r *replayer) replay(ctx context.Context, request vaultaudit.Request, isWri
 	if isPlainLogin || login.token == "" {
 		return login.verdict, nil
 	}
+	token := login.token
+	if request.IsByChild {
+		r.node.begin(login.session, false)
+		creation := vaultaudit.Request{Operation: "update", Path: "auth/token/create", Namespace: request.Namespace}
+		token = cmp.Or(r.send(ctx, creation, token, nil).Auth.Token, token) // the log's own creation shows a refusal
+	}
 	var verdicts []verdict
 	for _, body := range sampleBodies(request, r.endpoint.Engines) {
 		r.node.begin(login.session, isWritten)
-		reply := r.send(ctx, request, login.token, body)
+		r.node.isCreation = request.Operation == "create"
+		reply := r.send(ctx, request, token, body)
 		if r.node.failure != nil {
 			return verdict{}, r.node.failure
 		}
@@ -80,6 +87,10 @@ func (r *replayer) logIn(ctx context.Context, request vaultaudit.Request) (*repl
 	role, key := request.Role, fmt.Sprint(request.Role, request.Namespace)
 	if login, isKnown := r.logins.Get(key); isKnown {
 		return login, nil
+	}
+	if role.HasLastingToken {
+		const cause = "the role cannot log in: its pod's token comes from a Secret, and never expires"
+		return &replayedLogin{Outcome: Denied, Cause: cause, Step: "let the pod use its default token, or a projected one"}, nil
 	}
 	body := map[string]any{"role": role.Name, "jwt": "unknown"}
 	if role.IsAppRole { // the log has only a hash of the role ID, so the simulated node takes the issuer's name for it

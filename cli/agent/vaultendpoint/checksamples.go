@@ -14,7 +14,7 @@ import (
 	"sync"
 
 	"warder/cli/agent/vault"
-	"warder/cli/internal/vaultaudit"
+	"warder/cli/agent/vaultaudit"
 )
 
 // Vault's audit log has the names of a request's fields, but only hashes of their values. This file has values that the routes accept.
@@ -43,6 +43,9 @@ func sampleBodies(request vaultaudit.Request, engines vault.Engines) (bodies []m
 		if value, isKnown := sampleValues()[field]; isKnown {
 			body[field] = value
 		}
+	}
+	for field, value := range request.Options {
+		body[field] = value
 	}
 	with := func(field string, value any) map[string]any {
 		other := maps.Clone(body)

@@ -220,7 +220,8 @@ func TestOnlyANamedPermitDestroysForGood(t *testing.T) {
 		r.expect(token, `PUT secret/delete/db {"versions":[5]}`, "^204")
 		f.Fails("secret get shop/db password --version 5", "it is kept")
 		f.Warder("secret delete shop/db --yes --stop-programs")
-		r.expect(token, `PUT secret/undelete/db {"versions":[5,6]}`, "^204")
+		r.expect(token, `PUT secret/undelete/db {"versions":[5,6]}`, "^400 .*only an operator can restore")
+		r.expect(token, `PUT secret/destroy/db {"versions":[6]}`, "^400 .*would live on")
 		for _, query := range []string{"", "?version=1", "?version=5"} {
 			r.expect(token, "GET secret/data/db"+query, `^404 {"errors":\[\]}`)
 		}
@@ -233,6 +234,21 @@ func TestOnlyANamedPermitDestroysForGood(t *testing.T) {
 		r.expect(token, `PUT secret/data/whole {"data":{"k":"v"}}`, `^200 .*"version":1`)
 		r.expect(token, "DELETE secret/metadata/whole", "^204")
 		f.Warder("secret restore shop/whole")
+
+		// A restore continues the count of the present secret.
+		r.expect(token, "DELETE secret/metadata/whole", "^204")
+		r.expect(token, `PUT secret/undelete/whole {"versions":[1]}`, "^204")
+		r.expect(token, `PUT secret/data/whole {"data":{"k":"newer"}}`, `^200 .*"version":1`)
+		f.Warder("secret restore shop/whole --version 2")
+		r.expect(token, "GET secret/data/whole", `^200 .*"k":"v".*"version":2`)
+		r.expect(token, "GET secret/data/whole?version=1", "^200 .*newer")
+
+		// A repeated deletion destroys what the first one could only hide.
+		r.expect(token, "DELETE secret/metadata/whole", "^204")
+		f.Warder("policy delete shop/careful --yes")
+		r.expect(token, "DELETE secret/metadata/whole", "^204")
+		f.Fails("secret history shop/whole", "not found")
+		r.expect(token, `PUT secret/data/whole {"data":{"k":"v"}}`, `^200 .*"version":1`)
 	})
 }
 

@@ -58,7 +58,11 @@ func authResponse(t vaulttoken.Token, text string, ttl int64) *vault.Response {
 // timeLeft asks a node how long the caller's token lasts, because another replica may have renewed it.
 func (a *authenticator) timeLeft(ctx context.Context) (time.Duration, error) {
 	reply, err := a.endpoints.CheckSession(client.Linearizable(ctx), &warderv1.CheckSessionRequest{})
-	return min(reply.GetTtl().AsDuration(), time.Until(callerOf(ctx).Ends)), err
+	left := time.Until(callerOf(ctx).Ends)
+	if reply.GetTtl() == nil { // a node of release 0.9.0 renews no session
+		return left, err
+	}
+	return min(reply.GetTtl().AsDuration(), left), err
 }
 
 func (a *authenticator) lookUpSelf(ctx context.Context, _ *vault.Request) (*vault.Response, error) {
@@ -112,6 +116,9 @@ func (a *authenticator) renew(ctx context.Context, increment time.Duration) (tim
 		request.Ttl = durationpb.New(min(increment, maxIncrement))
 	}
 	reply, err := a.endpoints.RenewSession(client.Linearizable(ctx), request)
+	if vault.IsFromOlderNode(err) {
+		return a.timeLeft(ctx)
+	}
 	return reply.GetTtl().AsDuration(), err
 }
 

@@ -71,4 +71,6 @@ func addCheckRows(t *output.Table, report *vaultendpoint.Report) {
 	skipped := report.Skipped
 	t.AppendText(fmt.Sprintf("\nNot checked: %d that Vault has refused, and %d without a role, such as those of people.\n",
 		skipped.Refused, skipped.WithoutRole))
+	t.AppendText("The log hashes texts, so these are unknown: proofs, names in certificates, versions that the import has not copied,\n" +
+		"and leases and certificates that Vault has issued.\n")
 }

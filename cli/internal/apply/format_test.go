@@ -16,6 +16,7 @@ func FuzzFile(f *testing.F) {
 	f.Add("a/limits/b.workload.a.c.yaml", "symbols: ['*/USDT', X]\nmax_position: 01.50\nrates: [{kind: value-per-day, limit: 5}]\nsymbol_limits: [{symbol: X, min_price: 0.10}]\ndead_man: 90s")
 	f.Add("a/issuers/b.yaml", "preset: jwt\nidentity: workload:c\nsingle_use: false\nkeys: \"\\n\\t{\\r\\n}\"\nconditions: [{claim: '~', values: ['', ' a: #', \"a\\n \\n\"]}]")
 	f.Add("a/device-profiles/b.yaml", "{ca: c, subject: 'CN={name}', lifetime: 1d12h, server: true}")
+	f.Add("a/device-profiles/b.yaml", "{ca: c, subject: 'CN={name}', services: {dns: ['*.a'], networks: [10.0.0.1], default_lifetime: 1h}}")
 	f.Add("a/links/b.operator.a.c.yaml", "account: &a [*a]")
 	f.Add("a/workloads/b.yaml", "links: {k8s: {account: system:serviceaccount:a:b, audiences: ['https://a', 'null']}, ci: {account: a}}")
 	f.Add("a/workloads/b.yaml", "groups: [a]\nlinks: {k8s: system:serviceaccount:a:b, 'null': '~', 007: 1e3}")
@@ -50,6 +51,8 @@ func TestFilesCanHoldEachSetting(t *testing.T) {
 			case kind == protoreflect.MessageKind && key.IsList():
 				check(m.NewField(key).List().NewElement().Message())
 			case kind == protoreflect.MessageKind && (key.Message().Name() == "Duration" || key.Message().Name() == "Principal"):
+			case kind == protoreflect.MessageKind && key.Message().Name() == "ServiceRules":
+				check(m.NewField(key).Message())
 			case kind == protoreflect.Uint32Kind:
 			case kind != protoreflect.StringKind && kind != protoreflect.BoolKind && kind != protoreflect.EnumKind:
 				t.Errorf("files cannot hold %s: hide it in keysOf, or add its type to parseValue and renderValue", key.FullName())

@@ -53,7 +53,7 @@ With --allow-dns or --allow-ip, the profile is for "warder cert issue", and --li
 
 For an existing NAME, repeat each setting, or remove it with "none".`,
 		Example: "  warder device profile put plant/meters --issuer devices --subject 'CN={name},O=Acme'\n" +
-			"  warder device profile put shop/services --issuer services --allow-dns '*.shop.internal' --client --lifetime 24h",
+			"  warder device profile put shop/services --issuer services --allow-dns '*.shop.internal' --client",
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) (err error) {
 			if err := command.ClearNone(c.Cmd, "dns", "ip", "group", "manufacturer", "tpm-maker", "crl-url"); err != nil {
 				return err

@@ -83,10 +83,13 @@ the exchange's JSON file.`,
 
   # a TLS key with its certificate
   warder credential put web-tls --profile static --field tls.key=@tls.key --field tls.crt=@tls.crt`,
-		RunE: func(cmd *cobra.Command, args []string) error {
+		PreRunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 && vault.path == "" {
 				return failure.New("usage: "+cmd.UseLine(), "missing argument NAME")
 			}
+			return nil
+		},
+		RunE: func(_ *cobra.Command, args []string) error {
 			values, err := fields.read(sess)
 			if err != nil {
 				return err

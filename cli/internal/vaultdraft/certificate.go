@@ -54,16 +54,13 @@ func (d *drafter) storedProfile(name string) *warderv1.DeviceProfile {
 // caOf returns the name of the CA that stands for a mount.
 func caOf(mount string) string { return vaultorigin.Names("pki", mount)[0] }
 
-// addProfile leaves a stored profile as it is, because an operator may have given it settings that Vault's role lacks.
+// addProfile also drafts a profile that is stored already, because Vault's role may have become narrower.
 func (d *drafter) addProfile(o *object, source vaultsource.CertificateRole) {
 	ca, inVault := caOf(source.Mount), source.Mount+"/roles/"+source.Name
 	if value := source.Mount + "=" + d.namespace + "/" + ca; !slices.Contains(d.Flags, value) {
 		d.Flags = append(d.Flags, "--vault-pki", value)
 	}
 	d.Flags = append(d.Flags, "--vault-pki-role", source.Mount+"/"+source.Name+"="+d.fullName(o)+keySuffix(source))
-	if d.storedProfile(o.name) != nil {
-		return
-	}
 	patterns := d.patternsOf(source, inVault)
 	isStored := func(stored *warderv1.DeviceCA) bool { return stored.GetName() == ca && stored.GetForServices() }
 	switch {
@@ -77,9 +74,42 @@ func (d *drafter) addProfile(o *object, source vaultsource.CertificateRole) {
 	default:
 		d.addFile("device-profiles", o.name+".yaml", profileText(source, ca, patterns))
 	}
-	if len(source.URIs) > 0 {
-		d.leaveOutf("%s: its URIs, because Warder's certificates have only DNS names and addresses", inVault)
+	if d.storedProfile(o.name) != nil && !d.hasFile("device-profiles", o.name+".yaml") {
+		d.leaveOutf("%s: the stored profile %s stays as it is; compare it with the role", inVault, d.fullName(o))
 	}
+	d.noteLostSettings(source, inVault)
+}
+
+func (d *drafter) noteLostSettings(source vaultsource.CertificateRole, inVault string) {
+	_, hasWholeSubject := subjectOf(source)
+	for _, setting := range []struct {
+		isLost bool
+		text   string
+	}{
+		{len(source.URIs)+len(source.OtherNames) > 0, "its URIs and other SANs, because Warder's certificates have only DNS names and addresses"},
+		{!source.EnforcesHostNames, "common names that are not DNS names, such as billing_svc"},
+		{!hasWholeSubject, "a part of its subject; write it into the profile, which encodes it from left to right"},
+		{source.HasLeases, "the leases of its certificates"},
+		{source.IsForCode || source.IsForMail || len(source.Usages) > 0, "its purposes other than TLS"},
+	} {
+		if setting.isLost {
+			d.leaveOutf("%s: %s", inVault, setting.text)
+		}
+	}
+}
+
+// subjectOf returns the attributes in the order in which Vault encodes them.
+func subjectOf(source vaultsource.CertificateRole) (subject string, isWhole bool) {
+	isWhole = len(source.Streets)+len(source.PostalCodes) == 0
+	names := []string{"C", "ST", "L", "O", "OU"}
+	for i, values := range [][]string{source.Countries, source.Provinces, source.Localities, source.Organizations, source.Units} {
+		if len(values) == 1 && plainText().MatchString(values[0]) {
+			subject += names[i] + "=" + values[0] + ","
+		} else if len(values) > 0 {
+			isWhole = false
+		}
+	}
+	return subject + "CN={name}", isWhole
 }
 
 // keySuffix names the type of the keys that the endpoint generates, unless that is the default or one that the endpoint lacks.
@@ -127,13 +157,7 @@ func profileText(source vaultsource.CertificateRole, ca string, patterns []strin
 	format := func(lifetime time.Duration) string {
 		return durationtext.Format(min(max(lifetime, minCertificateLifetime), maxCertificateLifetime))
 	}
-	subject := "CN={name}"
-	if len(source.Units) == 1 && plainText().MatchString(source.Units[0]) {
-		subject += ",OU=" + source.Units[0]
-	}
-	if len(source.Organizations) == 1 && plainText().MatchString(source.Organizations[0]) {
-		subject += ",O=" + source.Organizations[0]
-	}
+	subject, _ := subjectOf(source)
 	text := fmt.Sprintf("ca: %q\nsubject: %q\nserver: %t\nlifetime: %s\n", ca, subject, source.IsForServers, format(longest))
 	text += fmt.Sprintf("services:\n  dns: %s\n  wildcards: %t\n  client: %t\n  default_lifetime: %s\n",
 		quoteList(patterns), source.AllowsWildcards, source.IsForClients, format(ttl))

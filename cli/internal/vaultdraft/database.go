@@ -2,6 +2,7 @@ package vaultdraft
 
 import (
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -67,6 +68,18 @@ func databaseOf(source vaultsource.DatabaseRole) string {
 	return vaultorigin.Names(source.Mount, source.Database)[0]
 }
 
+// problemOf says why Vault itself serves no user of a role, or returns "".
+func problemOf(source vaultsource.DatabaseRole) string {
+	allows := func(pattern string) bool {
+		matches, _ := path.Match(pattern, source.Name)
+		return matches
+	}
+	if source.AllowedRoles != nil && !slices.ContainsFunc(source.AllowedRoles, allows) {
+		return "the allowed_roles of its database do not have it"
+	}
+	return ""
+}
+
 func (d *drafter) databaseRoles() (all []*object) {
 	for _, source := range d.access.DatabaseRoles {
 		rightsOf := roleInServer(source.Statements)
@@ -75,7 +88,7 @@ func (d *drafter) databaseRoles() (all []*object) {
 			return stored != nil && rightsOf != "" && stored.GetRole() != rightsOf
 		}
 		all = append(all, &object{
-			mount: source.Mount, inVault: source.Name, kind: "DatabaseRole", isForeign: isForeign,
+			mount: source.Mount, inVault: source.Name, kind: "DatabaseRole", isForeign: isForeign, problem: problemOf(source),
 			uses:  []use{{source.Mount + "/creds/" + source.Name, "read", []string{"database.connect"}}},
 			draft: func(o *object) { d.addDatabaseRole(o, source, rightsOf) },
 		})

@@ -57,12 +57,15 @@ type Drafts struct {
 
 const leftOutIntroduction = `# What the drafts leave out
 
-- The drafts do not know the policies of Vault's entities and groups, or of Sentinel.
+- The drafts do not know the policies of Vault's entities and groups, or of Sentinel, or that an entity is disabled.
 - A secret's metadata can be read only together with the secret.
 - No draft destroys a value: an operator can restore what a client destroys. Undeleting also needs the permit to update.
 - A list is refused if a rule refuses its folder with or without the last slash.
 - Warder does not ask Kubernetes about a token, so the token of a deleted pod logs in until it expires.
 - A role for Kubernetes without an audience accepts only the API server's, whereas Vault accepts any.
+- A service account's token from a Secret never expires, and cannot log in. Such a pod needs its default token.
+- A profile signs each key that is strong enough, whatever type and size its role names. Its certificates lack the URLs of config/urls.
+- A workload may always look up, renew and revoke its own leases, and list the mounts.
 - Vault cannot export secret IDs, so store each one with "warder issuer secret-id add".
 
 Warder does not tell these apart, so a draft gives them together:

@@ -69,7 +69,7 @@ func (d *drafter) addIssuer(r *role) {
 		d.JWTRoles++
 	}
 	text += d.lifetimes(r)
-	if slices.ContainsFunc(r.workloads, (*workload).mayNotCreateTokens) {
+	if !r.mayCall("auth/token/create") {
 		text += "no_child_tokens: true\n"
 	}
 	d.addFile("issuers", r.issuer+".yaml", text)
@@ -79,13 +79,20 @@ func (d *drafter) addIssuer(r *role) {
 	}
 }
 
-func (w *workload) mayNotCreateTokens() bool {
-	var rules []rule
-	for _, p := range w.policies {
-		rules = append(rules, p.rules...)
-	}
-	deciding, permits := permitAt(rules, "auth/token/create", "update")
-	return !permits || isOverridden(deciding, rules, "auth/token/create", "update")
+// mayCall reports whether all workloads of a role may write to one of Vault's own paths.
+func (r *role) mayCall(path string) bool {
+	return !slices.ContainsFunc(r.workloads, func(w *workload) bool {
+		var rules []rule
+		for _, p := range w.policies {
+			rules = append(rules, p.rules...)
+		}
+		deciding, permits := permitAt(rules, path, "update")
+		return !permits || isOverridden(deciding, rules, path, "update")
+	})
+}
+
+func (r *role) mayRenew() bool {
+	return r.TokenType != "batch" && (!r.HasNoDefault || r.mayCall("auth/token/renew-self"))
 }
 
 func (d *drafter) settingsOf(r *role) (settings *issuerSettings, err error) {
@@ -167,9 +174,6 @@ func (d *drafter) lifetimes(r *role) string {
 	if explicit > 0 {
 		ttl, longest = min(ttl, explicit), min(longest, explicit)
 	}
-	if r.TokenType == "batch" { // it cannot be renewed
-		longest = ttl
-	}
 	switch {
 	case ttl > maxTTL:
 		d.leaveOutf("%s: its tokens of %s; a program must renew its token or log in again within 24 hours", r, durationtext.Format(ttl))
@@ -178,6 +182,9 @@ func (d *drafter) lifetimes(r *role) string {
 	}
 	ttl = min(max(ttl, minTTL), maxTTL)
 	text := "ttl: " + durationtext.Format(ttl) + "\n"
+	if !r.mayRenew() {
+		return text
+	}
 	if r.Period > 0 && explicit > 0 {
 		longest = explicit
 	}

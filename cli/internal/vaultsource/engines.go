@@ -23,6 +23,8 @@ type DatabaseRole struct {
 	// These are in seconds.
 	TTL    int `json:"default_ttl"`
 	MaxTTL int `json:"max_ttl"`
+	// AllowedRoles are the patterns of the roles that its database serves. They are nil if Vault does not return them.
+	AllowedRoles []string `json:"allowed_roles"`
 }
 
 // CertificateRole is a role of the pki engine.
@@ -48,6 +50,19 @@ type CertificateRole struct {
 	IsForClients     bool     `json:"client_flag"`
 	Organizations    []string `json:"organization"`
 	Units            []string `json:"ou"`
+	Countries        []string `json:"country"`
+	Provinces        []string `json:"province"`
+	Localities       []string `json:"locality"`
+
+	// Warder has none of these.
+	Streets           []string `json:"street_address"`
+	PostalCodes       []string `json:"postal_code"`
+	OtherNames        []string `json:"allowed_other_sans"`
+	Usages            []string `json:"ext_key_usage_oids"`
+	IsForCode         bool     `json:"code_signing_flag"`
+	IsForMail         bool     `json:"email_protection_flag"`
+	HasLeases         bool     `json:"generate_lease"`
+	EnforcesHostNames bool     `json:"enforce_hostnames"`
 }
 
 func (r accessReader) readEngines(ctx context.Context, mounts map[string]mount) error {
@@ -69,11 +84,16 @@ func (r accessReader) readEngine(ctx context.Context, path string, engine mount)
 		roles, err := readEach(ctx, r, path+"/roles", func(name string) DatabaseRole {
 			return DatabaseRole{Mount: path, Name: name, Lifetimes: engine.Config}
 		})
-		r.DatabaseRoles = append(r.DatabaseRoles, roles...)
+		for _, role := range roles {
+			if _, err := r.read(ctx, path+"/config/"+role.Database, &role); err != nil {
+				return err
+			}
+			r.DatabaseRoles = append(r.DatabaseRoles, role)
+		}
 		return err
 	case "pki":
 		roles, err := readEach(ctx, r, path+"/roles", func(name string) CertificateRole {
-			return CertificateRole{Mount: path, Name: name, Lifetimes: engine.Config}
+			return CertificateRole{Mount: path, Name: name, Lifetimes: engine.Config, EnforcesHostNames: true}
 		})
 		r.CertificateRoles = append(r.CertificateRoles, roles...)
 		return err

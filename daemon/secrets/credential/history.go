@@ -303,6 +303,9 @@ func (s *Store) addCopy(
 	if err := s.checkSourceFields(tx, h, nil, values); err != nil {
 		return entry, err
 	}
+	if err := keepVaultNumbers(tx, h, values); err != nil {
+		return entry, err
+	}
 	if err := s.retireActive(tx, h, now); err != nil {
 		return entry, err
 	}

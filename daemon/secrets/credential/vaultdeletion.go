@@ -18,6 +18,10 @@ var (
 		problem.Hint("see warder rotation status"))
 	errKeptOfOtherPath = problem.Public(problem.IllegalState, "nothing is destroyed, because the name also keeps versions of another path",
 		problem.Hint("ask an operator to use warder secret destroy"))
+	errOnlyOperatorRestores = problem.Public(problem.IllegalState, "the whole secret was deleted, so only an operator can restore it",
+		problem.Hint("use warder secret restore"))
+	errOnlyWholePath = problem.Public(problem.IllegalState, "the whole secret was deleted, and its values would live on",
+		problem.Hint("delete its metadata, or ask an operator to use warder secret delete --destroy"))
 	errDeletedWithSource = problem.Public(problem.IllegalState, "the secret was deleted with its source, so only an operator can restore it",
 		problem.Hint("use warder secret restore"))
 )
@@ -56,10 +60,50 @@ func (d VaultDeletion) EndsCredential(tx *kv.Tx, h Handle) bool {
 	return err == nil && d.endsCredential(secret)
 }
 
-// CheckVaultPath returns [ErrNotFound] unless Vault's clients find something at a path under this name.
-func CheckVaultPath(tx *kv.Tx, h Handle, path string) error {
+// Check returns [ErrNotFound] if the deletion would change nothing. A final one also reaches what is kept of a deleted path.
+func (d VaultDeletion) Check(tx *kv.Tx, h Handle, isFinal bool, now time.Time) error {
+	_, err := findVaultSecret(tx, h, d.Path)
+	switch {
+	case !errors.Is(err, ErrNotFound), !isFinal, !keepsPath(tx, h, d.Path, now):
+		return err
+	case d.IsWhole:
+		return nil
+	}
+	return errOnlyWholePath
+}
+
+// CheckUndeletion returns [ErrNotFound] if a path has nothing that a client of Vault expects to undelete.
+func CheckUndeletion(tx *kv.Tx, h Handle, path string, now time.Time) error {
 	_, err := findVaultSecret(tx, h, path)
+	if record, _ := readVaultRecord(tx, h); errors.Is(err, ErrNotFound) && !record.Restarts && keepsPath(tx, h, path, now) {
+		return errOnlyOperatorRestores
+	}
 	return err
+}
+
+// keepsPath reports whether a name keeps a version of a deleted secret with a path.
+func keepsPath(tx *kv.Tx, h Handle, path string, now time.Time) bool {
+	history, err := ReadHistory(tx, h, now)
+	return err == nil && slices.ContainsFunc(history.All(), func(v PastVersion) bool { return v.IsDeleted && v.vaultPath(tx, h) == path })
+}
+
+// destroyHidden destroys what is kept of a path that Vault's clients no longer find.
+func (s *Store) destroyHidden(ctx context.Context, tx *kv.Tx, h Handle, d VaultDeletion, now time.Time) (isDone bool, err error) {
+	record, err := readVaultRecord(tx, h)
+	if err != nil {
+		return false, err
+	}
+	if !errors.Is(Find(tx, h).err, keystore.ErrNotFound) || record.isListedAt(record.origin().FullPath()) {
+		return false, errKeptOfOtherPath
+	}
+	if err := s.checkKeepsOnlyPath(ctx, h, d.Path, now); err != nil {
+		return false, err
+	}
+	if _, isDone, err = s.deleteIn(ctx, tx, h, Deletion{IsFinal: true, Ending: d.Ending}, now); err != nil || !record.Restarts {
+		return isDone, err
+	}
+	record.Settings = nil
+	return isDone, record.put(tx, h)
 }
 
 // DeleteForVault deletes a path or some of its versions. After an error, it may have deleted some, and can be repeated.
@@ -71,10 +115,10 @@ func (s *Store) DeleteForVault(ctx context.Context, h Handle, d VaultDeletion, n
 		err := s.withBacklog(ctx, func() error {
 			return s.inTurn(ctx, func(tx *kv.Tx) error {
 				secret, err := ReadVaultSecret(tx, h, d.Path, now)
-				if err != nil {
-					return err
-				}
 				switch {
+				case errors.Is(err, ErrNotFound) && d.IsWhole && d.Ending != nil:
+					isDone, err = s.destroyHidden(ctx, tx, h, d, now)
+				case err != nil:
 				case d.IsWhole:
 					isDone, err = s.deletePath(ctx, tx, secret, d, now)
 				case d.Ending != nil:

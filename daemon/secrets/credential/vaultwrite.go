@@ -196,3 +196,14 @@ func ContextOfPath(path string) map[string]any {
 	}
 	return map[string]any{policy.VaultPathAttribute: path}
 }
+
+// keepVaultNumbers lets restored values continue the count of the active version, if that has their path. Clients name versions by it.
+func keepVaultNumbers(tx *kv.Tx, h Handle, values Values) error {
+	own := values.Origin()
+	active, _ := readOrigin(tx, h, 0) // a missing or damaged version has no path
+	if active.FullPath() != own.FullPath() || active.Offset() == own.Offset() {
+		return nil
+	}
+	own.Version, own.StoredAs, own.Created = active.Version, active.StoredAs, active.Created
+	return values.SetOrigin(own)
+}

@@ -73,7 +73,7 @@ var intendedDifferences = []struct {
 		return d.has(isLeftOut) && d.atWarder.status == http.StatusMethodNotAllowed && strings.Contains(d.atWarder.errors, "warder ")
 	},
 }, {
-	"a destruction is refused while another version has one of its values",
+	"a destruction is refused while another version, or a deleted path, has one of its values",
 	"a destruction that reports success has destroyed the value",
 	func(d difference) bool {
 		return d.has(endsValues) && d.is(http.StatusNoContent, http.StatusBadRequest) && strings.Contains(d.atWarder.errors, "would live on")

@@ -89,3 +89,28 @@ func TestVaultsClientsLogInAtTheEndpoint(t *testing.T) {
 		})
 	}
 }
+
+// TestAnEndpointServesAtNodesOfTheLastRelease covers the time after Helm has replaced the endpoint, and before the nodes follow.
+func TestAnEndpointServesAtNodesOfTheLastRelease(t *testing.T) {
+	current := os.Getenv(testcluster.BinaryEnv)
+	t.Setenv(testcluster.BinaryEnv, testcluster.BuildLastRelease(t))
+	cluster := testcluster.New(t, testcluster.Options{Nodes: 1})
+	createVaultClient(t, cluster)
+	const secretID = "2b1f0f0e-6a52-4c0f-9a3d-7a1f4c6f2e11"
+	cluster.Run(t, "policy", "put", "shop/writes", writeVaultFile(t, "writes.cedar",
+		`permit (principal is Workload, action in [Action::"credential.write", Action::"credential.rotate"], resource);`))
+	cluster.Run(t, "issuer", "add", "shop/web", "--preset", "approle", "--identity", "workload:shop/web")
+	cluster.Run(t, "issuer", "secret-id", "add", "shop/web", "--secret", "@"+writeVaultFile(t, "secret-id", secretID), "--ttl", "never")
+	authority := cluster.PrepareVaultEndpoints(t)
+
+	t.Setenv(testcluster.BinaryEnv, current)
+	endpoint := cluster.StartVaultEndpoint(t, testcluster.FreeAddress(t), "--drain=0s", "--vault-auth=approle=shop", "--vault-path=secret/=shop")
+	s := kubernetesShell{T: t, dir: t.TempDir()}
+	s.env = append(programs.VaultEnv(s.dir, "https://"+strings.Replace(endpoint.Address, "127.0.0.1", "localhost", 1), ""),
+		"VAULT_CACERT="+authority, "PATH="+filepath.Dir(programs.Path(t, "vault"))+":"+os.Getenv("PATH"))
+	s.want(0, "", `export VAULT_TOKEN=$(vault write -field=token auth/approle/login role_id=web secret_id=`+secretID+`)
+		vault kv put secret/db k=first; vault kv put secret/db k=second; vault kv metadata get secret/db; vault kv list secret
+		vault kv get -format=json secret/db | jq -e '.data.data.k == "second" and .data.metadata.version == 2'
+		vault token renew -format=json | jq -e '.auth.lease_duration > 3000'
+		vault token lookup -format=json | jq -e '.data.ttl > 3000'`)
+}

@@ -40,6 +40,7 @@ var movePolicies = map[string]string{
 		auth/token/create update`,
 	"billing": `secret/data/billing/* read,create,update,delete
 		secret/+/shared/* read
+		secret/data/drop/* create
 		transit/encrypt/cards update
 		transit/encrypt/later update
 		sys/tools/random update`,
@@ -55,6 +56,7 @@ var moveRequests = []string{
 	`POST secret/data/shop/new {"data":{"k":"v"}}`, `POST secret/data/shop/new {"data":{"k":"w"},"options":{"cas":1}}`,
 	"GET secret/data/shop/new", "DELETE secret/data/shop/new", "DELETE secret/metadata/shop/new",
 	`POST secret/data/billing/new {"data":{"k":"v"}}`, "DELETE secret/data/billing/new",
+	`POST secret/metadata/shop/db {"max_versions":5}`, `POST secret/data/drop/ONCE {"data":{"k":"v"}}`,
 	`POST transit/encrypt/cards {"plaintext":"aGk="}`, `POST transit/hmac/cards {"input":"aGk="}`,
 	`POST transit/encrypt/later {"plaintext":"aGk="}`, `POST pki/issue/web {"common_name":"a.shop.internal"}`,
 	`POST pki/issue/web {"common_name":"a.example.org"}`, "POST sys/tools/random {}", "POST auth/token/create {}",
@@ -135,7 +137,8 @@ func fillVault(t *testing.T, vault *programs.Vault, tokens tokenService) (logins
 	post("transit/keys/cards", `{"exportable": true}`)
 	post("transit/keys/later", `{}`)
 	post("pki/root/generate/internal", `{"common_name": "root", "key_type": "ec", "ttl": "700h"}`)
-	post("pki/roles/web", `{"allowed_domains": "shop.internal", "allow_subdomains": true, "key_type": "ec", "max_ttl": "72h"}`)
+	post("pki/roles/web", `{"allowed_domains": "shop.internal", "allow_subdomains": true, "key_type": "ec", "max_ttl": "72h",
+		"country": "DE", "organization": "Acme", "ou": "shop"}`)
 	accessor := func(method string) string { return data(vault.Call(t, "GET", "sys/auth/"+method, nil), "accessor") }
 	for name, rules := range movePolicies {
 		text := ""
@@ -198,7 +201,8 @@ func runTraffic(t *testing.T, address string, logins []moveLogin) (statuses [][]
 		var own []int
 		for _, line := range moveRequests {
 			parts := append(strings.SplitN(line, " ", 3), "")
-			request, _ := http.NewRequestWithContext(t.Context(), parts[0], address+"/v1/"+parts[1], strings.NewReader(parts[2]))
+			path := strings.Replace(parts[1], "ONCE", address[strings.LastIndex(address, ":")+1:], 1) // a role may only create it
+			request, _ := http.NewRequestWithContext(t.Context(), parts[0], address+"/v1/"+path, strings.NewReader(parts[2]))
 			request.Header.Set("X-Vault-Token", auth["client_token"].(string))
 			response, err := http.DefaultClient.Do(request)
 			if err != nil {
@@ -251,6 +255,7 @@ func TestTeamsMoveWithThePrintedCommands(t *testing.T) {
 	}
 	run("vault audit enable file file_path=$PWD/audit.log")
 	atVault := runTraffic(t, vault.Address, logins)
+	run("warder secret import --from-vault secret/drop --namespace acme")
 
 	run(command("warder agent vault --check") + " || test $? = 2")
 	run(command("warder agent vault --check") + " --format json >report.json || test $? = 2")
@@ -267,6 +272,7 @@ func TestTeamsMoveWithThePrintedCommands(t *testing.T) {
 		_, err := (&programs.Vault{Address: "http://" + address}).TryCall("GET", "sys/health", nil)
 		return err
 	})
+	run("warder device profile show acme/web | grep 'C=DE,O=Acme,OU=shop,CN='")
 	var failed []string
 	for i, statuses := range runTraffic(t, "http://"+address, logins) {
 		for j, status := range statuses {
@@ -284,7 +290,7 @@ func TestTeamsMoveWithThePrintedCommands(t *testing.T) {
 	failed = slices.Compact(slices.Sorted(slices.Values(failed)))
 	want := []string{
 		"approle/billing sys/tools/random", "approle/billing transit/encrypt/later",
-		"approle/shop_web transit/hmac/cards", "jwt/ci_deploy legacy/old",
+		"approle/shop_web secret/metadata/shop/db", "approle/shop_web transit/hmac/cards", "jwt/ci_deploy legacy/old",
 	}
 	if !slices.Equal(failed, want) || !slices.Equal(named, want) {
 		t.Errorf("these fail:\n%q\n--check names:\n%q\nwant:\n%q", failed, named, want)

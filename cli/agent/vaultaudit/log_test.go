@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"warder/cli/internal/vaultaudit"
+	"warder/cli/agent/vaultaudit"
 )
 
 // The entries have the members that Vault 2.0.1 writes.

@@ -28,6 +28,8 @@ type Role struct {
 	IsAppRole   bool
 	// Subject is the claim "sub" of a pod's token, or empty.
 	Subject string
+	// HasLastingToken means that the pod's token comes from a Secret, and never expires.
+	HasLastingToken bool
 }
 
 // Request is a request that Vault has allowed, and has answered without an error.
@@ -39,11 +41,14 @@ type Request struct {
 	Engine    string // the mount's type, such as kv
 	IsLogin   bool
 	IsWrapped bool // the client has asked for a wrapped response
+	IsByChild bool // the token comes from auth/token/create
 	HasCAS    bool // the write names the version that it replaces
 	// IsFound is false if Vault had nothing to return.
 	IsFound bool
 	// Fields are the names in the body, and in the first item of its batch. The log has only hashes of the values.
 	Fields []string
+	// Options has those fields of the body whose use shows although the log hashes texts: numbers, and whether a list is empty.
+	Options map[string]json.RawMessage
 	// Lease is the ID of the lease in the response, or empty.
 	Lease string
 }
@@ -201,6 +206,7 @@ func newRole(mount string, metadata map[string]string) Role {
 	role := Role{Mount: mount, Name: cmp.Or(metadata["role_name"], metadata["role"]), IsAppRole: metadata["role_name"] != ""}
 	if account := metadata["service_account_name"]; account != "" && !role.IsAppRole {
 		role.Subject = "system:serviceaccount:" + metadata["service_account_namespace"] + ":" + account
+		role.HasLastingToken = metadata["service_account_secret_name"] != ""
 	}
 	if mount == "" || role.Name == "" || len(mount)+len(role.Name)+len(role.Subject) > maxName {
 		return Role{}
@@ -217,7 +223,14 @@ func (e *entry) toRequest(role Role) Request {
 	if len(batch) > 0 {
 		fields = slices.AppendSeq(fields, maps.Keys(batch[0]))
 	}
+	visible := map[string]json.RawMessage{}
+	for _, field := range []string{"max_versions", "num_uses", "policies", "uri_sans"} {
+		if value := e.Request.Data[field]; len(value) > 0 && value[0] != '"' {
+			visible[field] = value
+		}
+	}
 	return Request{
+		Options: visible, IsByChild: strings.HasPrefix(e.Auth.DisplayName, "token"),
 		Role: role, Operation: e.Request.Operation, Path: e.Request.Path, Namespace: e.Request.Namespace.Path, Engine: e.Request.MountType,
 		IsLogin: e.isLogin(), IsWrapped: e.Request.WrapTTL > 0, HasCAS: options.CAS != nil,
 		IsFound: len(e.Response.Data) > 0 && e.status() != http.StatusNotFound, Fields: fields, Lease: e.Response.Secret.Lease,
