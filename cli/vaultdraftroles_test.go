@@ -153,11 +153,13 @@ func TestDraftsKeepToTheImportedFolder(t *testing.T) {
 	other := vaultsource.Role{Mount: "auth/approle", Name: "billing", Policies: []string{"p1"}}
 	access := accessOf([]vaultsource.Role{roleOf(t, "approle", ""), other},
 		hcl("secret/data/shop/* read; secret/data/shared/* read"), hcl("secret/data/billing/* read; secret/metadata/* list"))
-	target := vaultdraft.Target{Namespace: "shop", Places: []string{"secret/shop/"}, IsOneTeam: true}
+	target := vaultdraft.Target{Namespace: "shop", Places: []string{"secret/shop/"}, Team: []string{"secret/shop/"}}
 	wantInDrafts(t, vaultdraft.Make(access, target), "workloads/web.yaml", "!billing.yaml", "!vault-p1", "role/billing: all, because",
 		`"secret/data/shared/\*": .*--from-vault secret/shared\n`, `!"secret/data/shop/\*"`)
 	target.Places = append(target.Places, "secret/shared/")
 	wantInDrafts(t, vaultdraft.Make(access, target), "!--from-vault")
+	access.Policies[1].Text += hcl("secret/data/shared/* read")
+	wantInDrafts(t, vaultdraft.Make(access, target), "!billing.yaml")
 }
 
 func TestRolesOfDatabasesAndCertificates(t *testing.T) {

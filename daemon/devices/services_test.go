@@ -203,7 +203,8 @@ func TestACAStaysUntilItsServicesCertificatesExpire(t *testing.T) {
 		old := f.issue("api", "--lifetime 1h --dns "+strings.Join(names, ","))
 		f.Warder("audit search --action certificate.issue --format json", names[29])
 		f.Warder("device ca create plant/next --services")
-		f.Warder("device ca rotate plant/devices --to next --yes")
+		f.Fails("device ca rotate plant/devices --to next --yes", "another root", "--servers-now")
+		f.Warder("device ca rotate plant/devices --to next --yes --servers-now")
 		if next := f.issue("web", "--dns web.plant.example"); slices.Equal(next.Leaf.AuthorityKeyId, old.Leaf.AuthorityKeyId) {
 			t.Error("the former CA still issues")
 		}

@@ -29,7 +29,7 @@ var rolesWith = map[string]string{
 	"": `system.status system.debug system.seal cluster.read cluster.join-token cluster.remove cluster.upgrade cluster.step-down
 		cluster.rotate-root cluster.rotate-authority cluster.rotate-data cluster.exposure cluster.rotate-tokens cluster.set-product
 		cluster.recovery-window cluster.rotate-delegation recovery.challenge recovery.drill identity.revoke identity.issue-certificate
-		policy.test policy.review approval.approve approval.break-glass credential.sign credential.use rotation.run
+		policy.test policy.review approval.approve approval.break-glass credential.destroy credential.sign credential.use rotation.run
 		key.create key.read key.rotate key.sign key.destroy key.encrypt key.decrypt key.rewrap key.certify key.reset-version
 		token.inspect token.revoke token.federate token.delegate audit.read audit.acknowledge
 		backup.create backup.export backup.read backup.schedule trading.halt trading.resume trading.close exchange.configure

@@ -177,10 +177,21 @@ func (p *PKI) revoke(ctx context.Context, r *Request) (*Response, error) {
 	if err != nil {
 		return nil, blameRequest(err)
 	}
+	if other := p.otherCA(reply.GetCertificate()); other != "" {
+		return nil, Errorf(http.StatusBadRequest, "the certificate is revoked, but this mount's CRL lacks it: %s", other)
+	}
 	at := reply.GetCertificate().GetRevokedAt().AsTime()
 	return &Response{Data: map[string]any{
 		"revocation_time": at.Unix(), "revocation_time_rfc3339": at.Format(time.RFC3339Nano), "state": "revoked",
 	}}, nil
+}
+
+// otherCA returns "" if a certificate is from the mount's CA. Otherwise it says which CA has signed.
+func (p *PKI) otherCA(certificate *warderv1.ServiceCertificate) string {
+	if _, name := input.SplitName(p.CA, ""); name == certificate.GetCa() {
+		return ""
+	}
+	return "the certificate is from the CA " + certificate.GetCa() + ", and --vault-pki publishes " + p.CA
 }
 
 // blameRequest gives status 400 to the refusals that are not about the caller's rights. After 403, clients drop their token.

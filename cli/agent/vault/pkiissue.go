@@ -77,6 +77,9 @@ func (p *PKI) certify(ctx context.Context, r *Request, roleName string, hasCSR b
 	if len(reply.GetChain()) < 2 {
 		return nil, Errorf(http.StatusBadGateway, "the node's response lacks the certificate or its issuer")
 	}
+	if other := p.otherCA(reply.GetCertificate()); other != "" {
+		warnings = append(warnings, other)
+	}
 	data := body.describe(reply, key)
 	if key != nil {
 		data["private_key_type"], _, _ = strings.Cut(role.KeyType, "-")

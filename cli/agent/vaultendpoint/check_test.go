@@ -49,6 +49,9 @@ func TestCheckSaysWhatWouldFail(t *testing.T) {
 
 		f.WriteFile("log", []byte("cut off\n"+working))
 		f.WantExit(2, check, "1 line cannot be read")
+		f.Warder("identity create workload:pay/web")
+		f.Warder("issuer add pay/web --preset approle --identity workload:pay/web")
+		f.WantExit(2, check+" --vault-auth approle=pay", "an issuer in each of shop, pay")
 		f.Fails(check+" --context $DIR/web/context.yaml", "as an administrator")
 		f.Warder("identity disable workload:shop/web --yes")
 		f.WantExit(2, check, "warder identity enable workload:shop/web")

@@ -11,6 +11,7 @@ import (
 	"net/url"
 	"strings"
 
+	warderv1 "warder/api/warder/v1"
 	"warder/cli/agent/vaultaudit"
 )
 
@@ -92,6 +93,10 @@ func (r *replayer) logIn(ctx context.Context, request vaultaudit.Request) (*repl
 		const cause = "the role cannot log in: its pod's token comes from a Secret, and never expires"
 		return &replayedLogin{Outcome: Denied, Cause: cause, Step: "let the pod use its default token, or a projected one"}, nil
 	}
+	if namespaces, err := r.namespacesOf(role); err != nil || len(namespaces) > 1 {
+		cause := "the role has an issuer in each of " + strings.Join(namespaces, ", ") + ", and a login takes the first that accepts it"
+		return &replayedLogin{Outcome: Denied, Cause: cause, Step: "keep one, and share the secrets with warder secret allow"}, err
+	}
 	body := map[string]any{"role": role.Name, "jwt": "unknown"}
 	if role.IsAppRole { // the log has only a hash of the role ID, so the simulated node takes the issuer's name for it
 		body = map[string]any{"role_id": r.endpoint.Logins[role.Mount].rename(role.Name), "secret_id": "unknown"}
@@ -110,6 +115,23 @@ func (r *replayer) logIn(ctx context.Context, request vaultaudit.Request) (*repl
 	login.Outcome = cmp.Or(login.Outcome, Works)
 	r.logins.Put(key, login)
 	return login, nil
+}
+
+// namespacesOf returns the namespaces of a role's mount that have an issuer with its name.
+func (r *replayer) namespacesOf(role vaultaudit.Role) (namespaces []string, _ error) {
+	mount := r.endpoint.Logins[role.Mount]
+	r.node.begin(session{role: role}, false)
+	for _, target := range mount.Targets {
+		name := mount.rename(role.Name)
+		issuer, err := r.node.findIssuer(&warderv1.SignInThroughEndpointRequest{Namespace: target.Namespace, Issuer: name, RoleId: name})
+		if err != nil {
+			return nil, r.node.fail(err)
+		}
+		if issuer != nil && target.Issuer == "" {
+			namespaces = append(namespaces, target.Namespace)
+		}
+	}
+	return namespaces, nil
 }
 
 // reply is the endpoint's response. It implements http.ResponseWriter.

@@ -24,7 +24,7 @@ var sampleValues = sync.OnceValue(func() map[string]any {
 	box := "vault:v1:" + base64.StdEncoding.EncodeToString(make([]byte, nonceAndTag))
 	return map[string]any{
 		"data": map[string]string{"key": "value"}, "versions": []int{1},
-		"plaintext": "", "input": "", "ciphertext": box, "signature": box,
+		"plaintext": "", "input": "YQ==", "ciphertext": box, "signature": box,
 		"common_name": "sample.invalid", "csr": sampleCSR(), "serial_number": "01",
 		"path": "sample", "paths": []string{"sample"},
 	}

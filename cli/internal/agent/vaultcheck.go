@@ -72,5 +72,5 @@ func addCheckRows(t *output.Table, report *vaultendpoint.Report) {
 	t.AppendText(fmt.Sprintf("\nNot checked: %d that Vault has refused, and %d without a role, such as those of people.\n",
 		skipped.Refused, skipped.WithoutRole))
 	t.AppendText("The log hashes texts, so these are unknown: proofs, names in certificates, versions that the import has not copied,\n" +
-		"and leases and certificates that Vault has issued.\n")
+		"the hash and padding of signatures, and leases and certificates that Vault has issued.\n")
 }

@@ -98,7 +98,10 @@ func (v *vaultImport) readTarget(access vaultsource.Access) (target vaultdraft.T
 	if target, err = v.readLogins(); err != nil {
 		return target, err
 	}
-	target.Prefix, target.IsOneTeam = v.options.draftsPrefix, v.tree.Root != ""
+	target.Prefix = v.options.draftsPrefix
+	if v.tree.Root != "" {
+		target.Team = v.importedPlaces()
+	}
 	if target.Places, err = v.readPlaces(access.Mounts); err != nil {
 		return target, err
 	}

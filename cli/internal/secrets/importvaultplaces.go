@@ -16,13 +16,14 @@ import (
 
 // This file finds out which parts of Vault the namespace has after an import. A place is a folder or a secret, with its mount.
 
+func (v *vaultImport) importedPlaces() []string {
+	return slicesx.AppendNew(nil, v.fullPath(v.tree.Folder()), v.fullPath(v.tree.Root))
+}
+
 // readPlaces returns the imported tree, and the places of the namespace's other secrets. Beside an imported folder, they are as narrow as
 // that folder. In other mounts, they are the whole mount.
 func (v *vaultImport) readPlaces(mounts []vaultsource.Tree) (places []string, _ error) {
-	places = []string{v.fullPath(v.tree.Folder())}
-	if v.tree.Root != v.tree.Folder() {
-		places = append(places, v.fullPath(v.tree.Root))
-	}
+	places = v.importedPlaces()
 	parent := ""
 	for folder := range strings.SplitAfterSeq(v.tree.Folder(), "/") {
 		if folder == "" {

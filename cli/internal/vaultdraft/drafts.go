@@ -24,8 +24,8 @@ type Target struct {
 	Prefix string
 	// Places are the folders and secrets of Vault that the namespace has, with their mounts. A folder ends with a slash. Nil means all.
 	Places []string
-	// IsOneTeam means that the import is that of a folder, so a role that uses none of Places is somebody else's.
-	IsOneTeam bool
+	// Team has the places of an import of one folder. A role that uses none of them is somebody else's. It is nil for a whole mount.
+	Team []string
 
 	// The namespace has these already.
 	Workloads []*warderv1.Identity
@@ -64,6 +64,8 @@ const leftOutIntroduction = `# What the drafts leave out
 - Warder does not ask Kubernetes about a token, so the token of a deleted pod logs in until it expires.
 - A role for Kubernetes without an audience accepts only the API server's, whereas Vault accepts any.
 - A service account's token from a Secret never expires, and cannot log in. Such a pod needs its default token.
+- A signing key has one hash and one padding, whereas each request to Vault chooses them.
+- A JWT may last at most 48 hours. Its claims are compared as text.
 - A profile signs each key that is strong enough, whatever type and size its role names. Its certificates lack the URLs of config/urls.
 - A workload may always look up, renew and revoke its own leases, and list the mounts.
 - Vault cannot export secret IDs, so store each one with "warder issuer secret-id add".

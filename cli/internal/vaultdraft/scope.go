@@ -55,6 +55,12 @@ func isInPlace(p pattern, place string) bool {
 	return text == place && !p.isPrefix
 }
 
+// usesTeam reports whether some rules permit a secret of the imported folder. Secrets that all teams share make no role the team's.
+func (d *drafter) usesTeam(rules []rule) bool {
+	team := drafter{target: Target{Places: d.target.Team}, kv: d.kv}
+	return team.reachOf(rules...).isInside
+}
+
 // leaveOutOtherTeams drops the roles and the policies whose secrets the namespace does not have.
 func (d *drafter) leaveOutOtherTeams() {
 	const cause = "all, because it uses none of the secrets that this namespace has from Vault"
@@ -65,11 +71,11 @@ func (d *drafter) leaveOutOtherTeams() {
 				rules = append(rules, p.rules...)
 			}
 		}
-		found := d.reachOf(rules...)
-		if found.isInside {
-			return false
+		if d.target.Team != nil && !d.usesTeam(rules) {
+			d.leaveOutf("%s: all, because it uses none of the secrets in the imported folder", r)
+			return true
 		}
-		if found.isOutside || d.target.IsOneTeam {
+		if found := d.reachOf(rules...); found.isOutside && !found.isInside {
 			d.leaveOutf("%s: %s", r, cause)
 			return true
 		}

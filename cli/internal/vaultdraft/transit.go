@@ -14,10 +14,13 @@ func (d *drafter) keys() (all []*object) {
 	for _, key := range d.access.Keys {
 		o := &object{mount: key.Mount, inVault: key.Name, kind: "Key", uses: usesOfKey(key), isForeign: d.hasOwnKey}
 		o.draft = func(o *object) { d.addKey(o, key) }
-		if key.IsDerived {
+		switch isForSigning := slices.Contains(signingKeyTypes, key.Type); {
+		case key.IsDerived:
 			o.problem = "Warder has no derived keys"
-		} else if key.Type != "aes256-gcm96" && !slices.Contains(signingKeyTypes, key.Type) {
+		case key.Type != "aes256-gcm96" && !isForSigning:
 			o.problem = "Warder has no keys of the type " + key.Type
+		case isForSigning && key.Version > 1:
+			o.problem = "it was rotated, and an imported signing key has only version 1, so Vault's signatures would not verify"
 		}
 		all = append(all, o)
 	}
@@ -56,12 +59,13 @@ func (d *drafter) hasOwnKey(name string) bool {
 }
 
 func (d *drafter) addKey(o *object, key vaultsource.Key) {
-	flag := "--vault-key"
+	flag, arguments := "--vault-key", "FILE --purpose encryption"
 	if slices.Contains(signingKeyTypes, key.Type) {
-		flag = "--vault-signing-key"
+		flag, arguments = "--vault-signing-key", "FILE.pem --owner WORKLOAD --shared"
 	}
 	d.Flags = append(d.Flags, flag, key.Mount+"/"+key.Name+"="+d.fullName(o))
 	if d.storedKey(o.name) == nil {
-		d.leaveOutf("%s/keys/%s: the key itself; export it, and store it with warder key import %s", key.Mount, key.Name, d.fullName(o))
+		d.leaveOutf("%s/keys/%s: the key itself; export it, and store it with warder key import %s %s",
+			key.Mount, key.Name, d.fullName(o), arguments)
 	}
 }

@@ -12,6 +12,7 @@ type Key struct {
 	Mount, Name string `json:"-"`
 	Type        string `json:"type"`
 	IsDerived   bool   `json:"derived"`
+	Version     int    `json:"latest_version"`
 }
 
 // DatabaseRole is a role of the database engine.

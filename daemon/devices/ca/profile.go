@@ -190,8 +190,11 @@ func (s *Store) PutProfile(ctx context.Context, p Profile, moveServersNow, skips
 			if old.IsForServices() != p.IsForServices() {
 				return errOtherKind
 			}
+			if err := old.checkKeepsRoot(tx, issuer); err != nil && !moveServersNow {
+				return err
+			}
 			p.inherit(old)
-			err = p.noteTrust(tx, old, moveServersNow || issuer.ForServices, s.clock()) // such a CA has no devices to wait for
+			err = p.noteTrust(tx, old, moveServersNow || p.IsForServices(), s.clock())
 		}
 		if err != nil {
 			return err

@@ -1,6 +1,7 @@
 package ca
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"net/netip"
@@ -33,6 +34,8 @@ var (
 		problem.Hint("use a CA from: warder device ca create NAME --services"))
 	errDeviceAtServiceCA = problem.Public(problem.InvalidArgument, "a CA for services takes no profile for devices",
 		problem.Hint("add --allow-dns or --allow-ip, or name another CA"))
+	errOtherRoot = problem.Public(problem.IllegalState, "the services' peers would refuse certificates under another root",
+		problem.Hint("give every peer both roots, from warder device ca show --pem; then add --servers-now"))
 	errOtherKind = problem.Public(problem.IllegalState, "a profile cannot change between devices and services",
 		problem.Hint("choose another name, or delete the profile first"))
 )
@@ -86,6 +89,18 @@ func (p Profile) checkIssuer(issuer CA) error {
 		return errClientAtDeviceCA
 	}
 	return nil
+}
+
+// checkKeepsRoot refuses a CA with another root for a profile for services. Warder cannot see when their peers have learnt that root.
+func (p Profile) checkKeepsRoot(tx *kv.Tx, next CA) error {
+	if !p.IsForServices() {
+		return nil
+	}
+	present, err := Get(tx, p.Namespace, p.CA)
+	if err == nil && !bytes.Equal(present.root(), next.root()) {
+		return errOtherRoot
+	}
+	return err
 }
 
 // requireKind returns an error unless the cluster can store a CA or a profile for services, or else one for devices.
