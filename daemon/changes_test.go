@@ -152,7 +152,8 @@ func TestNoRPCLoosensWithoutTheFactor(t *testing.T) {
 				"FinishDrill PutCredential CreateKey CreateEncryptionKey TakeTurn PrepareSignerKey"), // they give nobody a right
 			strings.Fields("IssueServiceCertificate"),                                                // it uses a right
 			strings.Fields("RevokeEnrolmentTokens RevokeSecretID EndGrant RevokeServiceCertificate"), // they stop something
-			strings.Fields("CheckSession SignInThroughEndpoint RenewSession"),                        // they only check a session or a proof, as its issuer says
+			// These only check a session or a proof, as its issuer says.
+			strings.Fields("CheckSession SignInThroughEndpoint RenewSession"),
 			// These only say who uses which version.
 			strings.Fields("WaitForSecrets ReportUse ReportMember ReportTrial ForgetConsumers ForgetMissingReads"),
 			strings.Fields("OfferProbe ReportProbe"), // they only say whether the caller's program works

@@ -37,7 +37,7 @@ func (c *Client) CreateDatabaseUser(ctx context.Context, role string) (*warderv1
 }
 
 func (c *Client) createDatabaseUser(ctx context.Context, role, program, start string) (*warderv1.CreateDatabaseUserResponse, error) {
-	ctx, namespace, name, err := c.withOwnToken(ctx, "database.connect", "databaserole", role)
+	ctx, namespace, name, err := c.withTokenForRole(ctx, role)
 	if err != nil {
 		return nil, err
 	}
@@ -48,7 +48,7 @@ func (c *Client) createDatabaseUser(ctx context.Context, role, program, start st
 // RenewDatabaseUser lets a user last for ttl from now, within its role's limits. If ttl is 0, the cluster extends the user only when that
 // is due. The error is [ErrNotFound] if the user has ended.
 func (c *Client) RenewDatabaseUser(ctx context.Context, role, user string, ttl time.Duration) (*warderv1.DatabaseLease, error) {
-	ctx, namespace, name, err := c.withOwnToken(ctx, "database.connect", "databaserole", role)
+	ctx, namespace, name, err := c.withTokenForRole(ctx, role)
 	if err != nil {
 		return nil, err
 	}
@@ -62,7 +62,7 @@ func (c *Client) RenewDatabaseUser(ctx context.Context, role, user string, ttl t
 
 // LookUpDatabaseUser returns a user's lease, and does not extend it. The error is [ErrNotFound] if the user has ended.
 func (c *Client) LookUpDatabaseUser(ctx context.Context, role, user string) (*warderv1.DatabaseLease, error) {
-	ctx, namespace, name, err := c.withOwnToken(ctx, "database.connect", "databaserole", role)
+	ctx, namespace, name, err := c.withTokenForRole(ctx, role)
 	if err != nil {
 		return nil, err
 	}
@@ -73,11 +73,21 @@ func (c *Client) LookUpDatabaseUser(ctx context.Context, role, user string) (*wa
 
 // ReleaseDatabaseUser ends a user and its sessions.
 func (c *Client) ReleaseDatabaseUser(ctx context.Context, role, user string) error {
-	ctx, namespace, name, err := c.withOwnToken(ctx, "database.connect", "databaserole", role)
+	ctx, namespace, name, err := c.withTokenForRole(ctx, role)
 	if err == nil {
 		_, err = c.Databases.ReleaseDatabaseUser(ctx, &warderv1.ReleaseDatabaseUserRequest{Namespace: namespace, Name: name, User: user})
 	}
 	return err
+}
+
+// withTokenForRole splits a role's full name. If the caller needs a token and has none, the context gets a new one.
+func (c *Client) withTokenForRole(ctx context.Context, role string) (_ context.Context, namespace, name string, err error) {
+	namespace, name, _ = strings.Cut(role, "/")
+	if !c.needsOwnToken(ctx) {
+		return ctx, namespace, name, nil
+	}
+	token, err := c.issueToken(ctx, "database.connect", "databaserole", role)
+	return context.WithValue(ctx, tokenKey{}, token), namespace, name, err
 }
 
 // heldUser is a database user that a store has got.

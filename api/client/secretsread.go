@@ -168,18 +168,6 @@ func (c *Client) needsOwnToken(ctx context.Context) bool {
 	return c.config.Token == nil && c.isWorkloadOrDevice(ctx)
 }
 
-// withOwnToken splits a resource's full name. If the caller needs a token and has none, the context gets a new one for the action.
-func (c *Client) withOwnToken(
-	ctx context.Context, action, resourceType, fullName string,
-) (_ context.Context, namespace, name string, err error) {
-	namespace, name, _ = strings.Cut(fullName, "/")
-	if !c.needsOwnToken(ctx) {
-		return ctx, namespace, name, nil
-	}
-	token, err := c.issueToken(ctx, action, resourceType, fullName)
-	return context.WithValue(ctx, tokenKey{}, token), namespace, name, err
-}
-
 // sharedToken returns one token for several reads, which it requests at the first call. It is nil if the reads share none.
 type sharedToken func() (requestToken, error)
 

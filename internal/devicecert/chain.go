@@ -58,7 +58,9 @@ func (chain Chain) Verify(der []byte, now time.Time) error {
 	return chain.checkCommonNames(leaf)
 }
 
-func limitsPurposes(link *x509.Certificate) bool { return len(link.ExtKeyUsage)+len(link.UnknownExtKeyUsage) > 0 }
+func limitsPurposes(link *x509.Certificate) bool {
+	return len(link.ExtKeyUsage)+len(link.UnknownExtKeyUsage) > 0
+}
 
 // checkExtensions refuses an unknown critical extension. Package x509 counts name constraints as one if they have a form of name that it does
 // not know. Of those forms, a device's certificate has only the subject.

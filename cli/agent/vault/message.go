@@ -239,7 +239,8 @@ func write(w http.ResponseWriter, response *Response, err error) {
 	if response.contentType != "" {
 		w.Header().Set("Content-Type", response.contentType)
 		w.WriteHeader(http.StatusOK)
-		_, _ = w.Write(response.raw) // an error means that the program has gone
+		// An error means that the program has gone.
+		_, _ = w.Write(response.raw) //nolint:gosec // certificates and their lists, never HTML
 		return
 	}
 	body := response.top

@@ -90,7 +90,7 @@ func (s *Store) IssueToService(ctx context.Context, o ServiceOrder) (_ ServiceCe
 		return ServiceCertificate{}, nil, err
 	}
 	record := ServiceCertificate{
-		Issued:    Issued{CA: o.Profile.CA, Serial: o.Serial, NotAfter: template.NotAfter.UTC().Truncate(time.Second)},
+		CA: o.Profile.CA, Serial: o.Serial, NotAfter: template.NotAfter.UTC().Truncate(time.Second),
 		Namespace: o.Profile.Namespace, Profile: o.Profile.Name, Holder: o.Holder.Principal, Names: o.Names(), Time: s.clock().UTC(),
 	}
 	err = s.db.Update(ctx, func(tx *kv.Tx) error {

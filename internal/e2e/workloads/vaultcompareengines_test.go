@@ -53,7 +53,8 @@ func prepareComparedKeys(c *comparison) []string {
 	c.vault.Call(c, "POST", "transit/keys/app/rotate", `{}`)
 	settings, _ := json.Marshal(c.vault.Call(c, "GET", "transit/keys/app", nil)) // both were JSON
 	versions, _ := json.Marshal(c.vault.Call(c, "GET", "transit/export/encryption-key/app", nil))
-	c.cluster.Run(c, "key", "import", "shop/app", writeVaultFile(c.T, "key.json", string(settings)+string(versions)), "--purpose", "encryption")
+	file := writeVaultFile(c.T, "key.json", string(settings)+string(versions))
+	c.cluster.Run(c, "key", "import", "shop/app", file, "--purpose", "encryption")
 
 	c.vault.Call(c, "POST", "transit/keys/sig", `{"type": "ed25519", "exportable": true}`) // its signatures are not random
 	exported := c.vault.Call(c, "GET", "transit/export/signing-key/sig", nil)["data"].(map[string]any)["keys"].(map[string]any)["1"]
@@ -93,7 +94,8 @@ func drawTransitRequest(c *comparison, role string) vaultRequest {
 		r.exact = []string{"key_version"}
 		return r
 	case "sign":
-		key, item = "sig", fmt.Sprintf(`{"input":%q%s}`, text, c.pick("", `,"key_version":1`, `,"marshaling_algorithm":"jws"`, `,"salt_length":"auto"`))
+		option := c.pick("", `,"key_version":1`, `,"marshaling_algorithm":"jws"`, `,"salt_length":"auto"`)
+		key, item = "sig", fmt.Sprintf(`{"input":%q%s}`, text, option)
 	case "verify":
 		signature := madeByVault("sign/sig", "signature", fmt.Sprintf(`{"input":%q}`, text))
 		key, item = "sig", fmt.Sprintf(`{"input":%q,"signature":%q}`, c.pick(text, text, "YQ=="), signature)
@@ -116,7 +118,8 @@ func prepareComparedCA(c *comparison) []string {
 	c.vault.Call(c, "POST", "sys/mounts/pki", `{"type": "pki"}`)
 	c.vault.Call(c, "POST", "pki/root/generate/internal", `{"common_name": "root", "key_type": "ec", "ttl": "700h"}`)
 	c.vault.Call(c, "POST", "pki/roles/web",
-		`{"allowed_domains": "shop.internal,db-*.internal", "allow_subdomains": true, "allow_glob_domains": true, "key_type": "ec", "ttl": "24h"}`)
+		`{"allowed_domains": "shop.internal,db-*.internal", "allow_subdomains": true, "allow_glob_domains": true,
+		"key_type": "ec", "ttl": "24h"}`)
 	c.cluster.Run(c, "device", "ca", "create", "shop/pki", "--services")
 	return []string{"--vault-pki=pki=shop/pki", "--vault-pki-role=pki/web=shop/web:ec-256"}
 }

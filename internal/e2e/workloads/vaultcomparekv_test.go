@@ -118,7 +118,8 @@ func (w *kvWorld) draw(c *comparison, role string) vaultRequest {
 			!slices.Contains(w.capabilities(role, folder, endpoint, true), capability)
 	}
 	isDeletion := r.method == "DELETE" || !slices.Contains([]string{"data", "metadata", "subkeys"}, endpoint)
-	if w.isNarrow[role] && !isLocked && !isDeletion && slices.ContainsFunc(strings.Fields(capability), isOnlyWide) {
+	mayBeImplied := w.isNarrow[role] && !isLocked && !isDeletion
+	if mayBeImplied && slices.ContainsFunc(strings.Fields(capability), isOnlyWide) {
 		r.facts = append(r.facts, isImplied)
 	}
 	if role == adminRole && endpoint == "destroy" {

@@ -104,7 +104,8 @@ func TestAnEndpointServesAtNodesOfTheLastRelease(t *testing.T) {
 	authority := cluster.PrepareVaultEndpoints(t)
 
 	t.Setenv(testcluster.BinaryEnv, current)
-	endpoint := cluster.StartVaultEndpoint(t, testcluster.FreeAddress(t), "--drain=0s", "--vault-auth=approle=shop", "--vault-path=secret/=shop")
+	endpoint := cluster.StartVaultEndpoint(t, testcluster.FreeAddress(t),
+		"--drain=0s", "--vault-auth=approle=shop", "--vault-path=secret/=shop")
 	s := kubernetesShell{T: t, dir: t.TempDir()}
 	s.env = append(programs.VaultEnv(s.dir, "https://"+strings.Replace(endpoint.Address, "127.0.0.1", "localhost", 1), ""),
 		"VAULT_CACERT="+authority, "PATH="+filepath.Dir(programs.Path(t, "vault"))+":"+os.Getenv("PATH"))

@@ -130,7 +130,7 @@ func fillVault(t *testing.T, vault *programs.Vault, tokens tokenService) (logins
 	for mount, engine := range map[string]string{"transit": "transit", "pki": "pki", "legacy": "kv"} {
 		post("sys/mounts/"+mount, map[string]string{"type": engine})
 	}
-	for _, path := range strings.Fields("shop/db shop/root billing/db shared/smtp") {
+	for path := range strings.FieldsSeq("shop/db shop/root billing/db shared/smtp") {
 		post("secret/data/"+path, `{"data": {"k": "v"}}`)
 	}
 	post("legacy/old", `{"k": "v"}`)

@@ -63,7 +63,8 @@ func TestExternalSecretsAndCertManagerWorkAsAtVault(t *testing.T) {
 	for _, name := range []string{"externalsecrets", "certmanager"} {
 		t.Run(name, func(t *testing.T) {
 			program := filepath.Join(t.TempDir(), name)
-			if out, err := exec.CommandContext(t.Context(), "go", "build", "-C", "../clients/"+name, "-o", program, ".").CombinedOutput(); err != nil {
+			build := exec.CommandContext(t.Context(), "go", "build", "-C", "../clients/"+name, "-o", program, ".")
+			if out, err := build.CombinedOutput(); err != nil {
 				t.Fatalf("%v: %s", err, out)
 			}
 			run := func(address string) string {
