@@ -349,7 +349,7 @@ func TestRevertBringsBackAWorkloadsLink(t *testing.T) {
 func TestPolicyOfTheGuideForManyServicesHidesExchangeKeys(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
-		page, err := os.ReadFile("../../docs/guides/policies.md")
+		page, err := os.ReadFile("../../docs/guides/more-policies.md")
 		f.Check(err)
 		policy := regexp.MustCompile("(?s)## One permit for many services.*?```cedar(.*?)```").FindSubmatch(page)[1]
 		f.WriteFile("key", []byte(strings.Repeat("k", 64)))

@@ -1,4 +1,4 @@
-# docs/operate/install.md explains how to install this chart, and how to create the cluster.
+# docs/reference/helm.md explains how to install this chart, and how to create the cluster.
 
 image:
   repository: "" # required: your copy of the release's image

@@ -1,4 +1,4 @@
-# A cluster of three Warder nodes. Change the lines that say CHANGE. docs/operate/install.md explains how to create the cluster.
+# A cluster of three Warder nodes. Change the lines that say CHANGE. docs/reference/helm.md explains how to create the cluster.
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -27,7 +27,7 @@ func TestTutorial(t *testing.T) {
 	t.Parallel()
 	enter := followPages(t, tutorialPage{"tutorial.md", ""}, tutorialPage{"guides/secrets.md", "web.cedar"})
 	enter("ln -s bots.cedar services.cedar")
-	followPagesIn(t, enter, tutorialPage{"guides/policies.md", "bots.cedar"})
+	followPagesIn(t, enter, tutorialPage{"guides/policies.md", ""}, tutorialPage{"guides/more-policies.md", "bots.cedar"})
 }
 
 func TestReadmeSession(t *testing.T) {
@@ -48,7 +48,7 @@ func onlySecrets(t *testing.T, enter func(string) (string, bool)) func(string) (
 func TestSecretsPageWithoutOtherProducts(t *testing.T) {
 	t.Parallel()
 	followPagesIn(t, onlySecrets(t, startTutorial(t)), tutorialPage{"guides/secrets.md", ""},
-		tutorialPage{"guides/rotation.md", "rotator.cedar"})
+		tutorialPage{"guides/rotation.md", ""}, tutorialPage{"guides/rotation-programs.md", "rotator.cedar"})
 }
 
 func TestTutorialForSecrets(t *testing.T) {

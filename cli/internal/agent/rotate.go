@@ -23,7 +23,7 @@ func newAgentRotateCmd(sess *session.Session) *cobra.Command {
   {"step": "test", "value": {…}, …}        {"accepted": true} or {"accepted": false}
   {"step": "revoke", "value": {…}, …}      {}
 
-Without a clear result, it must exit with an error. Each step may run twice. docs/guides/rotation.md has all keys.
+Without a clear result, it must exit with an error. Each step may run twice. docs/guides/rotation-programs.md has all keys.
 Several agents may serve one secret. The command needs the actions rotation.run and credential.reveal.`,
 		Example: "  warder agent rotate shop/cache -- ./valkey.py",
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {

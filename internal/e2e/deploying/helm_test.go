@@ -50,17 +50,14 @@ func TestHelmUpgrade(t *testing.T) {
 	must(t, err)
 }
 
-// extractManual writes the code blocks of the manual's pages on the chart to a new directory. It also returns the repository's path.
+// extractManual writes the code blocks of the manual's page on the chart to a new directory. It also returns the repository's path.
 func extractManual(t *testing.T) (source, dir string) {
 	source, err := filepath.Abs("../../..")
 	must(t, err)
 	dir = t.TempDir()
-	page, err := os.ReadFile(source + "/docs/operate/install.md")
+	page, err := os.ReadFile(source + "/docs/reference/helm.md")
 	must(t, err)
-	reference, err := os.ReadFile(source + "/docs/reference/helm.md")
-	must(t, err)
-	_, section, _ := strings.Cut(string(page), "\n## Kubernetes\n")
-	blocks := regexp.MustCompile("(?s)```\\w+\n(.*?)```").FindAllStringSubmatch(section+string(reference), -1)
+	blocks := regexp.MustCompile("(?s)```\\w+\n(.*?)```").FindAllStringSubmatch(string(page), -1)
 	names := []string{
 		"values.yaml", "install.sh", "create.sh", "drill.sh", "role.sh",
 		"hooks.sh", "upgrade.sh", "patch.sh", "hold.sh", "repair.sh", "release.sh",

@@ -51,7 +51,7 @@ func TestTheChartRunsTheEndpoint(t *testing.T) {
 	s.env = append(s.env, "TRUST_DOMAIN="+testcluster.TrustDomain, "TLS="+filepath.Dir(caFile), "VAULT_CACERT="+caFile,
 		"VAULT_ADDR=https://"+strings.Replace(listen, "127.0.0.1", "localhost", 1))
 
-	s.want(0, "", "cat >nodes.yaml <<'END'\n"+manualBlock(t, "operate/install.md", "Kubernetes")+"END")
+	s.want(0, "", "cat >nodes.yaml <<'END'\n"+manualBlock(t, "reference/helm.md", "Install the chart")+"END")
 	s.want(0, "", "cat >endpoint.yaml <<'END'\n"+manualBlock(t, "guides/serve-vault.md", "Run it on the network")+"END")
 	s.want(0, "", manualBlock(t, "guides/kubernetes.md", "Let pods sign in")+installChart+allowPodToRead)
 	s.eventually(`[ "$(kubectl -n warder get deployment warder-vault -o 'jsonpath={.status.replicas}')" = 2 ]`)

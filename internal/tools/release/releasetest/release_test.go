@@ -39,7 +39,7 @@ func TestRelease(t *testing.T) {
 			warder secret get example password`
 		r.runScript(t, "debian.sh", map[string]string{
 			"terminal-1.sh": install + "\ncd\n" + shellBlocks(t, "docs/first-secret.md", "1. Start a node")[0], "terminal-2.sh": storeAndRead,
-			"softhsm.sh": shellBlocks(t, "docs/operate/install.md", "Let the service use your HSM")[0],
+			"softhsm.sh": shellBlocks(t, "docs/reference/release.md", "Let the service use your HSM")[0],
 			"guest.sh":   readFile(t, "testdata/debian-guest.sh"),
 		})
 	})

@@ -19,9 +19,9 @@ func TestUnitHasNoWarnings(t *testing.T) {
 
 func TestUnitIsNoMoreExposedThanDocumented(t *testing.T) {
 	stated := regexp.MustCompile(`exposure level for warder.service: (\d)\.(\d)`)
-	score := stated.FindStringSubmatch(readFile(t, source+"/docs/operate/install.md"))
+	score := stated.FindStringSubmatch(readFile(t, source+"/docs/reference/release.md"))
 	if score == nil {
-		t.Fatal("docs/operate/install.md shows no exposure level")
+		t.Fatal("docs/reference/release.md shows no exposure level")
 	}
 	run(t, "systemd-analyze", "security", "--offline=true", "--threshold="+score[1]+score[2], unit)
 }

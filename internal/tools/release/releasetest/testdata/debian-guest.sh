@@ -32,7 +32,7 @@ prints '^warder$' stat -c %U "/proc/$pid"
 fails 'Read-only file system' touch "/proc/$pid/root/etc/new"
 touch "/proc/$pid/root/var/backups/warder/new"
 test -z "$(systemctl show --value --property DeviceAllow warder)"
-prints "$(grep -o 'Overall exposure level.* OK' /usr/share/doc/warder/docs/operate/install.md)" systemd-analyze security warder
+prints "$(grep -o 'Overall exposure level.* OK' /usr/share/doc/warder/docs/reference/release.md)" systemd-analyze security warder
 
 # An upgrade leaves the node running. After a restart, the node unseals itself.
 prints 'systemctl restart warder' dpkg --install warder_*.deb
