@@ -24,12 +24,9 @@ This page describes every command. ~warder help COMMAND~ also shows examples, an
   or "See also".
 - [Global flags](#warder-flags) explains the context file, the exit codes, and the flags that most commands share.
 - A name has the form ~NAMESPACE/NAME~, as in ~shop/db~. A duration has the units d, h, m and s.
+- A flag whose value ends with … may be repeated. A flag without a value also accepts ~=true~ and ~=false~.
 - Where a terminal gets a question, a script needs ~--yes~. Offers count as declined.
-- An empty flag is refused, unless its help says what ~''~ means. So is an empty variable such as ~WARDER_CONTEXT~, if the command would
-  then use the default context. ~halt~ and ~close~ only warn.
-
-| group | command | purpose |
-| --- | --- | --- |
+- An empty flag is refused, unless its help says what ~''~ means.
 `
 
 func TestCommandsPage(t *testing.T) {
@@ -37,12 +34,13 @@ func TestCommandsPage(t *testing.T) {
 	tree := commandTree()
 	writer := &sectionWriter{t: t, first: map[string]*cobra.Command{}}
 	for _, group := range tree[0].Groups() {
+		fmt.Fprintf(&index, "\n**%s**\n\n", group.ID)
 		fmt.Fprintf(&sections, "\n## %s\n", group.ID)
 		for _, top := range tree[0].Commands() {
 			if top.GroupID != group.ID {
 				continue
 			}
-			fmt.Fprintf(&index, "| %s | %s | %s |\n", group.ID, linkTo(top, top.Name()), top.Short)
+			fmt.Fprintf(&index, "- %s: %s\n", linkTo(top, top.Name()), top.Short)
 			for _, cmd := range allCommands(top) {
 				if hasSection(cmd) {
 					sections.WriteString(writer.section(cmd))
@@ -77,6 +75,7 @@ func oneLine(text string) string { return strings.Join(strings.Fields(text), " "
 
 const (
 	globalFlagsTitle = `Global flags (see "warder help flags"):`
+	manualPointer    = "The manual has more: warder help "
 	// A link to a paragraph quotes its first words.
 	quotedWords = 5
 )
@@ -85,6 +84,8 @@ var (
 	flagsTitle    = regexp.MustCompile(`^Flags( for .*)?:$`)
 	flagStart     = regexp.MustCompile(`^  (?:-\w, |    )(--[\w-]+)`)
 	wordStart     = regexp.MustCompile(`([a-z]{4})[a-z]*`)
+	booleanValue  = regexp.MustCompile(`\[=true\|false\]`)
+	repeatable    = regexp.MustCompile(`(?s)^( +(?:-\w, )?--[\w-]+ \S+) (.*?)[;,]\s+(?:may|can)\s+be\s+repeated`)
 	durationUnits = regexp.MustCompile(`;\s+units:\s+d,\s+h,\s+m,\s+s`)
 )
 
@@ -146,6 +147,9 @@ func listLine(title string, links []string) string {
 func (w *sectionWriter) shorten(paragraph string) string {
 	title, body, _ := strings.Cut(paragraph, "\n")
 	switch {
+	case strings.HasPrefix(title, manualPointer):
+		w.sharedParagraphs = append(w.sharedParagraphs, fmt.Sprintf("[%s](../%[1]s.md)", strings.TrimPrefix(title, manualPointer)))
+		return ""
 	case title == globalFlagsTitle, title == "Commands:", title == "Examples:", strings.HasPrefix(title, "  # "): // the last is an example too
 		return ""
 	case title == "Usage:" && !strings.Contains(body, "\n"): // the heading has the command
@@ -183,7 +187,8 @@ func (w *sectionWriter) ownFlags(lines string) (own string) {
 		if source := w.explainedBy(text); source != w.cmd {
 			w.sharedFlags = append(w.sharedFlags, linkTo(source, flagStart.FindStringSubmatch(text)[1]))
 		} else {
-			own += "\n" + durationUnits.ReplaceAllString(text, "")
+			text = booleanValue.ReplaceAllString(text, strings.Repeat(" ", len("[=true|false]")))
+			own += "\n" + repeatable.ReplaceAllString(durationUnits.ReplaceAllString(text, ""), "$1…$2")
 		}
 	}
 	return own

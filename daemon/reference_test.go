@@ -52,7 +52,7 @@ func TestReferenceOfConfiguration(t *testing.T) {
 	var page strings.Builder
 	page.WriteString("# Configuration\n\n" +
 		"A node reads its YAML file when it starts, and [some keys](../operate/set-up.md#restart-nodes) at SIGHUP. `warder server --example-config` prints an example. `node`, `trust_domain` and `hsm` are required.\n" +
-		"In a text value, `${NAME}` stands for that environment variable.\n\n| key | meaning |\n| --- | --- |\n")
+		"In a text value, `${NAME}` stands for that environment variable.\n\n")
 	var writeKeys func(prefix string, fields *ast.StructType)
 	writeKeys = func(prefix string, fields *ast.StructType) {
 		for _, field := range fields.Fields.List {
@@ -65,52 +65,83 @@ func TestReferenceOfConfiguration(t *testing.T) {
 			if meaning == "" {
 				t.Errorf("the field of %s has no comment", key)
 			}
-			fmt.Fprintf(&page, "| `%s` | %s |\n", key, strings.TrimSuffix(strings.TrimPrefix(meaning, field.Names[0].Name+" is "), "."))
+			fmt.Fprintf(&page, "- `%s`: %s\n", key, strings.TrimSuffix(strings.TrimPrefix(meaning, field.Names[0].Name+" is "), "."))
 		}
 	}
 	writeKeys("", structs["Config"])
 	checkReference(t, "configuration.md", page.String())
 }
 
+// permitRules are the remarks that many actions' descriptions end with. The page explains each once, and marks the actions.
+var permitRules = []struct{ mark, text string }{
+	{"named-unless-admin", "outside the group system/admins, only a permit that names this action gives it"},
+	{"named", "only a permit that names this action gives it"},
+	{"named-for-workloads", "a workload needs a permit that names Workload and this action"},
+}
+
 func TestReferenceOfPolicyActions(t *testing.T) {
-	var page, contexts strings.Builder
+	var page strings.Builder
 	page.WriteString("# Policy actions\n\n" +
-		"A [policy](../guides/policies.md) can permit an action only to the kinds of principals in its row. The resource `Namespace` stands for all\n" +
-		"resources of a namespace, as in a list.\n\n| action | permits to | resources | principals |\n| --- | --- | --- | --- |\n")
-	var tables []string // of attributes, in the order of their first use
-	users := map[string][]string{}
+		"A [policy](../guides/policies.md) can permit an action only to the kinds of principals in its heading. " +
+		"The parentheses after an action have its resources.\n" +
+		"The resource `Namespace` stands for all resources of a namespace, as in a list. Some actions have a mark:\n\n")
+	for _, rule := range permitRules {
+		fmt.Fprintf(&page, "- **%s**: %s\n", rule.mark, rule.text)
+	}
+	var byPrincipals, byAttribute orderedLists
 	for action := range policy.Actions() {
 		if strings.HasPrefix(string(action.Name), "note.") { // of the feature that this package's tests plug in
 			continue
 		}
-		fmt.Fprintf(&page, "| `%s` | %s | %s | %s |\n", action.Name, action.Doc, commaSeparated(action.Resources), commaSeparated(action.Principals))
-		if table := attributeRows(action.Context); table != "" {
-			if users[table] == nil {
-				tables = append(tables, table)
-			}
-			users[table] = append(users[table], "`"+string(action.Name)+"`")
+		doc := action.Doc
+		for _, rule := range permitRules {
+			doc = strings.Replace(doc, "; "+rule.text, "; **"+rule.mark+"**", 1)
+		}
+		byPrincipals.add(commaSeparated(action.Principals), fmt.Sprintf("- `%s` (%s): %s\n", action.Name, commaSeparated(action.Resources), doc))
+		for _, attribute := range action.Context {
+			byAttribute.add(attributeLine(attribute), "`"+string(action.Name)+"`")
 		}
 	}
-	for _, table := range tables {
-		fmt.Fprintf(&contexts, "\n%s:\n\n| attribute | type | meaning |\n| --- | --- | --- |\n%s", commaSeparated(users[table]), table)
+	for _, principals := range byPrincipals.keys {
+		fmt.Fprintf(&page, "\n## For %s\n\n%s", principals, strings.Join(byPrincipals.lists[principals], ""))
 	}
 	page.WriteString("\n## Context attributes\n\nTest an optional attribute with `context has NAME` before you use it. " +
 		"[Sign in](../guides/sign-in.md) describes the attributes of sessions.\n" +
 		"Every action also has " +
-		"[`loosens` and `reveals`](../guides/changes.md#what-loosens), and [`destroys`](../guides/changes.md#what-destroys).\n")
-	checkReference(t, "policy-actions.md", page.String()+contexts.String())
+		"[`loosens` and `reveals`](../guides/changes.md#what-loosens), and [`destroys`](../guides/changes.md#what-destroys).\n" +
+		"An action can be in several of the lists below.\n")
+	var byActions orderedLists
+	for _, line := range byAttribute.keys {
+		byActions.add(commaSeparated(byAttribute.lists[line]), line)
+	}
+	for _, actions := range byActions.keys {
+		fmt.Fprintf(&page, "\n%s:\n\n%s", actions, strings.Join(byActions.lists[actions], ""))
+	}
+	checkReference(t, "policy-actions.md", page.String())
 }
 
-func attributeRows(attributes []policy.ContextAttribute) string {
-	var rows strings.Builder
-	for _, attribute := range attributes {
-		kind := string(attribute.Type)
-		if attribute.Optional {
-			kind += ", optional"
-		}
-		fmt.Fprintf(&rows, "| `%s` | %s | %s |\n", attribute.Name, kind, attribute.Doc)
+// orderedLists has a list for each key, and the keys in the order of their first use.
+type orderedLists struct {
+	keys  []string
+	lists map[string][]string
+}
+
+func (o *orderedLists) add(key, value string) {
+	if o.lists == nil {
+		o.lists = map[string][]string{}
 	}
-	return rows.String()
+	if o.lists[key] == nil {
+		o.keys = append(o.keys, key)
+	}
+	o.lists[key] = append(o.lists[key], value)
+}
+
+func attributeLine(attribute policy.ContextAttribute) string {
+	kind := string(attribute.Type)
+	if attribute.Optional {
+		kind += ", optional"
+	}
+	return fmt.Sprintf("- `%s` (%s): %s\n", attribute.Name, kind, attribute.Doc)
 }
 
 func commaSeparated[T any](values []T) string {
@@ -138,8 +169,7 @@ func TestReferenceOfMetrics(t *testing.T) {
 		var page strings.Builder
 		page.WriteString("# Metrics\n\n" +
 			"A node exports these at `/metrics` on `metrics.listen`, beside those of Go and of the process. No label contains a caller's or a secret's name.\n" +
-			"The methods `gateway/rest`, `gateway/websocket` and `gateway/fix` count the requests and messages of bots, and `unknown` malformed ones. See also [the alerts](../operate/alerts.md).\n\n" +
-			"| metric | type | meaning |\n| --- | --- | --- |\n")
+			"The methods `gateway/rest`, `gateway/websocket` and `gateway/fix` count the requests and messages of bots, and `unknown` malformed ones. See also [the alerts](../operate/alerts.md).\n\n")
 		for _, name := range slices.Sorted(maps.Keys(families)) {
 			if !strings.HasPrefix(name, "warder_") {
 				continue
@@ -152,7 +182,7 @@ func TestReferenceOfMetrics(t *testing.T) {
 			if len(labels) > 0 {
 				name += "{" + strings.Join(labels, ",") + "}"
 			}
-			fmt.Fprintf(&page, "| `%s` | %s | %s |\n", name, strings.ToLower(family.GetType().String()), family.GetHelp())
+			fmt.Fprintf(&page, "- `%s` (%s): %s\n", name, strings.ToLower(family.GetType().String()), family.GetHelp())
 		}
 		checkReference(t, "metrics.md", page.String())
 	})

@@ -36,7 +36,7 @@ func TestEveryReasonHasACompleteRow(t *testing.T) {
 
 var update = flag.Bool("update", false, "rewrite the generated part of docs/reference/errors.md")
 
-// TestPageOfErrors checks that the table in docs/reference/errors.md is the one that the reasons generate.
+// TestPageOfErrors checks that the lists in docs/reference/errors.md are those that the reasons generate.
 func TestPageOfErrors(t *testing.T) {
 	const file, start, end = "../../docs/reference/errors.md", "<!-- generated: reasons -->\n", "<!-- end -->"
 	page, err := os.ReadFile(file)
@@ -48,12 +48,27 @@ func TestPageOfErrors(t *testing.T) {
 	if !ok {
 		t.Fatalf("%s has no part between %s and %s", file, start, end)
 	}
-	table := "| reason | number | code | again | what it means | what to do |\n" + strings.Repeat("| --- ", 6) + "|\n"
+	var codes []connect.Code // in the order of their first use
+	rows := map[connect.Code]string{}
 	for row := range reason.Rows() {
+		if rows[row.Code] == "" {
+			codes = append(codes, row.Code)
+		}
 		name := strings.TrimPrefix(row.Reason.String(), "REASON_")
-		table += fmt.Sprintf("| `%s` | %d | `%s` | %s | %s | %s |\n", name, row.Reason, row.Code, row.Retry, row.Meaning, row.Advice)
+		rows[row.Code] += fmt.Sprintf("- `%s` (%d): %s", name, row.Reason, row.Meaning)
+		if row.Retry.String() != "no" {
+			rows[row.Code] += fmt.Sprintf(" **Retry: %s.**", row.Retry)
+		}
+		if row.Advice != "" {
+			rows[row.Code] += fmt.Sprintf(" Remedy: %s", row.Advice)
+		}
+		rows[row.Code] += "\n"
 	}
-	want := before + start + "\n" + table + "\n" + end + after
+	var lists string
+	for _, code := range codes {
+		lists += fmt.Sprintf("## `%s`\n\n%s\n", code, rows[code])
+	}
+	want := before + start + "\n" + lists + end + after
 	if *update {
 		if err := os.WriteFile(file, []byte(want), 0o600); err != nil {
 			t.Fatal(err)

@@ -42,12 +42,26 @@ func alertTable(t *testing.T, needsLearning bool) string {
 	return table
 }
 
+// messageTable returns one table for each set of receivers.
 func messageTable(t *testing.T) string {
-	table := "| kind | when | for receivers in |\n| --- | --- | --- |\n"
-	for _, kind := range attention.Kinds() {
-		table += tableRow(t, kind.Name, kind.When, kind.Receivers)
+	var tables, done []string
+	for _, first := range attention.Kinds() {
+		if slices.Contains(done, first.Receivers) {
+			continue
+		}
+		if first.Receivers == "" {
+			t.Errorf("the kind %q names no receivers", first.Name)
+		}
+		receivers := strings.Replace(first.Receivers, "its namespace", "the namespace concerned", 1)
+		table := "For receivers in " + receivers + ":\n\n| kind | when |\n| --- | --- |\n"
+		for _, kind := range attention.Kinds() {
+			if kind.Receivers == first.Receivers {
+				table += tableRow(t, kind.Name, kind.When)
+			}
+		}
+		tables, done = append(tables, table), append(done, first.Receivers)
 	}
-	return table
+	return strings.Join(tables, "\n")
 }
 
 func tableRow(t *testing.T, kind string, cells ...string) string {

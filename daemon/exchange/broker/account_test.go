@@ -74,7 +74,7 @@ func TestPageOfExchanges(t *testing.T) {
 	profiles, want := tradingProfiles(t), string(page)
 	for name, text := range withNotedTables(t, map[string]string{
 		"controls": controlsTable(profiles), "not counted": notCountedTable(t, profiles), "not covered": notCoveredList(profiles), "environments": environmentsTable(profiles),
-		"timers": timersTable(profiles), "binary options": binaryOptionsTable(profiles),
+		"timers": timersTable(profiles),
 	}) {
 		start := "<!-- generated: " + name + " -->\n"
 		part := regexp.MustCompile(`(?s)` + start + `.*?<!-- end -->`)
@@ -140,18 +140,6 @@ func controlsTable(profiles []*broker.Profile) string {
 			lines = append(lines, strings.Join(line, ", "))
 		}
 		table += fmt.Sprintf("- **%s:** %s\n", supported, strings.Join(lines, ",\n  "))
-	}
-	return table
-}
-
-func binaryOptionsTable(profiles []*broker.Profile) string {
-	table := "| exchange | status |\n| --- | --- |\n"
-	for _, p := range profiles {
-		if p.Experimental {
-			table += fmt.Sprintf("| `%s` | experimental: %s |\n", p.Name, p.ExperimentalNote())
-		} else if p.TakesStakes() {
-			table += fmt.Sprintf("| `%s` | official API |\n", p.Name)
-		}
 	}
 	return table
 }
