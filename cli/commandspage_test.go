@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -17,7 +18,7 @@ var update = flag.Bool("update", false, "rewrite docs/reference/commands.md")
 
 const commandsIntroduction = `# Commands
 
-This page describes every command. ~warder help COMMAND~ also shows examples, and the global flags that apply.
+This page describes every command. ~warder help COMMAND~ also shows examples, the global flags that apply, and what this page leaves to a guide.
 ~go test ./cli -run TestCommandsPage -update~ generates the page.
 
 - Where several commands have the same flag or paragraph, the first one explains it. The others link to it, under "Shared flags"
@@ -96,21 +97,31 @@ type sectionWriter struct {
 
 	// For the current section:
 	cmd                           *cobra.Command
-	sharedFlags, sharedParagraphs []string // links to earlier sections
+	sharedFlags, sharedParagraphs []string // links to earlier sections, and to guides
 }
 
 func (w *sectionWriter) section(cmd *cobra.Command) string {
 	w.cmd, w.sharedFlags, w.sharedParagraphs = cmd, nil, nil
-	var kept, children []string
+	var kept, children, omitted []string
+	for _, guide := range explainedInGuides[shortPath(cmd)] {
+		omitted = append(omitted, guide.paragraphs...)
+		page, _, _ := strings.Cut(guide.link, ".md")
+		w.sharedParagraphs = append(w.sharedParagraphs, fmt.Sprintf("[%s](../%s)", page, guide.link))
+	}
 	isTop := !cmd.Parent().HasParent()
 	if !isTop && summaryAddsFacts(cmd.Short, helpOf(w.t, cmd)) {
 		kept = append(kept, cmd.Short+".")
 	}
 	for paragraph := range strings.SplitSeq(strings.TrimSpace(helpOf(w.t, cmd)), "\n\n") {
 		isInIndex := isTop && cmd.HasSubCommands() && oneLine(paragraph) == cmd.Short+"."
-		if text := w.shorten(paragraph); text != "" && !isInIndex {
+		if i := slices.IndexFunc(omitted, func(start string) bool { return strings.HasPrefix(oneLine(paragraph), start) }); i >= 0 {
+			omitted = slices.Delete(omitted, i, i+1)
+		} else if text := w.shorten(paragraph); text != "" && !isInIndex {
 			kept = append(kept, text)
 		}
+	}
+	for _, start := range omitted {
+		w.t.Errorf("the help of %s has no paragraph that begins with %q; correct explainedInGuides", shortPath(cmd), start)
 	}
 	text := "\n### " + cmd.CommandPath() + "\n"
 	if len(kept) > 0 {
@@ -148,7 +159,9 @@ func (w *sectionWriter) shorten(paragraph string) string {
 	title, body, _ := strings.Cut(paragraph, "\n")
 	switch {
 	case strings.HasPrefix(title, manualPointer):
-		w.sharedParagraphs = append(w.sharedParagraphs, fmt.Sprintf("[%s](../%[1]s.md)", strings.TrimPrefix(title, manualPointer)))
+		if len(explainedInGuides[shortPath(w.cmd)]) == 0 {
+			w.sharedParagraphs = append(w.sharedParagraphs, fmt.Sprintf("[%s](../%[1]s.md)", strings.TrimPrefix(title, manualPointer)))
+		}
 		return ""
 	case title == globalFlagsTitle, title == "Commands:", title == "Examples:", strings.HasPrefix(title, "  # "): // the last is an example too
 		return ""

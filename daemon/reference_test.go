@@ -97,7 +97,8 @@ func TestReferenceOfPolicyActions(t *testing.T) {
 		for _, rule := range permitRules {
 			doc = strings.Replace(doc, "; "+rule.text, "; **"+rule.mark+"**", 1)
 		}
-		byPrincipals.add(commaSeparated(action.Principals), fmt.Sprintf("- `%s` (%s): %s\n", action.Name, commaSeparated(action.Resources), doc))
+		line := fmt.Sprintf("- `%s` (%s): %s\n", action.Name, commaSeparated(action.Resources), doc)
+		byPrincipals.add(commaSeparated(action.Principals), line)
 		for _, attribute := range action.Context {
 			byAttribute.add(attributeLine(attribute), "`"+string(action.Name)+"`")
 		}
@@ -169,7 +170,8 @@ func TestReferenceOfMetrics(t *testing.T) {
 		var page strings.Builder
 		page.WriteString("# Metrics\n\n" +
 			"A node exports these at `/metrics` on `metrics.listen`, beside those of Go and of the process. No label contains a caller's or a secret's name.\n" +
-			"The methods `gateway/rest`, `gateway/websocket` and `gateway/fix` count the requests and messages of bots, and `unknown` malformed ones. See also [the alerts](../operate/alerts.md).\n\n")
+			"The methods `gateway/rest`, `gateway/websocket` and `gateway/fix` count the requests and messages of bots, " +
+			"and `unknown` malformed ones. See also [the alerts](../operate/alerts.md).\n\n")
 		for _, name := range slices.Sorted(maps.Keys(families)) {
 			if !strings.HasPrefix(name, "warder_") {
 				continue

@@ -1,0 +1,84 @@
+package cli_test
+
+// guideSection is a part of the manual that says the same as some paragraphs of a command's help.
+type guideSection struct {
+	link       string   // below docs
+	paragraphs []string // their first words
+}
+
+// explainedInGuides has, for each command, the paragraphs that docs/reference/commands.md replaces with a link.
+var explainedInGuides = map[string][]guideSection{
+	"agent": {
+		{"guides/bots.md#point-the-bot-to-the-agent", []string{`"warder agent run" starts`}},
+		{"guides/websockets.md#fix", []string{"A FIX engine"}},
+	},
+	"agent crl": {
+		{"guides/devices.md#use-your-own-root", []string{`After "warder device ca rotate"`, "A server that checks"}},
+	},
+	"agent kubernetes": {
+		{"guides/kubernetes.md#how-a-rotation-reaches-the-readers-of-a-secret", []string{"With --watch-pods", "Programs that read"}},
+	},
+	"agent secrets": {
+		{"reference/rollouts.md#how-long-a-value-lasts", []string{"If access to a secret"}},
+		{"guides/secrets.md#start-during-an-outage", []string{"With --copy"}},
+	},
+	"exec": {
+		{"guides/secrets.md", []string{"--env-defaults is like", "With --copy"}},
+		{"reference/rollouts.md", []string{"Each replica tests"}},
+		{"guides/databases.md#give-a-program-a-user", []string{"The name database/"}},
+	},
+	"database put":      {{"guides/databases.md", []string{"Use a dedicated administrator"}}},
+	"database role put": {{"guides/databases.md#how-long-a-user-lasts", []string{"A user expires"}}},
+	"database rotate":   {{"guides/databases.md#how-long-a-user-lasts", []string{"Earlier backups have"}}},
+	"key destroy":       {{"guides/encryption.md#rotate-and-retire", []string{"If the key encrypts"}}},
+	"rotation confirm": {
+		{"reference/rollouts.md#after-a-restore-from-a-backup", []string{"After a cluster's restore"}},
+	},
+	"rotation start": {{"guides/rotation.md", []string{"A single replica"}}},
+	"secret allow":   {{"guides/secrets.md#what-is-final", []string{"The access belongs"}}},
+	"secret rotate":  {{"guides/secrets.md#what-is-final", []string{"The old version stays"}}},
+	"ssh":            {{"guides/federation.md#log-in-with-ssh", []string{"If your agent has"}}},
+	"approval": {
+		{"guides/changes.md#demand-approvals", []string{"A policy can require", `@approvals("2")`, "The command then fails"}},
+		{"guides/limits.md#approve-large-entries", []string{"A bot's order"}},
+	},
+	"factor remove":  {{"guides/sign-in.md#replace-a-lost-factor", []string{"Sessions that began"}}},
+	"factor reset":   {{"guides/sign-in.md#replace-a-lost-factor", []string{"Sessions that began"}}},
+	"login":          {{"guides/sign-in.md", []string{"The first time", "Without an identity provider"}}},
+	"issuer add":     {{"guides/people.md", []string{"The preset oidc"}}},
+	"policy protect": {{"guides/changes.md#demand-a-factor-for-each-change", []string{"If you have no factor"}}},
+	"bot add": {
+		{"guides/bots.md", []string{
+			"The result begins", "At most exchanges", "If the bot has a spot", "The command names each", "The node stores", "If the bot runs on",
+		}},
+		{"guides/limits.md#a-bots-own-coins", []string{"The bot can sell"}},
+		{"reference/brokers.md#binary-options", []string{"At an exchange of binary"}},
+	},
+	"bot remove":       {{"guides/bots.md#remove-a-bot", []string{"Open orders and positions"}}},
+	"close":            {{"guides/closing.md", []string{"A position in futures", "A stop stays"}}},
+	"device ca rotate": {{"guides/devices.md#rotate-cas-and-keys", []string{`"warder agent crl" picks`}}},
+	"device replace":   {{"guides/devices.md#suspend-revoke-and-replace", []string{"If the device has had"}}},
+	"device revoke":    {{"guides/devices.md#suspend-revoke-and-replace", []string{"All their readings"}}},
+	"firmware sign":    {{"guides/firmware.md#rotate-a-boot-key", []string{"A boot loader trusts"}}},
+	"notify add":       {{"guides/watching.md#get-a-message-on-your-phone", []string{"With --commands"}}},
+	"hsm policy":       {{"reference/helm.md#give-the-pods-a-role", []string{"Give each node its own"}}},
+	"operator remove":  {{"operate/hsm.md#share-a-token", []string{"If the node shares"}}},
+	"operator rotate authority": {
+		{"operate/rotate.md#rotate-the-certificate-authority", []string{"If the authority's key"}},
+	},
+	"operator rotate data": {
+		{"operate/rotate.md#erase-earlier-keyrings", []string{"The nodes' files"}},
+		{"operate/hsm.md#share-a-token", []string{"A removed node"}},
+	},
+	"setup": {
+		{"operate/install.md#set-up-one-machine", []string{"The command creates a PKCS#11"}},
+		{"operate/hsm.md#a-tpm", []string{"Many TPMs"}},
+	},
+	"backup restore": {
+		{"operate/backup-and-recovery.md#restore-a-backup", []string{"The command asks whether", "People, workloads"}},
+	},
+	"recovery run": {
+		{"operate/backup-and-recovery.md#restore-a-backup", []string{"The command asks whether", "People, workloads"}},
+	},
+	"recovery setup": {{"operate/backup-and-recovery.md#set-up-recovery", []string{"If recovery is already"}}},
+}
