@@ -13,7 +13,7 @@ import (
 	"warder/daemon/alerts/watch/detect"
 )
 
-// The thresholds were tuned on the seeds 1 to 5. docs/reference/alerts.md reports on 101 to 110.
+// The thresholds were tuned on the seeds 1 to 5. docs/reference/tested.md reports on 101 to 110.
 var (
 	firstSeed = flag.Uint64("replay.first", 101, "the first seed of TestReplay")
 	seedCount = flag.Uint64("replay.seeds", 10, "how many seeds TestReplay runs")
