@@ -1,4 +1,4 @@
-// Command release builds the files of a release of Warder. "make release" runs it, and docs/operate/install.md lists the files.
+// Command release builds the files of a release of Warder. "make release" runs it, and docs/reference/release.md lists the files.
 //
 // The bytes of the files depend only on the source, the compilers, the Debian packages for the image, and the -time flag.
 //
