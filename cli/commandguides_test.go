@@ -49,7 +49,8 @@ var explainedInGuides = map[string][]guideSection{
 	"policy protect": {{"guides/changes.md#demand-a-factor-for-each-change", []string{"If you have no factor"}}},
 	"bot add": {
 		{"guides/bots.md", []string{
-			"The result begins", "At most exchanges", "If the bot has a spot", "The command names each", "The node stores", "If the bot runs on",
+			"The result begins", "At most exchanges", "If the bot has a spot", "The command names each",
+			"The node stores", "If the bot runs on",
 		}},
 		{"guides/limits.md#a-bots-own-coins", []string{"The bot can sell"}},
 		{"reference/brokers.md#binary-options", []string{"At an exchange of binary"}},

@@ -18,7 +18,8 @@ var update = flag.Bool("update", false, "rewrite docs/reference/commands.md")
 
 const commandsIntroduction = `# Commands
 
-This page describes every command. ~warder help COMMAND~ also shows examples, the global flags that apply, and what this page leaves to a guide.
+This page describes every command. ~warder help COMMAND~ also shows examples, the global flags that apply,
+and what this page leaves to a guide.
 ~go test ./cli -run TestCommandsPage -update~ generates the page.
 
 - Where several commands have the same flag or paragraph, the first one explains it. The others link to it, under "Shared flags"
