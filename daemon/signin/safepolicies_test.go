@@ -199,6 +199,11 @@ func TestOnlyALostPermitIsASideEffect(t *testing.T) {
 			text:    strings.Replace(readsByGroup, ";", ` when { principal.sign_in.method == "jwt" };`, 1),
 			command: "policy put shop/web -", isRefused: true,
 		},
+		"permit that has ended": {
+			text: `permit (principal is Workload, action == Action::"token.issue", resource);
+				@until("1999-06-30T18:00:00Z") permit (principal is Workload, action == Action::"credential.reveal", resource);`,
+			command: "policy put shop/web -", isRefused: true,
+		},
 		"permit for its way to sign in": {
 			text:    strings.Replace(readsByGroup, ";", ` when { principal.sign_in.method == "certificate" };`, 1),
 			command: "policy put shop/web -",

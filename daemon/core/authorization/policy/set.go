@@ -34,6 +34,7 @@ type Set struct {
 	secrets       map[string]bool                          // the credentials and the namespaces that they name
 	parts         map[types.PolicyID]partOfPermit          // the permits of the roles for a path or a prefix
 	isKey         func(namespace, name identity.Name) bool // may be nil
+	clock         func() time.Time                         // may be nil
 }
 
 type documentKey struct{ namespace, name identity.Name }
@@ -108,7 +109,7 @@ func compileAt(old *Set, stored []Stored, now time.Time) *Set {
 	set := &Set{stored: stored, namespaces: map[identity.Name]*partition{}, documents: map[documentKey]*compiledDocument{}, requirements: map[types.PolicyID]Requirements{}}
 	set.secretPermits, set.secrets = map[types.PolicyID]*compiledDocument{}, map[string]bool{}
 	set.parts = map[types.PolicyID]partOfPermit{}
-	set.isKey, set.isWide, set.period.asOf = old.isKey, old.isWide, now
+	set.isKey, set.isWide, set.clock, set.period.asOf = old.isKey, old.isWide, old.clock, now
 	for _, one := range stored {
 		p := set.namespaces[one.Namespace]
 		if p == nil {

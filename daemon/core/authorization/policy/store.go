@@ -144,7 +144,7 @@ func (s *Store) reload(ctx context.Context) error {
 		return nil
 	}
 	s.last, s.isCompiled = Compile(s.last, slices.SortedFunc(maps.Values(s.byRecord), compareNames)), true
-	s.last.isKey, s.last.isWide = s.isKey, s.isWide
+	s.last.isKey, s.last.isWide, s.last.clock = s.isKey, s.isWide, s.Clock
 	for namespace, err := range s.last.InvalidPolicies() {
 		s.log.ErrorContext(ctx, "a stored policy is invalid: every request that this namespace's policies decide is denied until you replace or delete the policy",
 			"namespace", namespace.String(), "error", err)

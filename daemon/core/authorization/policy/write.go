@@ -204,5 +204,8 @@ func (s *Set) After(writes ...Write) *Set {
 			stored = append(stored, Stored{Document: w.Document, IsForWorkloads: true, HasSecretChanges: true})
 		}
 	}
-	return Compile(s, stored)
+	if s.clock == nil {
+		return Compile(s, stored)
+	}
+	return compileAt(s, stored, s.clock()) // s can be from long ago, and a written permit can have ended since
 }
