@@ -30,7 +30,9 @@ import (
 // the single request for that part would be. botadd.go stores the parts.
 
 var (
-	errBotName    = problem.Public(problem.AlreadyExists, "the bot's name is taken", problem.Hint("nothing was changed; choose another name"))
+	errBotName      = problem.Public(problem.AlreadyExists, "the bot's name is taken", problem.Hint("nothing was changed; choose another name"))
+	errBotForbidden = problem.Public(problem.IllegalState, "the bot could not trade",
+		problem.Hint("nothing was changed; find the forbid with warder policy list, and exempt the group "+bot.Group.String()))
 	modelGroup    = identity.MustName(remedy.ModelGroup)
 	actionsOfBots = []policy.Action{
 		policy.PolicyRead, policy.IdentityRead, policy.CredentialRead, policy.LimitRead,
@@ -113,6 +115,9 @@ func (s botService) judgeAddition(ctx context.Context, tx *kv.Tx, change *access
 		return err
 	}
 	if err := a.checkLimit(tx); err != nil {
+		return err
+	}
+	if err := a.checkForbids(rehearsal.Policies); err != nil {
 		return err
 	}
 	a.steps, change.IsPlan = a.listSteps(), true
@@ -208,6 +213,18 @@ func (a *addition) findWorkload(tx *kv.Tx, policies *policy.Set) (err error) {
 	}
 	if a.request.GetForModel() {
 		a.groups = append(a.groups, modelGroup)
+	}
+	return nil
+}
+
+// checkForbids refuses a new bot that could not trade, even with its own policy.
+func (a *addition) checkForbids(policies *policy.Set) error {
+	if a.hasPolicy {
+		return nil
+	}
+	added := bot.Stored{Principal: a.Principal, Groups: a.groups, Credential: a.Handle(), Profile: a.profile}
+	if class := added.DeniedClass(policies.After(policy.Write{Document: a.policy})); class != "" {
+		return fmt.Errorf("%w: a forbid would deny %s all requests to %s", errBotForbidden, a.Principal, class)
 	}
 	return nil
 }

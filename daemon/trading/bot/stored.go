@@ -91,18 +91,43 @@ func (b *Stored) Decide(facts map[string]any) policy.Decision {
 	return b.Policies.Current().Decide(asked)
 }
 
+// neededClasses are the requests without which no bot can work.
+var neededClasses = []broker.Class{broker.ClassRead, broker.ClassTrade, broker.ClassCancel}
+
+// DeniedClass returns a class of requests that the bot needs, and that the policies deny it whatever the request is; or "".
+func (b *Stored) DeniedClass(policies *policy.Set) broker.Class {
+	asked := policy.Question{Request: b.PolicyRequest(policy.CredentialUse, b.Credential), Unknown: []string{policy.SignInAttribute}}
+	for _, attribute := range policy.CredentialUse.Spec().Context {
+		if attribute.Name != "broker" && attribute.Name != "class" {
+			asked.Unknown = append(asked.Unknown, attribute.Name)
+		}
+	}
+	for _, class := range neededClasses {
+		asked.Context = map[string]any{"broker": b.Profile.Name, "class": string(class)}
+		if policies.Estimate(asked).Denies() {
+			return class
+		}
+	}
+	return ""
+}
+
 // checkPolicies reports the first class of requests that the bot needs and lacks. A policy that forbids trading can depend on the order.
 func (b *Stored) checkPolicies() (Result, string) {
 	if b.State != registry.Enabled {
 		return Failed, fmt.Sprintf(`the identity %s is disabled; see "warder identity show"`, b.Principal)
 	}
-	for _, class := range []broker.Class{broker.ClassRead, broker.ClassTrade, broker.ClassCancel} {
+	denied := b.DeniedClass(b.Policies.Current())
+	for _, class := range neededClasses {
 		if !b.CouldPermitClass(policy.CredentialUse, class) {
 			return Failed, fmt.Sprintf(`no policy lets the bot %s; see "warder policy list"`, class)
 		}
 		method := map[bool]string{true: http.MethodGet, false: http.MethodPost}[class == broker.ClassRead]
 		d := b.Decide(map[string]any{"broker": b.Profile.Name, "class": string(class), "host": b.Profile.Hosts[0], "method": method})
-		if d.Denied() && len(d.Policies) > 0 {
+		switch {
+		case !d.Denied() || len(d.Policies) == 0:
+		case class == denied:
+			return Failed, fmt.Sprintf("%s forbids the bot all requests to %s", strings.Join(d.Policies, ", "), class)
+		case denied == "":
 			return Warning, fmt.Sprintf("%s forbids the bot some or all requests to %s", strings.Join(d.Policies, ", "), class)
 		}
 	}

@@ -124,6 +124,21 @@ func TestTheNodeOwnsBots(t *testing.T) {
 			u.run(add + " --namespace trading")
 		})
 
+		step(t, "a forbid of all trading refuses the bot and fails its check", func() {
+			u := f.newUserAt(t, "binance")
+			u.write("some.cedar", `forbid (principal is Workload, action == Action::"credential.use", resource)
+				when { context has symbol && context.symbol == "ETHUSDT" };`)
+			u.write("all.cedar", `forbid (principal is Workload, action, resource) unless { principal in Group::"shut/apps" };`)
+			u.run("identity create workload:shut/web --group apps")
+			u.run("policy put shut/rule DIR/all.cedar")
+			u.refuse("bot add shut/grid --out DIR/a"+atBinance, "a forbid would deny workload:shut/grid all requests")
+			u.run("policy put shut/rule DIR/some.cedar")
+			u.run("bot add shut/grid --out DIR/a" + atBinance)
+			u.run("bot check shut/grid")
+			u.run("policy put shut/rule DIR/all.cedar --stop-programs")
+			u.refuse("bot check shut/grid", "forbids the bot all requests")
+		})
+
 		step(t, "pruning keeps a bot that has left its group", func() {
 			u := f.newUserAt(t, "binance")
 			u.run("identity create workload:lone/web")
