@@ -9517,6 +9517,12 @@ components:
           title: search
           maxLength: 128
           description: Only those with this text in "namespace/name", the owner or the description, in any case.
+        brief:
+          type: boolean
+          title: brief
+          description: |-
+            Give only each credential's name, profile, active version, expiry, owner and description, and leave may_read and may_reveal false.
+             That costs far less. It has no effect with deleted.
       title: ListSecretsRequest
       additionalProperties: false
     warder.v1.ListSecretsResponse:

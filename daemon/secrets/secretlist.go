@@ -33,9 +33,13 @@ func (s secretService) ListSecrets(ctx context.Context, request *warderv1.ListSe
 	scope := fmt.Sprintln(rpc.CallerOf(ctx).Principal, request.GetNamespace(), request.GetAllProfiles(), request.GetDeleted(),
 		request.GetExpiring(), request.GetSearch())
 	names, next, err := s.lister.Page(scope, request.GetPageSize(), request.GetPageToken(), func() ([]string, error) { return l.names(ctx) })
+	if err != nil {
+		return nil, err
+	}
+	read, err := l.reader(ctx)
 	size := 0
 	for i, name := range names {
-		item, err := l.read(ctx, name) // the secret and the policies may have changed since the first page
+		item, err := read(ctx, name) // the secret and the policies may have changed since the first page
 		if err != nil {
 			return nil, err
 		}
@@ -78,6 +82,38 @@ func (l secretList) names(ctx context.Context) (names []string, err error) {
 	}
 	l.response.Total = int64(len(names))
 	return names, err
+}
+
+// reader returns the function that makes the items of a page.
+func (l secretList) reader(ctx context.Context) (func(context.Context, string) (*warderv1.ListedSecret, error), error) {
+	if !l.request.GetBrief() || l.request.GetDeleted() {
+		return l.read, nil
+	}
+	catalog, err := l.credentials.Catalog(ctx)
+	return func(ctx context.Context, name string) (*warderv1.ListedSecret, error) {
+		h, err := credential.ParseHandle(name)
+		return l.describeBriefly(ctx, catalog.Find(h)), err
+	}, err
+}
+
+// describeBriefly is [secretList.describe] with only what the catalog has. c is nil if the credential was deleted.
+func (l secretList) describeBriefly(ctx context.Context, c *credential.Summary) *warderv1.ListedSecret {
+	if c == nil {
+		return nil
+	}
+	brief := &warderv1.Credential{Namespace: c.Handle.Namespace.String(), Name: c.Handle.Name.String(), Profile: c.Pin.Name}
+	switch l.visibility(ctx, c) {
+	case unlisted:
+		return nil
+	case described:
+		brief.ActiveVersion = c.ActiveVersion
+		hasLabels := c.Labels != (credential.Labels{}) || !c.Expires.IsZero()
+		if hasLabels && !l.hidesLabels(ctx, l.rules, c) {
+			brief.Owner, brief.Description, brief.ExpiresAt = c.Owner, c.Description, rpc.Timestamp(c.Expires)
+		}
+	case onlyName:
+	}
+	return &warderv1.ListedSecret{Credential: brief}
 }
 
 // read returns the item with a name, or nil if the list has none.

@@ -39,7 +39,10 @@ type ListSecretsRequest struct {
 	// Only those that expire within 14 days, or have expired.
 	Expiring bool `protobuf:"varint,6,opt,name=expiring,proto3" json:"expiring,omitempty"`
 	// Only those with this text in "namespace/name", the owner or the description, in any case.
-	Search        string `protobuf:"bytes,7,opt,name=search,proto3" json:"search,omitempty"`
+	Search string `protobuf:"bytes,7,opt,name=search,proto3" json:"search,omitempty"`
+	// Give only each credential's name, profile, active version, expiry, owner and description, and leave may_read and may_reveal false.
+	// That costs far less. It has no effect with deleted.
+	Brief         bool `protobuf:"varint,8,opt,name=brief,proto3" json:"brief,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -121,6 +124,13 @@ func (x *ListSecretsRequest) GetSearch() string {
 		return x.Search
 	}
 	return ""
+}
+
+func (x *ListSecretsRequest) GetBrief() bool {
+	if x != nil {
+		return x.Brief
+	}
+	return false
 }
 
 type ListSecretsResponse struct {
@@ -1049,7 +1059,7 @@ var File_warder_v1_secret_proto protoreflect.FileDescriptor
 
 const file_warder_v1_secret_proto_rawDesc = "" +
 	"\n" +
-	"\x16warder/v1/secret.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1awarder/v1/credential.proto\x1a\x16warder/v1/review.proto\"\xa3\x02\n" +
+	"\x16warder/v1/secret.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1awarder/v1/credential.proto\x1a\x16warder/v1/review.proto\"\xb9\x02\n" +
 	"\x12ListSecretsRequest\x12B\n" +
 	"\tnamespace\x18\x01 \x01(\tB$\xbaH!\xd8\x01\x01r\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x12%\n" +
 	"\tpage_size\x18\x02 \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\bpageSize\x12'\n" +
@@ -1058,7 +1068,8 @@ const file_warder_v1_secret_proto_rawDesc = "" +
 	"\fall_profiles\x18\x04 \x01(\bR\vallProfiles\x12\x18\n" +
 	"\adeleted\x18\x05 \x01(\bR\adeleted\x12\x1a\n" +
 	"\bexpiring\x18\x06 \x01(\bR\bexpiring\x12 \n" +
-	"\x06search\x18\a \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\x06search\"\xb6\x01\n" +
+	"\x06search\x18\a \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\x06search\x12\x14\n" +
+	"\x05brief\x18\b \x01(\bR\x05brief\"\xb6\x01\n" +
 	"\x13ListSecretsResponse\x121\n" +
 	"\asecrets\x18\x01 \x03(\v2\x17.warder.v1.ListedSecretR\asecrets\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\x14\n" +

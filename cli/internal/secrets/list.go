@@ -53,7 +53,7 @@ func newCredentialListCmd(sess *session.Session) *cobra.Command {
 
 // ifKnown returns an empty cell for a credential of which the caller sees only the name.
 func ifKnown(c *warderv1.Credential, cell any) any {
-	if len(c.GetVersions()) == 0 {
+	if len(c.GetVersions()) == 0 && c.GetActiveVersion() == 0 {
 		return ""
 	}
 	return cell
@@ -72,6 +72,7 @@ A workload needs the action credential.read on the namespace, and cannot use --d
 			if !all {
 				request.Namespace = c.Settings.Namespace
 			}
+			request.Brief = !c.JSON()
 			reply, err := listUsable(c, request)
 			if err != nil {
 				return suggestNamespaces(c, err, false)
