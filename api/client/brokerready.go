@@ -54,7 +54,7 @@ func (c *Client) isFirstForBrokers(e *endpoint) bool {
 // reconnectIfReady replaces the connections to an endpoint if a new one reaches a ready node. Otherwise they must stay open: a node
 // without quorum still passes exits, but a load balancer sends no new connection there.
 func (c *Client) reconnectIfReady(ctx context.Context, e *endpoint) {
-	fresh := newBrokerTransport(c.config, e)
+	fresh := newHTTP1Transport(c.config, e)
 	defer fresh.CloseIdleConnections()
 	if c.askIfReady(ctx, e, fresh) == nil {
 		c.transport.brokersAt(e).CloseIdleConnections()

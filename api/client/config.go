@@ -48,6 +48,9 @@ type Config struct {
 	DialTimeout time.Duration
 	// Dial, if set, opens the connections instead of [net.Dialer.DialContext]. The network is "tcp" or "unix". The client adds TLS.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+	// ReadConnections is how many reads of secrets may run at once on connections of their own, which costs a node less. Further reads
+	// share one connection with all other calls. The default is 1.
+	ReadConnections int
 	// MaxResponse is the largest accepted response in bytes. The default is 8 MiB.
 	MaxResponse int
 	// ProveSecondFactor, if set, is called when a node demands a second factor. If it succeeds, the client repeats the call.
@@ -106,6 +109,7 @@ func (c Config) withDefaults() Config {
 	c.Timeout = cmp.Or(c.Timeout, 10*time.Second)
 	c.AttemptTimeout = cmp.Or(c.AttemptTimeout, 3*time.Second)
 	c.DialTimeout = cmp.Or(c.DialTimeout, 2*time.Second)
+	c.ReadConnections = cmp.Or(c.ReadConnections, 1)
 	c.MaxResponse = cmp.Or(c.MaxResponse, 8<<20)
 	c.Retry.Base = cmp.Or(c.Retry.Base, 25*time.Millisecond)
 	c.Retry.Max = cmp.Or(c.Retry.Max, 400*time.Millisecond)

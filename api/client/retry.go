@@ -123,8 +123,7 @@ func (c *call) attempt(ctx context.Context, at *endpoint) *Error {
 		ctx, cancel = context.WithTimeout(ctx, timeout)
 		defer cancel()
 	}
-	routed, a := withAttempt(ctx, at)
-	err := c.client.once.CallUnary(routed, c.unary.spec, c.unary.request, c.unary.response)
+	a, err := c.send(ctx, at)
 	if err == nil {
 		info, _ := connect.CallInfoForClientContext(ctx) // Connect has added it for the generated client
 		c.client.reportLoosening(info.ResponseHeader())
@@ -147,6 +146,16 @@ func (c *call) attempt(ctx context.Context, at *endpoint) *Error {
 		return c.attempt(ctx, at)
 	}
 	return failure
+}
+
+// send sends the request once.
+func (c *call) send(ctx context.Context, at *endpoint) (*attempt, error) {
+	routed, a := withAttempt(ctx, at)
+	if c.client.transport.reserveReadConnection(c.unary.spec.Procedure, at) {
+		a.isOverHTTP1 = true
+		defer c.client.transport.releaseReadConnection()
+	}
+	return a, c.client.once.CallUnary(routed, c.unary.spec, c.unary.request, c.unary.response)
 }
 
 // shareOfTime returns how much of the call's remaining time an attempt may take. It leaves half while an endpoint has not been tried.

@@ -20,6 +20,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"warder/internal/http1"
 )
 
@@ -35,7 +37,10 @@ type transport struct {
 
 	mu      sync.Mutex                  // guards the maps, whose keys are the texts of endpoints
 	own     map[string]*http.Transport  // for RPCs at Unix sockets, and at endpoints that name a node
-	brokers map[string]*http1.Transport // for requests to brokers, see newBrokerTransport
+	brokers map[string]*http1.Transport // for requests to brokers, see newHTTP1Transport
+	reads   map[string]*http1.Transport // for reads of secrets
+
+	freeReads *semaphore.Weighted // of [Config].ReadConnections
 }
 
 // keepAlive is the time between TCP's probes of an idle connection for RPCs.
@@ -56,6 +61,7 @@ func newTransport(config Config) *transport {
 		HTTP2: &http.HTTP2Config{SendPingTimeout: 3 * time.Second, PingTimeout: 2 * time.Second},
 	}}
 	t.own, t.brokers = map[string]*http.Transport{}, map[string]*http1.Transport{}
+	t.reads, t.freeReads = map[string]*http1.Transport{}, semaphore.NewWeighted(int64(config.ReadConnections))
 	if config.CAFile != "" {
 		// The CA file can change, but net/http's TLS settings cannot. So dialNode does the handshake.
 		t.network.DialTLSContext = func(ctx context.Context, _, address string) (net.Conn, error) {
@@ -98,7 +104,7 @@ func (t *transport) brokersAt(e *endpoint) *http1.Transport {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.brokers[e.text] == nil {
-		t.brokers[e.text] = newBrokerTransport(t.config, e)
+		t.brokers[e.text] = newHTTP1Transport(t.config, e)
 	}
 	return t.brokers[e.text]
 }
@@ -120,9 +126,9 @@ func withFewPings(network *http.Transport, config Config) *http.Transport {
 	return quiet
 }
 
-// newBrokerTransport returns the HTTP/1.1 transport for requests to brokers. With HTTP/1.1, each request has a connection of its own while it runs.
+// newHTTP1Transport returns a transport on which each request has a connection of its own while it runs.
 // With HTTP/2, all requests would wait for the goroutines that read and write the same connection.
-func newBrokerTransport(config Config, e *endpoint) *http1.Transport {
+func newHTTP1Transport(config Config, e *endpoint) *http1.Transport {
 	dialer := config.dialer(net.Dialer{
 		Control:         setTCPUserTimeout,
 		KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: maxSilence / 2, Interval: maxSilence / 4, Count: 2},
@@ -149,6 +155,9 @@ func (t *transport) close() {
 	for _, own := range t.own {
 		own.CloseIdleConnections()
 	}
+	for _, reads := range t.reads {
+		reads.CloseIdleConnections()
+	}
 }
 
 // closeBrokers makes later requests to brokers use new connections.
@@ -162,8 +171,9 @@ func (t *transport) closeBrokers() {
 
 // attempt is one attempt to send a request.
 type attempt struct {
-	endpoint *endpoint
-	sent     atomic.Bool // the request's headers were sent, so the server may have processed it
+	endpoint    *endpoint
+	isOverHTTP1 bool        // see [transport.reserveReadConnection]
+	sent        atomic.Bool // the request's headers were sent, so the server may have processed it
 	// otherNode is the node that last answered instead of the one that the endpoint names. It is nil once the named node has answered.
 	otherNode atomic.Pointer[string]
 	token     atomic.Pointer[requestToken]
@@ -206,8 +216,10 @@ func (t *transport) Do(request *http.Request) (*http.Response, error) {
 	if !ok {
 		return nil, errNoEndpoint
 	}
-	network := current.network
+	var network http.RoundTripper = current.network
 	switch {
+	case a.isOverHTTP1:
+		network = recordedRead{current.readsAt(a.endpoint), a}
 	case !a.endpoint.isForAnyNode():
 		network = current.ownAt(a.endpoint)
 	case t.hasStore.Load():

@@ -52,7 +52,7 @@ func (t *Transport) RoundTrip(request *http.Request) (*http.Response, error) {
 		return nil, notSent(request, err)
 	}
 	if trace := httptrace.ContextClientTrace(ctx); trace != nil && trace.GotConn != nil {
-		trace.GotConn(httptrace.GotConnInfo{Conn: conn.stream})
+		trace.GotConn(httptrace.GotConnInfo{Conn: conn.stream, Reused: conn.wasUsed})
 	}
 	if err := ContextErr(ctx); err != nil {
 		idle.put(conn)

@@ -57,10 +57,13 @@ type authenticator struct {
 	hasFailed   atomic.Bool                       // a call has failed since the last request for the key
 }
 
+// readConnections leaves room for seven endpoints within the default of limits.connections_per_address.
+const readConnections = 32
+
 func newAuthenticator(config Config, metrics *metrics) (*authenticator, error) {
 	own := config.Cluster.Config
 	own.Token, own.ProveSecondFactor, own.WaitForApproval, own.OnLoosening, own.OnSideEffect = nil, nil, nil, nil, nil
-	own.Timeout = clusterTimeout
+	own.Timeout, own.ReadConnections = clusterTimeout, readConnections
 	own.BeforeCall = func(ctx context.Context, _ *client.Client, _ proto.Message) error {
 		if c, isCallers := ctx.Value(callerKey{}).(*caller); isCallers {
 			c.hasReachedNode.Store(true)
