@@ -4,6 +4,7 @@ package secrets
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"warder/api/client"
@@ -53,12 +54,28 @@ func diffNamespaces(c *session.Client, readsValues bool) error {
 	if err != nil {
 		return err
 	}
-	for _, name := range keysOfBoth(first, second) {
-		if err := result.add(c, name, first[name], second[name]); err != nil {
+	inBoth := slices.DeleteFunc(keysOfBoth(first, second), func(name string) bool { return first[name] == nil || second[name] == nil })
+	if readsValues && len(inBoth) > 0 {
+		if err := fillInValues(c, result.First, inBoth, first); err != nil {
+			return err
+		}
+		if err := fillInValues(c, result.Second, inBoth, second); err != nil {
 			return err
 		}
 	}
+	for _, name := range keysOfBoth(first, second) {
+		result.add(name, first[name], second[name])
+	}
 	return result.show(c)
+}
+
+// fillInValues replaces the fields of the named secrets by their present values.
+func fillInValues(c *session.Client, namespace string, names []string, secrets map[string]map[string]string) error {
+	read, err := readAll(c, namespace, names)
+	for i, secret := range read {
+		secrets[names[i]] = vaultorigin.Values(secret.Fields)
+	}
+	return err
 }
 
 // listFieldNames returns the fields of each secret in a namespace, with empty values.
@@ -85,31 +102,20 @@ func listFieldNames(c *session.Client, namespace string) (map[string]map[string]
 }
 
 // add compares the secrets with one name. first or second is nil if its namespace has none.
-func (n *namespaceComparison) add(c *session.Client, name string, first, second map[string]string) error {
+func (n *namespaceComparison) add(name string, first, second map[string]string) {
 	switch {
 	case second == nil:
 		n.Differences = append(n.Differences, difference{Secret: name, Result: onlyInFirst})
-		return nil
+		return
 	case first == nil:
 		n.Differences = append(n.Differences, difference{Secret: name, Result: onlyInSecond})
-		return nil
-	case n.ComparesValues:
-		a, err := reveal(c, secretName{n.First, name})
-		if err != nil {
-			return err
-		}
-		b, err := reveal(c, secretName{n.Second, name})
-		if err != nil {
-			return err
-		}
-		first, second = a.values, b.values
+		return
 	}
 	for _, field := range compareValues(first, second) {
 		if field.Result != sameField {
 			n.Differences = append(n.Differences, difference{name, field.Name, field.Result})
 		}
 	}
-	return nil
 }
 
 func (n *namespaceComparison) show(c *session.Client) error {
