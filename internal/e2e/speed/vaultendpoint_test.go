@@ -74,6 +74,14 @@ func (v *vaultAPI) readInSession(number int64) error {
 	return err
 }
 
+func (v *vaultAPI) readMissingPath(number int64) error {
+	_, err := v.send("GET", fmt.Sprint("secret/data/missing/", number), v.tokens[number%int64(len(v.tokens))], "")
+	if err != nil && strings.Contains(err.Error(), "status 404") {
+		return nil
+	}
+	return fmt.Errorf("a missing path gives: %w", err)
+}
+
 // inNewSession logs in, sends requests, and revokes the token.
 func (v *vaultAPI) inNewSession(paths ...string) error {
 	token, err := v.logIn()
@@ -152,6 +160,7 @@ func TestVaultEndpointAgainstVault(t *testing.T) {
 	}
 	r := newEndpointTable("An endpoint with its node, and Vault")
 	compareEndpoint(t, r, endpoint, vault, "a read, in 1,000 sessions", (*vaultAPI).readInSession)
+	compareEndpoint(t, r, endpoint, vault, "a path that does not exist", (*vaultAPI).readMissingPath)
 	compareEndpoint(t, r, endpoint, vault, "login, read, lookup and revocation", (*vaultAPI).refreshAsExternalSecrets)
 	r.publish(t)
 }
