@@ -277,6 +277,7 @@ func TestListsHideTheMetadataOfAForbiddenSecret(t *testing.T) {
 		for _, list := range []string{"secret list", "credential list", "credential list -A"} {
 			f.Warder(list+" --format json"+ann, `"db"`, "public", "!private", "!2090-")
 		}
+		f.Warder("secret list"+ann, "shop/db +1 ", "public", "!private", "!2090-")
 		f.Warder("credential list -A"+ann, "shop/db +static +1 +1")
 		f.Warder("secret list --search private"+ann, "!shop/db")
 		f.Warder("secret list -A", "2090-.*private")
