@@ -71,6 +71,7 @@ var askingCalls = []askingCall{
 	{call: "feed rotate-key"},
 	{call: "feed confirm-key 9", then: "reason"},
 	{call: "key confirm shop/boot 9", then: "NOT_FOUND"},
+	{call: "cert revoke 01", then: "NOT_FOUND"},
 	{call: "device ca confirm plant/none", then: "reason"},
 	{call: "backup acknowledge", then: "reason"},
 	{call: "device profile put plant/meters --issuer first --acme=false --server=false",
