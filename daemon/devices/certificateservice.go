@@ -30,10 +30,11 @@ import (
 )
 
 type certificateService struct {
-	db     *kv.DB
-	cas    *ca.Store
-	clock  func() time.Time
-	lister *rpc.Lister
+	db       *kv.DB
+	cas      *ca.Store
+	clock    func() time.Time
+	lister   *rpc.Lister
+	policies *policy.Store
 }
 
 func newCertificateService(s certificateService) *rpc.Service {
@@ -178,8 +179,8 @@ func recordLongNames(ctx context.Context, o ca.ServiceOrder) error {
 	return nil
 }
 
-// certificateTarget resolves a serial number to the certificate's profile. Serial numbers cannot be guessed, so all callers of the
-// namespace may learn that one is unknown.
+// certificateTarget resolves a serial number to the certificate's profile. Serial numbers cannot be guessed, so whoever may revoke
+// any certificate may learn that one is unknown.
 func (s certificateService) certificateTarget(ctx context.Context, caller access.Caller, message any) (access.Target, error) {
 	request := message.(*warderv1.RevokeServiceCertificateRequest)
 	target, err := rpc.NamespaceTarget(ctx, caller, request)
@@ -193,12 +194,17 @@ func (s certificateService) certificateTarget(ctx context.Context, caller access
 		return ca.GetServiceCertificate(tx, target.Resource.Namespace, request.GetSerial())
 	})
 	if err != nil {
-		target.MayKnowError = func(access.Caller) bool { return true }
+		target.MayKnowError = s.mayRevokeAny
 		return target, err
 	}
 	target.Resource, target.Context = profileOf(c), map[string]any{"own": c.Holder == caller.Principal}
 	target.Notes, _ = notesOf(c.Serial, c.Names)
 	return target, nil
+}
+
+func (s certificateService) mayRevokeAny(caller access.Caller) bool {
+	asked := policy.Question{Request: caller.PolicyRequest(policy.CertificateRevoke, policy.Resource{}, nil), OnlyScope: true}
+	return len(s.policies.Current().Estimate(asked).Permits) > 0
 }
 
 func profileOf(c ca.ServiceCertificate) policy.Resource {

@@ -82,7 +82,7 @@ func New(n *feature.Node, keys *signingkey.Keys) Devices {
 	published := feature.Parts{Name: "public keys", Routes: []feature.Route{
 		public.route("/keys/", public.publicKeys), public.route("/authority/", public.clusterCA), public.route(feed.TrustPath(""), public.trust),
 	}}
-	certificates := certificateService{db: n.DB, cas: cas, clock: n.Clock, lister: rpc.NewLister()}
+	certificates := certificateService{db: n.DB, cas: cas, clock: n.Clock, lister: rpc.NewLister(), policies: n.Policies}
 	// Services need the CAs too. Storing a CA or a profile for devices needs the product.
 	authorities := feature.Parts{
 		Name:      "CAs",
