@@ -276,8 +276,8 @@ func TestApplyNamesEachBotThatItCouldStop(t *testing.T) {
 		const asOwner = applyConfig + " --context $DIR/owner/context.yaml"
 		editConfig(f, "system", "", "web", "", "shop/workloads/dca.yaml", "{}")
 		f.Warder(asOwner+" --dry-run", "!RISK")
-		f.Pipe(strings.Replace(grid, "main", "other", 1), "policy put shop/bot-grid -") // nothing can be traded yet
-		f.Pipe(grid, "policy put shop/bot-grid -")
+		f.Pipe(strings.Replace(grid, "main", "other", 1), "policy put shop/grid -") // nothing can be traded yet
+		f.Pipe(grid, "policy put shop/grid -")
 		f.Warder(storeKey)
 		expectExit(f, 1, asOwner, "RISK: .*shop/dca", "--accept-risks", noneDone)
 
@@ -292,18 +292,18 @@ func TestApplyNamesEachBotThatItCouldStop(t *testing.T) {
 		onlyReads := strings.Replace(grid, `, "trade"`, "", 1)
 		put(2, "added", strings.Replace(anybody, ";", ` unless { principal in Group::"shop/bots" };`, 1), stopsGrid, "--stop-programs")
 		put(2, "added", strings.Replace(anybody, ";", ` when { context has symbol && context.symbol != "BTCUSTD" };`, 1), stopsGrid)
-		put(2, "bot-grid", onlyReads, stopsGrid)
-		put(2, "bot-grid", onlyReads+noWithdrawal, stopsGrid)
+		put(2, "grid", onlyReads, stopsGrid)
+		put(2, "grid", onlyReads+noWithdrawal, stopsGrid)
 		f.WriteFile("text", []byte(strings.Replace(grid, "credential.use", "credential.sue", 1)))
-		f.Fails("policy put shop/bot-grid $DIR/text", "credential.sue")
+		f.Fails("policy put shop/grid $DIR/text", "credential.sue")
 		f.WantExit(2, "identity groups workload:shop/dca bost", "nothing was changed: .*can stop the exits.* shop/dca")
 		f.Warder("identity groups workload:shop/dca blue")
 		f.WantExit(2, "identity groups workload:shop/old signers paused", "nothing was changed: .*can stop the exits.* shop/old")
 		f.Warder("identity groups workload:shop/old signers paused --stop-programs")
 		put(0, "added", noWithdrawal)
 		f.WriteFile("text", []byte(onlyReads))
-		f.Warder("policy put shop/bot-grid $DIR/text --stop-programs")
-		put(0, "bot-grid", anybody)
+		f.Warder("policy put shop/grid $DIR/text --stop-programs")
+		put(0, "grid", anybody)
 	})
 }
 

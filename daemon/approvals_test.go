@@ -36,6 +36,8 @@ func TestEveryRPCCanNeedApproval(t *testing.T) {
 		n.CallJSON(t, "VaultSecretService/AnnotateVaultSecret", bodies["VaultSecretService/AnnotateVaultSecret"]) // the path must exist
 		n.WantOutput(t, 0, strings.Fields("identity create workload:default/role"))
 		n.WantOutput(t, 0, strings.Fields("issuer add default/role --preset approle --identity workload:default/role"))
+		n.WantOutput(t, 0, strings.Fields("device ca create default/pki --services --custody sealed"))
+		n.WantOutput(t, 0, strings.Fields("device profile put default/services --issuer pki --allow-dns api.example"))
 		bodies["SecretIDService/AddSecretID"] = `{"namespace":"default","name":"role"}`
 		bodies["SecretIDService/RevokeSecretID"] = `{"namespace":"default","name":"role","accessor":"none"}`
 		// A lease permits nothing by itself: policies decide about each request that uses it.
