@@ -27,6 +27,7 @@ var reservedActions = map[string]string{
 	"changes signers, databases or device CAs": `signer.write signer.revoke database.write device.configure`,
 	"changes policies, identities or issuers": `policy.write identity.create identity.update identity.set-groups identity.revoke
 		identity.issue-certificate issuer.add issuer.remove device.import device.set-state alert.configure`,
+	"issues what outlasts a session":   `certificate.issue`,
 	"approves":                         `approval.approve approval.break-glass`,
 	"creates join or enrolment tokens": `cluster.join-token device.enrolment-token`,
 	"is not for people":                `device.renew acme.order database-role.write database-role.read plan.check credential.destroy`,
@@ -38,7 +39,7 @@ const openActions = `system.status cluster.read backup.read audit.read identity.
 	rotation.configure rotation.run key.create key.read key.rotate key.sign key.encrypt key.decrypt key.rewrap key.destroy key.certify
 	key.reset-version token.issue token.inspect token.revoke token.federate token.delegate database.read database.connect database.revoke
 	signer.read ssh.sign ssh.forward device.read trading.halt trading.resume trading.close limit.write limit.read alert.read
-	alert.acknowledge notify.read notify.write grant.read grant.write certificate.issue certificate.revoke`
+	alert.acknowledge notify.read notify.write grant.read grant.write certificate.revoke`
 
 func isReserved(action string) bool {
 	for _, actions := range reservedActions {
@@ -169,8 +170,9 @@ var (
 		"DeviceService/CreateEnrolmentToken", "DeviceService/EnrolDevice", "ACMEService/CreateACMEKey",
 		"ClusterService/CreateJoinToken", "FactorService/CreateInvitation", "FactorService/SignInWithFactor",
 		"IssuerService/ExchangeProof", "EndpointService/SignInThroughEndpoint", "SystemService/IssueOperatorCertificate",
-		"BotService/AddBot",
-		"TokenService/InspectToken", // it issues nothing, and the sample is no token
+		"BotService/AddBot", "CertificateService/IssueServiceCertificate",
+		"CertificateService/RevokeServiceCertificate", // it issues nothing, and the sample has no certificate
+		"TokenService/InspectToken",                   // it issues nothing, and the sample is no token
 	}
 )
 
@@ -192,6 +194,8 @@ func TestWhatASessionGetsExpiresWithIt(t *testing.T) {
 		f.Pipe(testnode.CanarySecret, "database put shop/main --dbname postgres --admin warder --password - --address "+server.Address+
 			" --database-ca "+server.CAFile)
 		f.Warder("database role put shop/app --database main --rights-of app")
+		f.Warder("device ca create shop/pki --services --custody sealed")
+		f.Warder("device profile put shop/services --issuer pki --allow-dns api.example")
 		f.Warder("signer put shop/servers --ssh")
 		f.Warder("signer put shop/cloud --issuer-url https://id.example.com")
 		f.Warder("key create shop/firmware --owner workload:shop/build --purpose firmware --custody sealed")

@@ -34,7 +34,7 @@ var providerActions = []Action{
 	"key.certify", "key.reset-version",
 	"token.issue", "token.inspect", "token.revoke", "token.federate", "token.delegate",
 	"database.read", "database.connect", "database.revoke", "signer.read", "ssh.sign", "ssh.forward", "device.read",
-	"certificate.issue", "certificate.revoke",
+	"certificate.revoke", // not certificate.issue: a certificate would outlast the session
 	"trading.halt", "trading.resume", "trading.close", "limit.write", "limit.read",
 	"alert.read", "alert.acknowledge", "notify.read", "notify.write",
 }
