@@ -47,7 +47,7 @@ type Request struct {
 	IsFound bool
 	// Fields are the names in the body, and in the first item of its batch. The log has only hashes of the values.
 	Fields []string
-	// Options has those fields of the body whose use shows although the log hashes texts: numbers, and whether a list is empty.
+	// Options has those fields of the body whose use shows although the log hashes texts and numbers: whether a list is empty.
 	Options map[string]json.RawMessage
 	// Lease is the ID of the lease in the response, or empty.
 	Lease string
@@ -224,7 +224,7 @@ func (e *entry) toRequest(role Role) Request {
 		fields = slices.AppendSeq(fields, maps.Keys(batch[0]))
 	}
 	visible := map[string]json.RawMessage{}
-	for _, field := range []string{"max_versions", "num_uses", "policies", "uri_sans"} {
+	for _, field := range []string{"policies", "uri_sans"} {
 		if value := e.Request.Data[field]; len(value) > 0 && value[0] != '"' {
 			visible[field] = value
 		}

@@ -257,15 +257,17 @@ func (n *simulatedNode) revokeCertificate(request *warderv1.RevokeServiceCertifi
 func (n *simulatedNode) mayCreate(request *warderv1.PutCredentialRequest) bool {
 	secret := &warderv1.Resource{Type: "credential", Namespace: request.GetNamespace(), Name: request.GetName()}
 	path := &warderv1.ContextAttribute_StringValue{StringValue: request.GetIfVault().GetPath()}
-	return n.permits("credential.write", secret, &warderv1.ContextAttribute{Name: "vault_path", Value: path})
+	no := &warderv1.ContextAttribute_BoolValue{}
+	return n.permits("credential.write", secret, &warderv1.ContextAttribute{Name: "vault_path", Value: path},
+		&warderv1.ContextAttribute{Name: "loosens", Value: no}, &warderv1.ContextAttribute{Name: "destroys", Value: no})
 }
 
 // permits asks the policies alone, for a request that no call can show today.
-func (n *simulatedNode) permits(action string, resource *warderv1.Resource, fact *warderv1.ContextAttribute) bool {
+func (n *simulatedNode) permits(action string, resource *warderv1.Resource, facts ...*warderv1.ContextAttribute) bool {
 	s := n.session
 	decision, err := n.cluster.Policies.TestPolicy(n.ctx, &warderv1.TestPolicyRequest{
 		Principal: &warderv1.Principal{Kind: warderv1.PrincipalKind_PRINCIPAL_KIND_WORKLOAD, Namespace: s.namespace, Name: s.workload},
-		Action:    action, SignIn: s.facts(), Resource: resource, Context: []*warderv1.ContextAttribute{fact},
+		Action:    action, SignIn: s.facts(), Resource: resource, Context: facts,
 	})
 	return n.fail(err) == nil && decision.GetDecision() == warderv1.Decision_DECISION_ALLOW
 }

@@ -71,6 +71,7 @@ func addCheckRows(t *output.Table, report *vaultendpoint.Report) {
 	skipped := report.Skipped
 	t.AppendText(fmt.Sprintf("\nNot checked: %d that Vault has refused, and %d without a role, such as those of people.\n",
 		skipped.Refused, skipped.WithoutRole))
-	t.AppendText("The log hashes texts, so these are unknown: proofs, names in certificates, versions that the import has not copied,\n" +
-		"the hash and padding of signatures, and leases and certificates that Vault has issued.\n")
+	t.AppendText("The log hashes values, so these are unknown: proofs, names in certificates, settings such as max_versions,\n" +
+		"versions that the import has not copied, the hash and padding of signatures,\n" +
+		"and leases and certificates that Vault has issued.\n")
 }

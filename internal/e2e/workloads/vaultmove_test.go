@@ -292,7 +292,9 @@ func TestTeamsMoveWithThePrintedCommands(t *testing.T) {
 		"approle/billing sys/tools/random", "approle/billing transit/encrypt/later",
 		"approle/shop_web secret/metadata/shop/db", "approle/shop_web transit/hmac/cards", "jwt/ci_deploy legacy/old",
 	}
-	if !slices.Equal(failed, want) || !slices.Equal(named, want) {
+	// Vault's log hashes numbers, and most clients send max_versions as 0. The report says that it cannot judge that setting.
+	canBeNamed := slices.DeleteFunc(slices.Clone(want), func(line string) bool { return strings.Contains(line, "/metadata/") })
+	if !slices.Equal(failed, want) || !slices.Equal(named, canBeNamed) {
 		t.Errorf("these fail:\n%q\n--check names:\n%q\nwant:\n%q", failed, named, want)
 	}
 
