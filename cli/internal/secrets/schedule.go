@@ -73,7 +73,7 @@ a program that reads its secret only once, as from envFrom, then keeps a passwor
 	cmd.Flags().BoolVar(&isSecret, "secret", false, "NAME is a secret, even if a key has that name")
 	cmd.Flags().BoolVar(&isDatabase, "database", false, "NAME is a database, whose administrator gets new passwords")
 	cmd.Flags().StringVar(&window, "window", "",
-		"`hours` for a secret's rotations, such as 'mon-fri 09:00-16:00 Europe/Berlin'; '' removes them")
+		"`hours` for a secret's rotations, such as 'mon-fri 09:00-16:00 Europe/Berlin'")
 	cmd.MarkFlagsMutuallyExclusive("secret", "database")
 	cmd.MarkFlagsMutuallyExclusive("window", "database")
 	cmd.MarkFlagsMutuallyExclusive("window", "off")

@@ -52,7 +52,7 @@ The bot may read, trade and cancel, but neither transfer nor withdraw. With a bu
   positions          B, long and short each   price of an order  at most 5 % worse than the market's
   one order          1.1 B                    leverage           3
   daily turnover     20 B                     borrowing          only for --markets margin
-  loss in a day      B / 5                    market entries     get a limit price
+  loss in a day      B / 5                    market entries     may get a limit price
   drawdown           B / 2
 
 The result begins with the most that the bot can lose if it is stolen.
