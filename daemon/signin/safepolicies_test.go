@@ -215,6 +215,10 @@ func TestOnlyALostPermitIsASideEffect(t *testing.T) {
 		"fewer groups":   {command: "identity groups workload:shop/web apps"},
 		"no groups":      {command: "identity groups workload:shop/web --yes"},
 		"misspelt group": {command: "identity groups workload:shop/web apps bakend", isRefused: true},
+		"misspelt group beside a timed permit": {
+			stored:  `@until("2099-01-01T00:00:00Z") permit (principal == Workload::"shop/web", action, resource);`,
+			command: "identity groups workload:shop/web apps bakend", isRefused: true,
+		},
 		"forbidden group": {stored: `forbid (principal in Group::"shop/jail", action, resource);`,
 			command: "identity groups workload:shop/web jail", isRefused: true},
 		"misspelt exception": {

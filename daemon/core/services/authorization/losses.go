@@ -25,7 +25,8 @@ type lossWatch struct {
 	held          func() map[identity.Principal][]feature.HeldSecret
 	original, now *policy.Set
 	changed       map[identity.Principal]registry.Identity
-	trades        map[identity.Name]bool // see [policy.Inventory].Trades
+	trades        map[identity.Name]bool      // see [policy.Inventory].Trades
+	permanent     map[*policy.Set]*policy.Set // see [lossWatch.lasting]
 	finder        policy.LossFinder
 	isSingle      bool // it follows one request, and no plan
 }
@@ -36,6 +37,7 @@ func (s policyService) newLossWatch(ctx context.Context, caller access.Caller) *
 		identities: s.identities, caller: caller, reviewer: sync.OnceValues(func() (*policy.Reviewer, error) { return s.reviewer(ctx) }),
 		held:     sync.OnceValue(func() map[identity.Principal][]feature.HeldSecret { return s.held(ctx) }),
 		original: policies, now: policies, changed: map[identity.Principal]registry.Identity{}, trades: map[identity.Name]bool{},
+		permanent: map[*policy.Set]*policy.Set{},
 	}
 }
 

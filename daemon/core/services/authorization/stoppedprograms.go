@@ -47,12 +47,22 @@ type holder struct {
 // findStopped describes the secrets that a step takes from an identity's running programs as a side effect.
 func (w *lossWatch) findStopped(before, after holder) (taken []string) {
 	for _, held := range w.held()[before.Principal] {
-		isTaken := func(request access.ProgramRequest) bool { return isSideEffect(request, before.policies, after) }
+		isTaken := func(request access.ProgramRequest) bool {
+			return isSideEffect(request, before.policies, after) || isSideEffect(request, w.lasting(before).policies, w.lasting(after))
+		}
 		if held.Holder == before.Principal && slices.ContainsFunc(held.Request(before.Identity).Ages(), isTaken) {
 			taken = append(taken, held.Loss(w.caller, ""))
 		}
 	}
 	return taken
+}
+
+// lasting returns a holder without the permits that end by themselves. Such a permit would only put off a program's loss.
+func (w *lossWatch) lasting(h holder) holder {
+	if w.permanent[h.policies] == nil {
+		w.permanent[h.policies] = h.policies.Permanent()
+	}
+	return holder{h.Identity, w.permanent[h.policies]}
 }
 
 // findCutOff describes the secrets that programs lose if some of an identity's sign-ins end. An endpoint takes its clients with it.
