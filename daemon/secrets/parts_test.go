@@ -26,6 +26,9 @@ func TestTeamsShareANamespace(t *testing.T) {
 		const shop = " --namespace teams --path secret/shop/*"
 		f.Warder("secret put teams/bank-db --generate key --vault-path secret/bank/db")
 
+		const asInVault = "policy grant group:teams/shop editor --namespace teams --path secret/data/shop/*"
+		f.Fails(asInVault, "leave out data/")
+		f.Warder(asInVault + " --no-check --dry-run")
 		f.Warder("policy grant group:teams/shop editor"+shop, `editor of secret/shop/\* in the namespace teams`)
 		f.Warder("secret put teams/shop-db --generate key --vault-path secret/shop/db" + fay)
 		f.Warder("secret update teams/shop-db --generate key" + fay)

@@ -61,7 +61,7 @@ func describePart(g *warderv1.RoleGrant) string {
 func newPolicyGrantCmd(sess *session.Session) *cobra.Command {
 	var ends grant.EndFlags
 	var part partFlags
-	var isDryRun bool
+	var isDryRun, skipsCheck bool
 	cmd := &cobra.Command{
 		Use: "grant WHO ROLE", Short: "Give a person, a group or a workload a role in a namespace",
 		Long: `Give a role in one namespace: that of WHO, or the one that --namespace names. That needs the action policy.write, or the role
@@ -88,6 +88,10 @@ With --for, the role ends by itself, and programs that need it then stop. A perm
 			if err != nil {
 				return err
 			}
+			if isPathOfAPI(part.path) && !skipsCheck {
+				return failure.New("leave out data/ or metadata/; if a folder has that name, add --no-check",
+					"--path %s is written as in Vault's policies, and would cover nothing", part.path)
+			}
 			if g.EndsAt, err = ends.End(c.Cmd); err != nil {
 				return err
 			}
@@ -100,7 +104,14 @@ With --for, the role ends by itself, and programs that need it then stop. A perm
 	ends.Add(cmd)
 	part.add(cmd)
 	cmd.Flags().BoolVar(&isDryRun, "dry-run", false, "only print the policy, such as for the folder of warder apply")
+	cmd.Flags().BoolVar(&skipsCheck, "no-check", false, "accept a --path whose first folder is data or metadata")
 	return cmd
+}
+
+// isPathOfAPI reports whether a path has the part that Vault's API puts between the mount and the folders.
+func isPathOfAPI(path string) bool {
+	_, belowMount, _ := strings.Cut(path, "/")
+	return strings.HasPrefix(belowMount, "data/") || strings.HasPrefix(belowMount, "metadata/")
 }
 
 func completeRole(_ *cobra.Command, args []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
