@@ -5,6 +5,7 @@ package access
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -19,18 +20,21 @@ import (
 	"warder/cli/internal/session"
 )
 
-// partFlags are --path and --prefix.
-type partFlags struct{ path, prefix string }
+// partFlags are --path and --prefix. They are lists only so that a second value cannot silently replace the first.
+type partFlags struct{ paths, prefixes []string }
 
 func (f *partFlags) add(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&f.path, "path", "", "only the secrets below this `folder` of Vault, such as 'secret/shop/*'")
-	cmd.Flags().StringVar(&f.prefix, "prefix", "", "only the secrets whose names begin with this `text`, such as shop-")
+	cmd.Flags().StringArrayVar(&f.paths, "path", nil, "only the secrets below this `folder` of Vault, such as 'secret/shop/*'")
+	cmd.Flags().StringArrayVar(&f.prefixes, "prefix", nil, "only the secrets whose names begin with this `text`, such as shop-")
 	cmd.MarkFlagsMutuallyExclusive("path", "prefix")
 }
 
 // grantOfArguments never takes the namespace from the context, which the command line does not show.
 func (f *partFlags) grantOfArguments(c *session.Client) (*warderv1.RoleGrant, error) {
-	if flags := c.Cmd.Flags(); f.path+f.prefix == "" && (flags.Changed("path") || flags.Changed("prefix")) {
+	switch parts := slices.Concat(f.paths, f.prefixes); {
+	case len(parts) > 1:
+		return nil, failure.New("run the command once for each", "a grant has only one --path or --prefix")
+	case slices.Contains(parts, ""):
 		return nil, failure.New("for the whole namespace, leave the flag out", "--path and --prefix cannot be empty")
 	}
 	who, namespace := grant.CompleteWho(c.Args[0], c.Settings.Namespace)
@@ -38,7 +42,7 @@ func (f *partFlags) grantOfArguments(c *session.Client) (*warderv1.RoleGrant, er
 		return nil, failure.New("name it, as in --namespace shop", "%s can have a role in any namespace", who)
 	}
 	return &warderv1.RoleGrant{
-		Who: who, Role: c.Args[1], Namespace: cmp.Or(c.Flags.Namespace, namespace), Path: f.path, Prefix: f.prefix,
+		Who: who, Role: c.Args[1], Namespace: cmp.Or(c.Flags.Namespace, namespace), Path: cmp.Or(f.paths...), Prefix: cmp.Or(f.prefixes...),
 	}, nil
 }
 
@@ -88,9 +92,9 @@ With --for, the role ends by itself, and programs that need it then stop. A perm
 			if err != nil {
 				return err
 			}
-			if isPathOfAPI(part.path) && !skipsCheck {
+			if isPathOfAPI(g.GetPath()) && !skipsCheck {
 				return failure.New("leave out data/ or metadata/; if a folder has that name, add --no-check",
-					"--path %s is written as in Vault's policies, and would cover nothing", part.path)
+					"--path %s is written as in Vault's policies, and would cover nothing", g.GetPath())
 			}
 			if g.EndsAt, err = ends.End(c.Cmd); err != nil {
 				return err
@@ -150,7 +154,7 @@ func newPolicyRevokeCmd(sess *session.Session) *cobra.Command {
 	var part partFlags
 	cmd := &cobra.Command{
 		Use: "revoke WHO ROLE", Short: "Take away a role that grant gave",
-		Long: `Take away a role, with and without --for. Repeat its --path or --prefix. Programs that need the role stop. Change the secrets
+		Long: `Take away a role, with and without --for. Give its --path or --prefix too. Programs that need the role stop. Change the secrets
 too, because their readers may remember them. The grants that an owner has made stay.
 
 If another policy still gives an identity the same access, the command names it and fails. It also names the other grants that stay.
