@@ -955,6 +955,10 @@ components:
           type: string
           title: break_glass_reason
           description: Empty unless the requester has used break-glass.
+        earlierRejection:
+          title: earlier_rejection
+          description: Set if an approver has rejected the same request before, and the requester has sent it again.
+          $ref: '#/components/schemas/warder.v1.EarlierRejection'
         entry:
           title: entry
           description: Set if a bot asks to send an entry beyond approve_above of its limit. One operator with limit.write on the credential approves it.
@@ -4720,6 +4724,21 @@ components:
           $ref: '#/components/schemas/warder.v1.Signer'
       title: DropSignerKeyResponse
       additionalProperties: false
+    warder.v1.EarlierRejection:
+      type: object
+      properties:
+        rejectedBy:
+          title: rejected_by
+          $ref: '#/components/schemas/warder.v1.Principal'
+        rejectedAt:
+          title: rejected_at
+          $ref: '#/components/schemas/google.protobuf.Timestamp'
+        reason:
+          type: string
+          title: reason
+      title: EarlierRejection
+      additionalProperties: false
+      description: EarlierRejection is the rejection of a request that its requester has repeated.
     warder.v1.Effect:
       type: object
       properties:

@@ -105,6 +105,8 @@ type Approval struct {
 	RejectionReason string                 `protobuf:"bytes,11,opt,name=rejection_reason,json=rejectionReason,proto3" json:"rejection_reason,omitempty"`
 	// Empty unless the requester has used break-glass.
 	BreakGlassReason string `protobuf:"bytes,12,opt,name=break_glass_reason,json=breakGlassReason,proto3" json:"break_glass_reason,omitempty"`
+	// Set if an approver has rejected the same request before, and the requester has sent it again.
+	EarlierRejection *EarlierRejection `protobuf:"bytes,13,opt,name=earlier_rejection,json=earlierRejection,proto3" json:"earlier_rejection,omitempty"`
 	// Set if a bot asks to send an entry beyond approve_above of its limit. One operator with limit.write on the credential approves it.
 	Entry         *EntryForApproval `protobuf:"bytes,20,opt,name=entry,proto3" json:"entry,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -225,11 +227,79 @@ func (x *Approval) GetBreakGlassReason() string {
 	return ""
 }
 
+func (x *Approval) GetEarlierRejection() *EarlierRejection {
+	if x != nil {
+		return x.EarlierRejection
+	}
+	return nil
+}
+
 func (x *Approval) GetEntry() *EntryForApproval {
 	if x != nil {
 		return x.Entry
 	}
 	return nil
+}
+
+// EarlierRejection is the rejection of a request that its requester has repeated.
+type EarlierRejection struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	RejectedBy    *Principal             `protobuf:"bytes,1,opt,name=rejected_by,json=rejectedBy,proto3" json:"rejected_by,omitempty"`
+	RejectedAt    *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=rejected_at,json=rejectedAt,proto3" json:"rejected_at,omitempty"`
+	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EarlierRejection) Reset() {
+	*x = EarlierRejection{}
+	mi := &file_warder_v1_approval_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EarlierRejection) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EarlierRejection) ProtoMessage() {}
+
+func (x *EarlierRejection) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_approval_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EarlierRejection.ProtoReflect.Descriptor instead.
+func (*EarlierRejection) Descriptor() ([]byte, []int) {
+	return file_warder_v1_approval_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *EarlierRejection) GetRejectedBy() *Principal {
+	if x != nil {
+		return x.RejectedBy
+	}
+	return nil
+}
+
+func (x *EarlierRejection) GetRejectedAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.RejectedAt
+	}
+	return nil
+}
+
+func (x *EarlierRejection) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
 }
 
 // EntryForApproval is an order that can increase a position. Its approval admits one such order.
@@ -251,7 +321,7 @@ type EntryForApproval struct {
 
 func (x *EntryForApproval) Reset() {
 	*x = EntryForApproval{}
-	mi := &file_warder_v1_approval_proto_msgTypes[1]
+	mi := &file_warder_v1_approval_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -263,7 +333,7 @@ func (x *EntryForApproval) String() string {
 func (*EntryForApproval) ProtoMessage() {}
 
 func (x *EntryForApproval) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_approval_proto_msgTypes[1]
+	mi := &file_warder_v1_approval_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -276,7 +346,7 @@ func (x *EntryForApproval) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryForApproval.ProtoReflect.Descriptor instead.
 func (*EntryForApproval) Descriptor() ([]byte, []int) {
-	return file_warder_v1_approval_proto_rawDescGZIP(), []int{1}
+	return file_warder_v1_approval_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *EntryForApproval) GetSymbol() string {
@@ -335,7 +405,7 @@ type ApprovalDemand struct {
 
 func (x *ApprovalDemand) Reset() {
 	*x = ApprovalDemand{}
-	mi := &file_warder_v1_approval_proto_msgTypes[2]
+	mi := &file_warder_v1_approval_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -347,7 +417,7 @@ func (x *ApprovalDemand) String() string {
 func (*ApprovalDemand) ProtoMessage() {}
 
 func (x *ApprovalDemand) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_approval_proto_msgTypes[2]
+	mi := &file_warder_v1_approval_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -360,7 +430,7 @@ func (x *ApprovalDemand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApprovalDemand.ProtoReflect.Descriptor instead.
 func (*ApprovalDemand) Descriptor() ([]byte, []int) {
-	return file_warder_v1_approval_proto_rawDescGZIP(), []int{2}
+	return file_warder_v1_approval_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *ApprovalDemand) GetPolicy() string {
@@ -394,7 +464,7 @@ type ListApprovalsRequest struct {
 
 func (x *ListApprovalsRequest) Reset() {
 	*x = ListApprovalsRequest{}
-	mi := &file_warder_v1_approval_proto_msgTypes[3]
+	mi := &file_warder_v1_approval_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -406,7 +476,7 @@ func (x *ListApprovalsRequest) String() string {
 func (*ListApprovalsRequest) ProtoMessage() {}
 
 func (x *ListApprovalsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_approval_proto_msgTypes[3]
+	mi := &file_warder_v1_approval_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -419,7 +489,7 @@ func (x *ListApprovalsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListApprovalsRequest.ProtoReflect.Descriptor instead.
 func (*ListApprovalsRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_approval_proto_rawDescGZIP(), []int{3}
+	return file_warder_v1_approval_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ListApprovalsRequest) GetPageSize() uint32 {
@@ -446,7 +516,7 @@ type ListApprovalsResponse struct {
 
 func (x *ListApprovalsResponse) Reset() {
 	*x = ListApprovalsResponse{}
-	mi := &file_warder_v1_approval_proto_msgTypes[4]
+	mi := &file_warder_v1_approval_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -458,7 +528,7 @@ func (x *ListApprovalsResponse) String() string {
 func (*ListApprovalsResponse) ProtoMessage() {}
 
 func (x *ListApprovalsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_approval_proto_msgTypes[4]
+	mi := &file_warder_v1_approval_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -471,7 +541,7 @@ func (x *ListApprovalsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListApprovalsResponse.ProtoReflect.Descriptor instead.
 func (*ListApprovalsResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_approval_proto_rawDescGZIP(), []int{4}
+	return file_warder_v1_approval_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ListApprovalsResponse) GetApprovals() []*Approval {
@@ -497,7 +567,7 @@ type GetApprovalRequest struct {
 
 func (x *GetApprovalRequest) Reset() {
 	*x = GetApprovalRequest{}
-	mi := &file_warder_v1_approval_proto_msgTypes[5]
+	mi := &file_warder_v1_approval_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -509,7 +579,7 @@ func (x *GetApprovalRequest) String() string {
 func (*GetApprovalRequest) ProtoMessage() {}
 
 func (x *GetApprovalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_approval_proto_msgTypes[5]
+	mi := &file_warder_v1_approval_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -522,7 +592,7 @@ func (x *GetApprovalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetApprovalRequest.ProtoReflect.Descriptor instead.
 func (*GetApprovalRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_approval_proto_rawDescGZIP(), []int{5}
+	return file_warder_v1_approval_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *GetApprovalRequest) GetHash() string {
@@ -543,7 +613,7 @@ type GetApprovalResponse struct {
 
 func (x *GetApprovalResponse) Reset() {
 	*x = GetApprovalResponse{}
-	mi := &file_warder_v1_approval_proto_msgTypes[6]
+	mi := &file_warder_v1_approval_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -555,7 +625,7 @@ func (x *GetApprovalResponse) String() string {
 func (*GetApprovalResponse) ProtoMessage() {}
 
 func (x *GetApprovalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_approval_proto_msgTypes[6]
+	mi := &file_warder_v1_approval_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -568,7 +638,7 @@ func (x *GetApprovalResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetApprovalResponse.ProtoReflect.Descriptor instead.
 func (*GetApprovalResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_approval_proto_rawDescGZIP(), []int{6}
+	return file_warder_v1_approval_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *GetApprovalResponse) GetApproval() *Approval {
@@ -598,7 +668,7 @@ type PolicyChange struct {
 
 func (x *PolicyChange) Reset() {
 	*x = PolicyChange{}
-	mi := &file_warder_v1_approval_proto_msgTypes[7]
+	mi := &file_warder_v1_approval_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -610,7 +680,7 @@ func (x *PolicyChange) String() string {
 func (*PolicyChange) ProtoMessage() {}
 
 func (x *PolicyChange) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_approval_proto_msgTypes[7]
+	mi := &file_warder_v1_approval_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -623,7 +693,7 @@ func (x *PolicyChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyChange.ProtoReflect.Descriptor instead.
 func (*PolicyChange) Descriptor() ([]byte, []int) {
-	return file_warder_v1_approval_proto_rawDescGZIP(), []int{7}
+	return file_warder_v1_approval_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *PolicyChange) GetNamespace() string {
@@ -656,7 +726,7 @@ type ApproveRequest struct {
 
 func (x *ApproveRequest) Reset() {
 	*x = ApproveRequest{}
-	mi := &file_warder_v1_approval_proto_msgTypes[8]
+	mi := &file_warder_v1_approval_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -668,7 +738,7 @@ func (x *ApproveRequest) String() string {
 func (*ApproveRequest) ProtoMessage() {}
 
 func (x *ApproveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_approval_proto_msgTypes[8]
+	mi := &file_warder_v1_approval_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -681,7 +751,7 @@ func (x *ApproveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApproveRequest.ProtoReflect.Descriptor instead.
 func (*ApproveRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_approval_proto_rawDescGZIP(), []int{8}
+	return file_warder_v1_approval_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ApproveRequest) GetHash() string {
@@ -700,7 +770,7 @@ type ApproveResponse struct {
 
 func (x *ApproveResponse) Reset() {
 	*x = ApproveResponse{}
-	mi := &file_warder_v1_approval_proto_msgTypes[9]
+	mi := &file_warder_v1_approval_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -712,7 +782,7 @@ func (x *ApproveResponse) String() string {
 func (*ApproveResponse) ProtoMessage() {}
 
 func (x *ApproveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_approval_proto_msgTypes[9]
+	mi := &file_warder_v1_approval_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -725,7 +795,7 @@ func (x *ApproveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApproveResponse.ProtoReflect.Descriptor instead.
 func (*ApproveResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_approval_proto_rawDescGZIP(), []int{9}
+	return file_warder_v1_approval_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ApproveResponse) GetApproval() *Approval {
@@ -746,7 +816,7 @@ type RejectRequest struct {
 
 func (x *RejectRequest) Reset() {
 	*x = RejectRequest{}
-	mi := &file_warder_v1_approval_proto_msgTypes[10]
+	mi := &file_warder_v1_approval_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -758,7 +828,7 @@ func (x *RejectRequest) String() string {
 func (*RejectRequest) ProtoMessage() {}
 
 func (x *RejectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_approval_proto_msgTypes[10]
+	mi := &file_warder_v1_approval_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -771,7 +841,7 @@ func (x *RejectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RejectRequest.ProtoReflect.Descriptor instead.
 func (*RejectRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_approval_proto_rawDescGZIP(), []int{10}
+	return file_warder_v1_approval_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *RejectRequest) GetHash() string {
@@ -797,7 +867,7 @@ type RejectResponse struct {
 
 func (x *RejectResponse) Reset() {
 	*x = RejectResponse{}
-	mi := &file_warder_v1_approval_proto_msgTypes[11]
+	mi := &file_warder_v1_approval_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -809,7 +879,7 @@ func (x *RejectResponse) String() string {
 func (*RejectResponse) ProtoMessage() {}
 
 func (x *RejectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_approval_proto_msgTypes[11]
+	mi := &file_warder_v1_approval_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -822,7 +892,7 @@ func (x *RejectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RejectResponse.ProtoReflect.Descriptor instead.
 func (*RejectResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_approval_proto_rawDescGZIP(), []int{11}
+	return file_warder_v1_approval_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *RejectResponse) GetApproval() *Approval {
@@ -843,7 +913,7 @@ type BreakGlassRequest struct {
 
 func (x *BreakGlassRequest) Reset() {
 	*x = BreakGlassRequest{}
-	mi := &file_warder_v1_approval_proto_msgTypes[12]
+	mi := &file_warder_v1_approval_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -855,7 +925,7 @@ func (x *BreakGlassRequest) String() string {
 func (*BreakGlassRequest) ProtoMessage() {}
 
 func (x *BreakGlassRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_approval_proto_msgTypes[12]
+	mi := &file_warder_v1_approval_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -868,7 +938,7 @@ func (x *BreakGlassRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BreakGlassRequest.ProtoReflect.Descriptor instead.
 func (*BreakGlassRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_approval_proto_rawDescGZIP(), []int{12}
+	return file_warder_v1_approval_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *BreakGlassRequest) GetHash() string {
@@ -894,7 +964,7 @@ type BreakGlassResponse struct {
 
 func (x *BreakGlassResponse) Reset() {
 	*x = BreakGlassResponse{}
-	mi := &file_warder_v1_approval_proto_msgTypes[13]
+	mi := &file_warder_v1_approval_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -906,7 +976,7 @@ func (x *BreakGlassResponse) String() string {
 func (*BreakGlassResponse) ProtoMessage() {}
 
 func (x *BreakGlassResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_approval_proto_msgTypes[13]
+	mi := &file_warder_v1_approval_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -919,7 +989,7 @@ func (x *BreakGlassResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BreakGlassResponse.ProtoReflect.Descriptor instead.
 func (*BreakGlassResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_approval_proto_rawDescGZIP(), []int{13}
+	return file_warder_v1_approval_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *BreakGlassResponse) GetApproval() *Approval {
@@ -933,7 +1003,7 @@ var File_warder_v1_approval_proto protoreflect.FileDescriptor
 
 const file_warder_v1_approval_proto_rawDesc = "" +
 	"\n" +
-	"\x18warder/v1/approval.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\"\xb0\x04\n" +
+	"\x18warder/v1/approval.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16warder/v1/common.proto\"\xfa\x04\n" +
 	"\bApproval\x12\x12\n" +
 	"\x04hash\x18\x01 \x01(\tR\x04hash\x12.\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x18.warder.v1.ApprovalStateR\x05state\x122\n" +
@@ -949,8 +1019,15 @@ const file_warder_v1_approval_proto_rawDesc = "" +
 	" \x01(\v2\x14.warder.v1.PrincipalR\n" +
 	"rejectedBy\x12)\n" +
 	"\x10rejection_reason\x18\v \x01(\tR\x0frejectionReason\x12,\n" +
-	"\x12break_glass_reason\x18\f \x01(\tR\x10breakGlassReason\x121\n" +
-	"\x05entry\x18\x14 \x01(\v2\x1b.warder.v1.EntryForApprovalR\x05entry\"\xad\x01\n" +
+	"\x12break_glass_reason\x18\f \x01(\tR\x10breakGlassReason\x12H\n" +
+	"\x11earlier_rejection\x18\r \x01(\v2\x1b.warder.v1.EarlierRejectionR\x10earlierRejection\x121\n" +
+	"\x05entry\x18\x14 \x01(\v2\x1b.warder.v1.EntryForApprovalR\x05entry\"\x9e\x01\n" +
+	"\x10EarlierRejection\x125\n" +
+	"\vrejected_by\x18\x01 \x01(\v2\x14.warder.v1.PrincipalR\n" +
+	"rejectedBy\x12;\n" +
+	"\vrejected_at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
+	"rejectedAt\x12\x16\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\"\xad\x01\n" +
 	"\x10EntryForApproval\x12\x16\n" +
 	"\x06symbol\x18\x01 \x01(\tR\x06symbol\x12\x16\n" +
 	"\x06market\x18\x02 \x01(\tR\x06market\x12\x12\n" +
@@ -1021,57 +1098,61 @@ func file_warder_v1_approval_proto_rawDescGZIP() []byte {
 }
 
 var file_warder_v1_approval_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_warder_v1_approval_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
+var file_warder_v1_approval_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
 var file_warder_v1_approval_proto_goTypes = []any{
 	(ApprovalState)(0),            // 0: warder.v1.ApprovalState
 	(*Approval)(nil),              // 1: warder.v1.Approval
-	(*EntryForApproval)(nil),      // 2: warder.v1.EntryForApproval
-	(*ApprovalDemand)(nil),        // 3: warder.v1.ApprovalDemand
-	(*ListApprovalsRequest)(nil),  // 4: warder.v1.ListApprovalsRequest
-	(*ListApprovalsResponse)(nil), // 5: warder.v1.ListApprovalsResponse
-	(*GetApprovalRequest)(nil),    // 6: warder.v1.GetApprovalRequest
-	(*GetApprovalResponse)(nil),   // 7: warder.v1.GetApprovalResponse
-	(*PolicyChange)(nil),          // 8: warder.v1.PolicyChange
-	(*ApproveRequest)(nil),        // 9: warder.v1.ApproveRequest
-	(*ApproveResponse)(nil),       // 10: warder.v1.ApproveResponse
-	(*RejectRequest)(nil),         // 11: warder.v1.RejectRequest
-	(*RejectResponse)(nil),        // 12: warder.v1.RejectResponse
-	(*BreakGlassRequest)(nil),     // 13: warder.v1.BreakGlassRequest
-	(*BreakGlassResponse)(nil),    // 14: warder.v1.BreakGlassResponse
-	(*Principal)(nil),             // 15: warder.v1.Principal
-	(*Resource)(nil),              // 16: warder.v1.Resource
-	(*timestamppb.Timestamp)(nil), // 17: google.protobuf.Timestamp
+	(*EarlierRejection)(nil),      // 2: warder.v1.EarlierRejection
+	(*EntryForApproval)(nil),      // 3: warder.v1.EntryForApproval
+	(*ApprovalDemand)(nil),        // 4: warder.v1.ApprovalDemand
+	(*ListApprovalsRequest)(nil),  // 5: warder.v1.ListApprovalsRequest
+	(*ListApprovalsResponse)(nil), // 6: warder.v1.ListApprovalsResponse
+	(*GetApprovalRequest)(nil),    // 7: warder.v1.GetApprovalRequest
+	(*GetApprovalResponse)(nil),   // 8: warder.v1.GetApprovalResponse
+	(*PolicyChange)(nil),          // 9: warder.v1.PolicyChange
+	(*ApproveRequest)(nil),        // 10: warder.v1.ApproveRequest
+	(*ApproveResponse)(nil),       // 11: warder.v1.ApproveResponse
+	(*RejectRequest)(nil),         // 12: warder.v1.RejectRequest
+	(*RejectResponse)(nil),        // 13: warder.v1.RejectResponse
+	(*BreakGlassRequest)(nil),     // 14: warder.v1.BreakGlassRequest
+	(*BreakGlassResponse)(nil),    // 15: warder.v1.BreakGlassResponse
+	(*Principal)(nil),             // 16: warder.v1.Principal
+	(*Resource)(nil),              // 17: warder.v1.Resource
+	(*timestamppb.Timestamp)(nil), // 18: google.protobuf.Timestamp
 }
 var file_warder_v1_approval_proto_depIdxs = []int32{
 	0,  // 0: warder.v1.Approval.state:type_name -> warder.v1.ApprovalState
-	15, // 1: warder.v1.Approval.requester:type_name -> warder.v1.Principal
-	16, // 2: warder.v1.Approval.resource:type_name -> warder.v1.Resource
-	3,  // 3: warder.v1.Approval.demands:type_name -> warder.v1.ApprovalDemand
-	17, // 4: warder.v1.Approval.expires_at:type_name -> google.protobuf.Timestamp
-	15, // 5: warder.v1.Approval.rejected_by:type_name -> warder.v1.Principal
-	2,  // 6: warder.v1.Approval.entry:type_name -> warder.v1.EntryForApproval
-	15, // 7: warder.v1.ApprovalDemand.approved_by:type_name -> warder.v1.Principal
-	1,  // 8: warder.v1.ListApprovalsResponse.approvals:type_name -> warder.v1.Approval
-	1,  // 9: warder.v1.GetApprovalResponse.approval:type_name -> warder.v1.Approval
-	8,  // 10: warder.v1.GetApprovalResponse.policy_changes:type_name -> warder.v1.PolicyChange
-	1,  // 11: warder.v1.ApproveResponse.approval:type_name -> warder.v1.Approval
-	1,  // 12: warder.v1.RejectResponse.approval:type_name -> warder.v1.Approval
-	1,  // 13: warder.v1.BreakGlassResponse.approval:type_name -> warder.v1.Approval
-	4,  // 14: warder.v1.ApprovalService.ListApprovals:input_type -> warder.v1.ListApprovalsRequest
-	6,  // 15: warder.v1.ApprovalService.GetApproval:input_type -> warder.v1.GetApprovalRequest
-	9,  // 16: warder.v1.ApprovalService.Approve:input_type -> warder.v1.ApproveRequest
-	11, // 17: warder.v1.ApprovalService.Reject:input_type -> warder.v1.RejectRequest
-	13, // 18: warder.v1.ApprovalService.BreakGlass:input_type -> warder.v1.BreakGlassRequest
-	5,  // 19: warder.v1.ApprovalService.ListApprovals:output_type -> warder.v1.ListApprovalsResponse
-	7,  // 20: warder.v1.ApprovalService.GetApproval:output_type -> warder.v1.GetApprovalResponse
-	10, // 21: warder.v1.ApprovalService.Approve:output_type -> warder.v1.ApproveResponse
-	12, // 22: warder.v1.ApprovalService.Reject:output_type -> warder.v1.RejectResponse
-	14, // 23: warder.v1.ApprovalService.BreakGlass:output_type -> warder.v1.BreakGlassResponse
-	19, // [19:24] is the sub-list for method output_type
-	14, // [14:19] is the sub-list for method input_type
-	14, // [14:14] is the sub-list for extension type_name
-	14, // [14:14] is the sub-list for extension extendee
-	0,  // [0:14] is the sub-list for field type_name
+	16, // 1: warder.v1.Approval.requester:type_name -> warder.v1.Principal
+	17, // 2: warder.v1.Approval.resource:type_name -> warder.v1.Resource
+	4,  // 3: warder.v1.Approval.demands:type_name -> warder.v1.ApprovalDemand
+	18, // 4: warder.v1.Approval.expires_at:type_name -> google.protobuf.Timestamp
+	16, // 5: warder.v1.Approval.rejected_by:type_name -> warder.v1.Principal
+	2,  // 6: warder.v1.Approval.earlier_rejection:type_name -> warder.v1.EarlierRejection
+	3,  // 7: warder.v1.Approval.entry:type_name -> warder.v1.EntryForApproval
+	16, // 8: warder.v1.EarlierRejection.rejected_by:type_name -> warder.v1.Principal
+	18, // 9: warder.v1.EarlierRejection.rejected_at:type_name -> google.protobuf.Timestamp
+	16, // 10: warder.v1.ApprovalDemand.approved_by:type_name -> warder.v1.Principal
+	1,  // 11: warder.v1.ListApprovalsResponse.approvals:type_name -> warder.v1.Approval
+	1,  // 12: warder.v1.GetApprovalResponse.approval:type_name -> warder.v1.Approval
+	9,  // 13: warder.v1.GetApprovalResponse.policy_changes:type_name -> warder.v1.PolicyChange
+	1,  // 14: warder.v1.ApproveResponse.approval:type_name -> warder.v1.Approval
+	1,  // 15: warder.v1.RejectResponse.approval:type_name -> warder.v1.Approval
+	1,  // 16: warder.v1.BreakGlassResponse.approval:type_name -> warder.v1.Approval
+	5,  // 17: warder.v1.ApprovalService.ListApprovals:input_type -> warder.v1.ListApprovalsRequest
+	7,  // 18: warder.v1.ApprovalService.GetApproval:input_type -> warder.v1.GetApprovalRequest
+	10, // 19: warder.v1.ApprovalService.Approve:input_type -> warder.v1.ApproveRequest
+	12, // 20: warder.v1.ApprovalService.Reject:input_type -> warder.v1.RejectRequest
+	14, // 21: warder.v1.ApprovalService.BreakGlass:input_type -> warder.v1.BreakGlassRequest
+	6,  // 22: warder.v1.ApprovalService.ListApprovals:output_type -> warder.v1.ListApprovalsResponse
+	8,  // 23: warder.v1.ApprovalService.GetApproval:output_type -> warder.v1.GetApprovalResponse
+	11, // 24: warder.v1.ApprovalService.Approve:output_type -> warder.v1.ApproveResponse
+	13, // 25: warder.v1.ApprovalService.Reject:output_type -> warder.v1.RejectResponse
+	15, // 26: warder.v1.ApprovalService.BreakGlass:output_type -> warder.v1.BreakGlassResponse
+	22, // [22:27] is the sub-list for method output_type
+	17, // [17:22] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_approval_proto_init() }
@@ -1086,7 +1167,7 @@ func file_warder_v1_approval_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_approval_proto_rawDesc), len(file_warder_v1_approval_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   14,
+			NumMessages:   15,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -26,6 +26,9 @@ func ApprovalState(r *warderv1.Approval) string {
 			text += fmt.Sprintf(", %d of %d approvals", len(demand.GetApprovedBy()), demand.GetCount())
 		}
 	}
+	if earlier := r.GetEarlierRejection(); earlier != nil {
+		text += strings.TrimSuffix(", REJECTED BEFORE by "+Principal(earlier.GetRejectedBy())+": "+earlier.GetReason(), ": ")
+	}
 	if r.GetBreakGlassReason() != "" {
 		text += ", BREAK-GLASS: " + r.GetBreakGlassReason()
 	}

@@ -95,6 +95,28 @@ func TestOnlyTheApprovedRequestRunsAndOnlyOnce(t *testing.T) {
 	}
 }
 
+func TestRepeatedRequestNamesItsRejection(t *testing.T) {
+	f := newFixture(t)
+	withdrawn, _ := f.pending(putSecret("one"))
+	f.must(f.store.Reject(t.Context(), f.ann, withdrawn, "a slip"))
+	rejected, _ := f.pending(putSecret("one"))
+	if rejected.EarlierRejection != nil {
+		t.Errorf("a withdrawal counts as a rejection: %v", rejected.EarlierRejection)
+	}
+	f.must(f.store.Reject(t.Context(), f.bob, rejected, "not on a Friday"))
+
+	const want = "operator:system/bob has rejected the same request before: not on a Friday"
+	if _, err := f.send(putSecret("one")); err == nil || !strings.HasSuffix(err.Error(), want) {
+		t.Errorf("the requester gets %v, want %q", err, want)
+	}
+	if repeated, _ := f.pending(putSecret("one")); repeated.EarlierRejection == nil {
+		t.Error("the stored request lacks the rejection")
+	}
+	if other, _ := f.pending(putSecret("two")); other.EarlierRejection != nil {
+		t.Errorf("another request has the rejection %v", other.EarlierRejection)
+	}
+}
+
 func TestApprovalsStopCounting(t *testing.T) {
 	ctx := t.Context()
 	for name, change := range map[string]func(*fixture, approval.Request){

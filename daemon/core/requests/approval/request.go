@@ -44,6 +44,8 @@ type Request struct {
 	Rejection  *Vote  `json:"rejection,omitempty"`
 	BreakGlass *Vote  `json:"break_glass,omitempty"`
 	Used       bool   `json:"used,omitempty"`
+	// EarlierRejection has ended an identical request before. It only informs, so a node of 0.9.0 may drop it.
+	EarlierRejection *Vote `json:"earlier_rejection,omitempty"`
 }
 
 // Resource names what a request acts on, as the API does.

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"strings"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -49,10 +50,17 @@ var (
 )
 
 // PendingError is the error for a request that waits for approvals. It wraps [access.ErrApprovals].
-type PendingError struct{ Hash string }
+type PendingError struct {
+	Hash             string
+	EarlierRejection *Vote // see [Request]
+}
 
 func (e *PendingError) Error() string {
-	return fmt.Sprintf("%v: request %s is pending", access.ErrApprovals, e.Hash)
+	text := fmt.Sprintf("%v: request %s is pending", access.ErrApprovals, e.Hash)
+	if vote := e.EarlierRejection; vote != nil {
+		text += strings.TrimSuffix(fmt.Sprintf("; %s has rejected the same request before: %s", vote.By, vote.Reason), ": ")
+	}
+	return text
 }
 
 // Unwrap returns [access.ErrApprovals].
@@ -96,6 +104,7 @@ func (s *Store) Redeem(ctx context.Context, asked access.ApprovalRequest) (acces
 		at := slices.IndexFunc(own, func(r Request) bool { return r.isOpen(s.cfg.Clock()) && r.hashOf(digest) == r.Hash })
 		if at < 0 {
 			request = s.newRequest(asked, digest)
+			request.EarlierRejection = lastRejection(own, digest)
 			return s.add(tx, own, request, text)
 		}
 		if request = own[at]; s.State(request) != Approved {
@@ -109,7 +118,7 @@ func (s *Store) Redeem(ctx context.Context, asked access.ApprovalRequest) (acces
 	}
 	notes := access.ApprovalNotes{Hash: request.Hash}
 	if !request.Used {
-		return notes, &PendingError{Hash: request.Hash}
+		return notes, &PendingError{Hash: request.Hash, EarlierRejection: request.EarlierRejection}
 	}
 	if request.BreakGlass != nil {
 		notes.BreakGlass = request.BreakGlass.Reason
@@ -128,6 +137,22 @@ func (s *Store) newRequest(asked access.ApprovalRequest, digest []byte) Request 
 	_, _ = rand.Read(request.HashKey) // never fails
 	request.Hash = request.hashOf(digest)
 	return request
+}
+
+// lastRejection returns the latest rejection among the requests with a digest, or nil. A requester's withdrawal is no rejection.
+func lastRejection(own []Request, digest []byte) (last *Vote) {
+	for _, r := range own {
+		if r.hashOf(digest) != r.Hash {
+			continue
+		}
+		if r.Rejection == nil || r.Rejection.By == r.Requester {
+			continue
+		}
+		if last == nil || r.Rejection.Time.After(last.Time) {
+			last = r.Rejection
+		}
+	}
+	return last
 }
 
 // add stores a new request. own are the requester's other requests. At the limit, add deletes the oldest one that is no longer open.

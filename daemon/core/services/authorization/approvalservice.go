@@ -155,6 +155,11 @@ func FromApproval(approvals *approval.Store, r approval.Request) *warderv1.Appro
 	if r.Rejection != nil {
 		message.RejectedBy, message.RejectionReason = rpc.FromPrincipal(r.Rejection.By), r.Rejection.Reason
 	}
+	if vote := r.EarlierRejection; vote != nil {
+		message.EarlierRejection = &warderv1.EarlierRejection{
+			RejectedBy: rpc.FromPrincipal(vote.By), RejectedAt: rpc.Timestamp(vote.Time), Reason: vote.Reason,
+		}
+	}
 	if r.BreakGlass != nil {
 		message.BreakGlassReason = r.BreakGlass.Reason
 	}
