@@ -6575,6 +6575,14 @@ components:
             $ref: '#/components/schemas/warder.v1.SecretVersion'
           title: versions
           description: The newest first.
+        callerActions:
+          type: array
+          items:
+            type: string
+          title: caller_actions
+          description: |-
+            Those of credential.read, .reveal, .rotate, .delete and .restore that the policies may permit the caller on this secret, perhaps
+             after further steps. Empty from a node before release 0.10.0.
       title: GetSecretHistoryResponse
       additionalProperties: false
     warder.v1.GetSourceRequest:
@@ -14108,6 +14116,14 @@ components:
           type: boolean
           title: restored
           description: RestoreSecret has stored it.
+        givenIn:
+          type: array
+          items:
+            type: integer
+          title: given_in
+          description: |-
+            For each of version.field_names, the number of the version in which a caller has given its value. Later versions have kept that
+             value. Empty for a version from before release 0.10.0.
       title: SecretVersion
       additionalProperties: false
     warder.v1.SeenOrder:

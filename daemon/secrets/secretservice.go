@@ -65,7 +65,7 @@ func secretParts(
 		},
 		"GetSecretHistory": {
 			Action: policy.CredentialRead, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: s.targetWithVaultPath,
-			OmitsUnreadFacts: true,
+			OmitsUnreadFacts: true, Asks: access.Asks{access.Prepares: actionsOnSecret()},
 		},
 		"ListSecretReaders": {
 			Action: policy.PolicyTest, Callers: access.Registered, Limit: ratelimit.Read, Resolve: s.readersTarget,
@@ -116,6 +116,7 @@ func (s secretService) GetSecretHistory(
 	for _, v := range history.All() {
 		message := &warderv1.SecretVersion{
 			Version: fromCredentialVersion(v.Version), RestorableUntil: rpc.Timestamp(v.Until), Deleted: v.IsDeleted, Restored: v.RestoredFrom != "",
+			GivenIn: v.GivenIn(),
 		}
 		if v.IsKept {
 			message.KeptId = v.ID
@@ -128,7 +129,27 @@ func (s secretService) GetSecretHistory(
 	if len(response.GetVersions()) == 0 {
 		return nil, fmt.Errorf("%w: %s", credential.ErrNotFound, history.Handle)
 	}
+	response.CallerActions = s.callerActions(ctx, history.Handle)
 	return response, nil
+}
+
+func actionsOnSecret() []policy.Action {
+	return []policy.Action{policy.CredentialRead, policy.CredentialReveal, policy.CredentialRotate, policy.CredentialDelete, credentialRestore}
+}
+
+// callerActions returns what the policies may permit the caller to do with a secret, so that a user interface offers only that.
+func (s secretService) callerActions(ctx context.Context, h credential.Handle) (names []string) {
+	caller, policies := rpc.CallerOf(ctx), s.policies.Latest(ctx)
+	facts := map[string]any{}
+	if policies.ReadsVaultPath() {
+		facts[policy.VaultPathAttribute], _ = s.credentials.VaultPath(ctx, h, 0) // a deleted secret has none
+	}
+	for _, action := range actionsOnSecret() {
+		if mayBePermitted(policies, caller.PolicyRequest(action, h.Resource(), nil), facts) {
+			names = append(names, string(action))
+		}
+	}
+	return names
 }
 
 func (s secretService) AnnotateSecret(

@@ -333,7 +333,10 @@ type GetSecretHistoryResponse struct {
 	// Without its versions. Absent if the secret is deleted.
 	Credential *Credential `protobuf:"bytes,1,opt,name=credential,proto3" json:"credential,omitempty"`
 	// The newest first.
-	Versions      []*SecretVersion `protobuf:"bytes,2,rep,name=versions,proto3" json:"versions,omitempty"`
+	Versions []*SecretVersion `protobuf:"bytes,2,rep,name=versions,proto3" json:"versions,omitempty"`
+	// Those of credential.read, .reveal, .rotate, .delete and .restore that the policies may permit the caller on this secret, perhaps
+	// after further steps. Empty from a node before release 0.10.0.
+	CallerActions []string `protobuf:"bytes,3,rep,name=caller_actions,json=callerActions,proto3" json:"caller_actions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -382,6 +385,13 @@ func (x *GetSecretHistoryResponse) GetVersions() []*SecretVersion {
 	return nil
 }
 
+func (x *GetSecretHistoryResponse) GetCallerActions() []string {
+	if x != nil {
+		return x.CallerActions
+	}
+	return nil
+}
+
 type SecretVersion struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// A kept version has the state DESTROYED, because nobody can read it.
@@ -395,7 +405,10 @@ type SecretVersion struct {
 	// It belongs to a secret that was deleted.
 	Deleted bool `protobuf:"varint,5,opt,name=deleted,proto3" json:"deleted,omitempty"`
 	// RestoreSecret has stored it.
-	Restored      bool `protobuf:"varint,6,opt,name=restored,proto3" json:"restored,omitempty"`
+	Restored bool `protobuf:"varint,6,opt,name=restored,proto3" json:"restored,omitempty"`
+	// For each of version.field_names, the number of the version in which a caller has given its value. Later versions have kept that
+	// value. Empty for a version from before release 0.10.0.
+	GivenIn       []uint32 `protobuf:"varint,7,rep,packed,name=given_in,json=givenIn,proto3" json:"given_in,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -470,6 +483,13 @@ func (x *SecretVersion) GetRestored() bool {
 		return x.Restored
 	}
 	return false
+}
+
+func (x *SecretVersion) GetGivenIn() []uint32 {
+	if x != nil {
+		return x.GivenIn
+	}
+	return nil
 }
 
 type ListSecretReadersRequest struct {
@@ -1085,19 +1105,21 @@ const file_warder_v1_secret_proto_rawDesc = "" +
 	"\x10restorable_until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x0frestorableUntil\"\x91\x01\n" +
 	"\x17GetSecretHistoryRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
-	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\"\x87\x01\n" +
+	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\"\xae\x01\n" +
 	"\x18GetSecretHistoryResponse\x125\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x15.warder.v1.CredentialR\n" +
 	"credential\x124\n" +
-	"\bversions\x18\x02 \x03(\v2\x18.warder.v1.SecretVersionR\bversions\"\xfa\x01\n" +
+	"\bversions\x18\x02 \x03(\v2\x18.warder.v1.SecretVersionR\bversions\x12%\n" +
+	"\x0ecaller_actions\x18\x03 \x03(\tR\rcallerActions\"\x95\x02\n" +
 	"\rSecretVersion\x126\n" +
 	"\aversion\x18\x01 \x01(\v2\x1c.warder.v1.CredentialVersionR\aversion\x12\x1b\n" +
 	"\tstored_by\x18\x02 \x01(\tR\bstoredBy\x12\x17\n" +
 	"\akept_id\x18\x03 \x01(\tR\x06keptId\x12E\n" +
 	"\x10restorable_until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x0frestorableUntil\x12\x18\n" +
 	"\adeleted\x18\x05 \x01(\bR\adeleted\x12\x1a\n" +
-	"\brestored\x18\x06 \x01(\bR\brestored\"\x80\x02\n" +
+	"\brestored\x18\x06 \x01(\bR\brestored\x12\x19\n" +
+	"\bgiven_in\x18\a \x03(\rR\agivenIn\"\x80\x02\n" +
 	"\x18ListSecretReadersRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x12%\n" +

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"warder/internal/slicesx"
 	"warder/internal/vaultorigin"
 	"warder/keystore"
 	"warder/keystore/kv"
@@ -92,6 +93,15 @@ func (v Version) givenIn(field string) uint32 {
 		return cmp.Or(v.since[i], v.Number)
 	}
 	return v.Number
+}
+
+// GivenIn returns [Version.givenIn] for each field, or nil for a version from before release 0.10.0.
+// It compares no values, so it confirms no guesses.
+func (v Version) GivenIn() []uint32 {
+	if v.since == nil {
+		return nil
+	}
+	return slicesx.Map(v.Fields, v.givenIn)
 }
 
 // sinceAfter returns [versionInfo].Since for a version that keeps some fields of another.
