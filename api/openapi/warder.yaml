@@ -10318,6 +10318,10 @@ components:
           type: string
           title: in_doubt
           description: The quantity that sales in doubt can still turn out to have oversold.
+        unconfirmedQuantity:
+          type: string
+          title: unconfirmed_quantity
+          description: The quantity of the orders in unconfirmed_value. If they do not state it, it is an estimate from a later price, or empty.
       title: OwnCoins
       additionalProperties: false
       description: OwnCoins are the coins of a spot symbol that a bot has bought, or that an operator has assigned to it.

@@ -110,6 +110,6 @@ func fromCoins(c book.Coins) *warderv1.OwnCoins {
 	return &warderv1.OwnCoins{
 		Symbol: c.Symbol, Quantity: c.Qty.String(), Identity: rpc.FromOptionalPrincipal(c.Owner),
 		InOpenSales: fromAmount(c.InOpenSales), UnconfirmedValue: fromAmount(c.Unconfirmed), Oversold: fromAmount(c.Oversold),
-		Credit: fromAmount(c.Credit), InDoubt: fromAmount(c.InDoubt),
+		Credit: fromAmount(c.Credit), InDoubt: fromAmount(c.InDoubt), UnconfirmedQuantity: fromAmount(c.UnconfirmedQty),
 	}
 }

@@ -2449,9 +2449,11 @@ type OwnCoins struct {
 	// Where Warder does not follow orders: the quantity that the bot has ordered and not sold. It may sell that too.
 	Credit string `protobuf:"bytes,34,opt,name=credit,proto3" json:"credit,omitempty"`
 	// The quantity that sales in doubt can still turn out to have oversold.
-	InDoubt       string `protobuf:"bytes,35,opt,name=in_doubt,json=inDoubt,proto3" json:"in_doubt,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	InDoubt string `protobuf:"bytes,35,opt,name=in_doubt,json=inDoubt,proto3" json:"in_doubt,omitempty"`
+	// The quantity of the orders in unconfirmed_value. If they do not state it, it is an estimate from a later price, or empty.
+	UnconfirmedQuantity string `protobuf:"bytes,36,opt,name=unconfirmed_quantity,json=unconfirmedQuantity,proto3" json:"unconfirmed_quantity,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *OwnCoins) Reset() {
@@ -2536,6 +2538,13 @@ func (x *OwnCoins) GetCredit() string {
 func (x *OwnCoins) GetInDoubt() string {
 	if x != nil {
 		return x.InDoubt
+	}
+	return ""
+}
+
+func (x *OwnCoins) GetUnconfirmedQuantity() string {
+	if x != nil {
+		return x.UnconfirmedQuantity
 	}
 	return ""
 }
@@ -3221,7 +3230,7 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\x04side\x18\x03 \x01(\tR\x04side\x12\x14\n" +
 	"\x05value\x18\x04 \x01(\tR\x05value\x120\n" +
 	"\bidentity\x18\x05 \x01(\v2\x14.warder.v1.PrincipalR\bidentity\x122\n" +
-	"\x15unknown_outcome_value\x18\x06 \x01(\tR\x13unknownOutcomeValue\"\x90\x02\n" +
+	"\x15unknown_outcome_value\x18\x06 \x01(\tR\x13unknownOutcomeValue\"\xc3\x02\n" +
 	"\bOwnCoins\x120\n" +
 	"\bidentity\x18\x01 \x01(\v2\x14.warder.v1.PrincipalR\bidentity\x12\x16\n" +
 	"\x06symbol\x18\x02 \x01(\tR\x06symbol\x12\x1a\n" +
@@ -3230,7 +3239,8 @@ const file_warder_v1_risk_proto_rawDesc = "" +
 	"\x11unconfirmed_value\x18\x05 \x01(\tR\x10unconfirmedValue\x12\x1a\n" +
 	"\boversold\x18\x06 \x01(\tR\boversold\x12\x16\n" +
 	"\x06credit\x18\" \x01(\tR\x06credit\x12\x19\n" +
-	"\bin_doubt\x18# \x01(\tR\ainDoubt\"\xba\x02\n" +
+	"\bin_doubt\x18# \x01(\tR\ainDoubt\x121\n" +
+	"\x14unconfirmed_quantity\x18$ \x01(\tR\x13unconfirmedQuantity\"\xba\x02\n" +
 	"\x12AssignCoinsRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x128\n" +

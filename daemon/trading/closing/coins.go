@@ -436,6 +436,9 @@ func (c *coins) noteDoubt() bool {
 		c.notef("orders worth %s have ended in an unknown way; check the account, and run: warder limit assign %s --identity %s %s=QUANTITY",
 			c.holding.Unconfirmed, c.Credential, c.Owner, c.Symbol)
 	}
+	if !c.holding.UnconfirmedQty.IsZero() {
+		c.notef("these orders are for about %s", c.holding.UnconfirmedQty)
+	}
 	if !c.isDust(c.withheld) {
 		c.InDoubt = money.Max(c.InDoubt, c.withheld)
 		c.notef("%s are not sold, because %s", c.withheld, c.whyWithheld)

@@ -242,6 +242,26 @@ func TestPurchaseAfterACrashIsUnconfirmed(t *testing.T) {
 	})
 }
 
+// The operator needs the quantity to assign the coins, and a later price cannot give it.
+func TestPurchaseAfterACrashHasItsQuantity(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		e, _ := openExchange(t)
+		n := e.node()
+		e.limit(n, risk.Limit{MaxPosition: money.Int(1000)})
+		e.reserve(n, bot("one"), spot("buy", 60), "")
+		e.fill(e.place(spot("buy", 60)))
+		n = e.node()
+		e.price = 103
+		for _, wait := range []time.Duration{15 * time.Second, time.Hour} {
+			e.wait(wait)
+			e.status(n)
+		}
+		if coins := e.status(n).Coins; len(coins) != 1 || coins[0].UnconfirmedQty != money.Int(6) {
+			t.Errorf("got %+v, want an unconfirmed quantity of 6", coins)
+		}
+	})
+}
+
 // The status tells a position from what may not exist: an order without an answer, and the part of the limit that a dead node had reserved.
 func TestStatusNamesUnknownOutcomes(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {

@@ -80,13 +80,15 @@ func (b *Book) unknownIn(g *gap, p *Report, side string) []trade.ListedOrder {
 func (b *Book) endGaps(p *Report, now time.Time) {
 	b.dead = where(b.dead, func(a *deadAllowance) bool {
 		found, hasEnded := b.search(&a.gap, p, now)
-		if hasEnded && !p.Searches[a.Key].IsPartial {
-			a.Value = money.Min(a.Value, sum(found, a.possibleCost))
+		if !hasEnded {
+			return true
 		}
-		if hasEnded {
-			b.writeOff(a.worstCase())
+		lost := a.worstCase()
+		if !p.Searches[a.Key].IsPartial {
+			lost.Value, lost.Qty = money.Min(a.Value, sum(found, a.possibleCost)), a.boughtBy(found)
 		}
-		return !hasEnded
+		b.writeOff(lost)
+		return false
 	})
 	b.restored = where(b.restored, func(r *restoredCoins) bool {
 		found, hasEnded := b.search(&r.gap, p, now)
@@ -111,6 +113,17 @@ func (a *deadAllowance) possibleCost(listed trade.ListedOrder) money.Amount {
 		return listed.Cost
 	}
 	return value
+}
+
+// boughtBy returns the coins that the listed purchases of a dead node have brought, less the fees that the list states. It returns 0 if an
+// order can still be filled, or if the orders cost more than the allowance, so that some are the owner's.
+func (a *deadAllowance) boughtBy(found []trade.ListedOrder) money.Amount {
+	own := where(found, func(listed trade.ListedOrder) bool { return !a.possibleCost(listed).IsZero() })
+	mayBeFilled := func(listed trade.ListedOrder) bool { return !listed.Ended || listed.Successor != "" }
+	if slices.ContainsFunc(own, mayBeFilled) || a.Value.Less(sum(own, a.possibleCost)) {
+		return zero
+	}
+	return sum(own, func(listed trade.ListedOrder) money.Amount { return rest(listed.Filled, listed.Fee) })
 }
 
 // mostFilled returns the most that a listed order fills, with the order that it has placed as a stop.

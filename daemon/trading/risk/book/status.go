@@ -43,13 +43,14 @@ type Coins struct {
 	Symbol           string
 	Qty, InOpenSales money.Amount
 	Unconfirmed      money.Amount // the value of orders whose end is unknown
+	UnconfirmedQty   money.Amount // their quantity; an estimate or 0 if they do not state it
 	Oversold         money.Amount // what the bot has sold beyond its confirmed coins
 	Credit           money.Amount // what it has ordered and not sold, where Warder does not follow its orders
 	InDoubt          money.Amount // what its sales can turn out to have oversold
 }
 
 func (b *Book) describe(c *coins) Coins {
-	described := Coins{c.Owner, c.Symbol, c.Qty, b.inOpenSales(c), c.Unconfirmed, c.Oversold, c.Credit, zero}
+	described := Coins{c.Owner, c.Symbol, c.Qty, b.inOpenSales(c), c.Unconfirmed, c.unconfirmedQty(), c.Oversold, c.Credit, zero}
 	if !c.DoubtPrice.IsZero() {
 		described.InDoubt = b.uncovered(c).Add(rest(c.Overdrawn, c.Fees)).Add(c.Doubted)
 	}
