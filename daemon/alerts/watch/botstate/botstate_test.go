@@ -132,6 +132,7 @@ func TestStates(t *testing.T) {
 		}, botstate.Blocked, "It holds more."},
 		"an exit makes room":    {func(s *scene) { s.send(1, refused(botstate.Entry, botstate.ByUsedUp)); s.send(1, exit) }, botstate.Trading, ""},
 		"a refused exit":        {func(s *scene) { s.send(1, refused(botstate.Exit, botstate.ByLimit)); s.send(1, entry) }, botstate.Blocked, "last exit"},
+		"other orders pass":     {func(s *scene) { s.send(3, tooLarge); s.send(1, exit) }, botstate.Blocked, "Other orders still pass"},
 		"the policy was mended": {func(s *scene) { s.send(3, refused(botstate.Other, botstate.ByPolicy)); s.PolicyChanged = s.later() }, botstate.Idle, ""},
 		"a revoked lease":       {func(s *scene) { s.send(1, entry); s.nodes[1].AddRefusedLease(bot, s.later(), "revoked") }, botstate.Blocked, "bot connect"},
 		"a new lease":           {func(s *scene) { s.nodes[1].AddRefusedLease(bot, s.Now, "revoked"); s.send(1, read) }, botstate.Idle, ""},

@@ -248,6 +248,9 @@ func (f *Facts) failures(use *Use) (found []finding) {
 		if s.Latest.Cause == ByReading {
 			one.state, one.Remedy = Failing, fmt.Sprintf(`See why the account cannot be read with "warder limit show %s".`, f.Credential)
 		}
+		if use.Orders.Passed.After(s.Last) {
+			one.Problem += " Other orders still pass: the exchange accepted one at " + stamp(use.Orders.Passed) + "."
+		}
 		if !isEnough && s.Count < minFailures && s.Last.Sub(s.First) < time.Minute {
 			one.state = ""
 		}
