@@ -284,7 +284,11 @@ func explainIncident(c *session.Client, incident string) error {
 		warderv1.Reason_REASON_SECOND_FACTOR_REQUIRED, warderv1.Reason_REASON_APPROVAL_REQUIRED,
 	}, record.GetReason())
 	if byPolicy && record.GetAction() != "" && record.GetPrincipal() != nil {
-		if explanation, err = testRecordedRequest(c.Session, record); err != nil {
+		err = c.WithClient(func(c *session.Client) (err error) {
+			explanation, err = RetestRequest(c.Context(), c, record)
+			return err
+		})
+		if err != nil {
 			return err
 		}
 	}
@@ -310,8 +314,8 @@ func explainIncident(c *session.Client, incident string) error {
 	})
 }
 
-// testRecordedRequest tests a recorded request against the current policies.
-func testRecordedRequest(sess *session.Session, record *warderv1.AuditRecord) (explanation *warderv1.TestPolicyResponse, err error) {
+// RetestRequest tests a recorded request against the current policies.
+func RetestRequest(ctx context.Context, c *session.Client, record *warderv1.AuditRecord) (*warderv1.TestPolicyResponse, error) {
 	if audit.Attribute(record, verify.NoteBatchSize) != "" && record.GetReason() != warderv1.Reason_REASON_PERMISSION_DENIED {
 		return &warderv1.TestPolicyResponse{Errors: []string{"policies decide about each order of a batch; test single orders with: warder policy test"}}, nil
 	}
@@ -330,11 +334,8 @@ func testRecordedRequest(sess *session.Session, record *warderv1.AuditRecord) (e
 	if err != nil {
 		return nil, err
 	}
-	err = sess.WithClient(func(c *session.Client) error {
-		explanation, err = c.Policies.TestPolicy(c.Context(), &warderv1.TestPolicyRequest{
-			Principal: record.GetPrincipal(), Action: record.GetAction(), Resource: record.GetResource(), Context: facts, SignIn: signIn,
-		})
-		return err
+	explanation, err := c.Policies.TestPolicy(ctx, &warderv1.TestPolicyRequest{
+		Principal: record.GetPrincipal(), Action: record.GetAction(), Resource: record.GetResource(), Context: facts, SignIn: signIn,
 	})
 	if invalid, ok := errors.AsType[*client.Error](err); ok && invalid.Reason == warderv1.Reason_REASON_INVALID_ARGUMENT {
 		return &warderv1.TestPolicyResponse{Errors: []string{"the request was refused before all facts that policies need were known: " + invalid.Message}}, nil
