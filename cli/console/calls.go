@@ -29,13 +29,17 @@ func rpcs(c *client.Client) map[string]call {
 	secrets := client.Service(c, warderv1connect.NewSecretServiceClient)
 	return map[string]call{
 		"AcknowledgeAlert":  forward(alerts.AcknowledgeAlert),
+		"AnnotateSecret":    forward(secrets.AnnotateSecret),
 		"Approve":           forward(c.Approvals.Approve),
+		"AssignCoins":       forward(c.Risk.AssignCoins),
 		"ClosePositions":    toTheEnd(forward(closer.ClosePositions)),
+		"DeleteLimit":       forward(c.Risk.DeleteLimit),
 		"GetAccount":        forward(c.Risk.GetAccount),
 		"GetAlert":          forward(alerts.GetAlert),
 		"GetBackupStatus":   forward(c.Backups.GetBackupStatus),
 		"GetKey":            forward(c.Keys.GetKey),
 		"GetLimit":          forward(c.Risk.GetLimit),
+		"GetRecoveryWindow": forward(secrets.GetRecoveryWindow),
 		"GetResults":        forward(journal.GetResults),
 		"GetRotationStatus": forward(rotation.GetRotationStatus),
 		"GetSecretHistory":  forward(secrets.GetSecretHistory),
@@ -79,12 +83,14 @@ func calls(nodes *cluster) map[string]call {
 		"createSecret":  handle(nodes.createSecret),
 		"updateSecret":  handle(nodes.updateSecret),
 		"RestoreSecret": forward(nodes.restoreSecret),
+		"deleteSecret":  handle(nodes.deleteSecret),
 		"parseEnv":      handle(parseEnv),
 		"trading":       handle(nodes.tradingUse),
 		"nodes":         handle(nodes.statuses),
 		"orders":        handle(newOrderFeed(nodes).read),
 		"searchAudit":   handle(nodes.searchAudit),
 		"exportAudit":   handle(nodes.exportAudit),
+		"explainDenial": handle(nodes.explainDenial),
 		"chart":         handle(drawChart),
 		"review": handle(func(ctx context.Context, q review.Query) (_ any, err error) {
 			if q.Resource, err = resourceForSearch(q.Resource); err != nil {

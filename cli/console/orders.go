@@ -25,6 +25,9 @@ const (
 	maxBots      = 2000 // pairs of identity and credential; a bot can name any number of credentials that do not exist
 )
 
+// usualAnswerTime is how long an order may lack the exchange's answer before the page mentions it.
+const usualAnswerTime = 2 * time.Second
+
 // botKey is an identity together with a credential that it uses. The credential is empty for requests whose lease was refused.
 type botKey struct {
 	Identity   string `json:"identity"`
@@ -88,6 +91,8 @@ type botActivity struct {
 	botKey
 	minuteCount
 	Last time.Time `json:"last,omitzero"`
+	// Waiting counts those of the latest allowed orders that have no recorded outcome after [usualAnswerTime].
+	Waiting int `json:"waiting"`
 }
 
 type orderReport struct {
@@ -260,6 +265,16 @@ func (a *activity) addOutcome(o *order, r *warderv1.AuditRecord) {
 	a.minutes[o.Time.Unix()/60] = count
 }
 
+func (a *activity) countWaiting() (count int) {
+	for _, o := range a.orders {
+		hasEnded := o.Refusal != "" || o.Result != ""
+		if !hasEnded && time.Since(o.Time) > usualAnswerTime {
+			count++
+		}
+	}
+	return count
+}
+
 // summarize adds up what the nodes have recorded.
 func summarize(logs []*nodeOrders, selected botKey, firstMinute int64) orderReport {
 	report := orderReport{Bots: []botActivity{}, Warnings: []string{}, FirstMinute: firstMinute, Orders: []order{}, Leases: map[string]time.Time{}}
@@ -278,6 +293,7 @@ func summarize(logs []*nodeOrders, selected botKey, firstMinute int64) orderRepo
 			if len(a.orders) > 0 && a.orders[len(a.orders)-1].Time.After(total.Last) {
 				total.Last = a.orders[len(a.orders)-1].Time
 			}
+			total.Waiting += a.countWaiting()
 			totals[key] = total
 			if !isSelected {
 				continue

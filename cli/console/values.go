@@ -106,6 +106,24 @@ func (c *cluster) restoreSecret(ctx context.Context, request *warderv1.RestoreSe
 	return client.Service(current.Client, warderv1connect.NewSecretServiceClient).RestoreSecret(ctx, request)
 }
 
+type deleteRequest struct {
+	namedSecret
+	Revision uint64 `json:",string"` // the one that the dialog has shown
+}
+
+// deleteSecret refuses an exchange's key, which cannot be restored, and a deletion that would stop running programs.
+func (c *cluster) deleteSecret(ctx context.Context, r deleteRequest) (any, error) {
+	if err := c.checkIsSecret(client.Linearizable(ctx), r.namedSecret); err != nil {
+		return nil, err
+	}
+	request := &warderv1.DeleteCredentialRequest{Namespace: r.Namespace, Name: r.Name, IfRevision: &r.Revision}
+	if err := c.client().CheckUsersGoOnWith(ctx, request, fmt.Sprintf(stopsHint, "delete")); err != nil {
+		return nil, err
+	}
+	reply, err := c.client().Credentials.DeleteCredential(ctx, request)
+	return output.MessageJSON(reply), err
+}
+
 // parseEnv returns the fields of a pasted .env text, and stores nothing.
 func parseEnv(_ context.Context, r struct{ Text string }) (any, error) {
 	entries, err := readEnv(r.Text)

@@ -1,5 +1,5 @@
 // What all actions share: the second factor, and the message of success.
-/** @import { Results } from "./types.js" */
+/** @import { Report, Results } from "./types.js" */
 import { awaitLatestChanges, Failure, reasonOf, send } from "./api.js";
 import { ask } from "./dialog.js";
 import { button, detail, h, problem } from "./dom.js";
@@ -22,11 +22,19 @@ export async function act(name, request, checkShown) {
     try {
       return await send(name, request);
     } catch (error) {
-      if (!(error instanceof Failure) || reasonOf(error) !== "SECOND_FACTOR_REQUIRED") throw error;
+      if (!(error instanceof Failure)) throw error;
+      if (error.report.approval) throw await withEarlierRejection(error.report);
+      if (reasonOf(error) !== "SECOND_FACTOR_REQUIRED") throw error;
       if (proved.includes(error.report.change) || !(await proveFactor(error.report))) throw error;
       proved.push(error.report.change);
     }
   }
+}
+
+/** Returns the error for a request that waits for approvals. @param {Report} report */
+async function withEarlierRejection(report) {
+  const reply = await send("approval", { hash: report.approval }).catch(() => undefined); // the approvers still see the rejection
+  return new Failure({ ...report, earlierRejection: reply?.approval.earlierRejection });
 }
 
 /**

@@ -34,6 +34,9 @@ export function ignoreMissing(error) {
 /** Reports whether a call has failed because no node could serve it. @param {unknown} error */
 export const isOutage = (error) => error instanceof Failure && Boolean(error.report.isOutage);
 
+/** Reports whether a request has got no clear answer, so that it may have had its effect. @param {unknown} error */
+export const isUnanswered = (error) => isOutage(error) || (error instanceof Failure && Boolean(error.report.isLost));
+
 /**
  * For `catch`: throws the error with the labels of a form in place of the command line's words.
  * @param {[string, string][]} labels Such as ["--since", "Since"].
@@ -62,14 +65,16 @@ export async function open(ticket) {
  */
 async function post(name, request, key) {
   const path = `api/${name}${Date.now() < linearizableUntil ? "?linearizable" : ""}`;
-  let response;
+  let response, body;
   try {
     response = await fetch(path, { method: "POST", headers: { Authorization: `Bearer ${key}` }, body: JSON.stringify(request) });
+    body = await response.json();
   } catch {
-    throw new Failure({ message: "the command warder console does not answer", next: "start it again, and open its new address" });
+    const next = "if it has ended, start it again, and open its new address";
+    throw new Failure({ message: "the command warder console does not answer", next, isLost: true });
   }
-  if (!response.ok) throw new Failure(await response.json());
-  return response.json();
+  if (!response.ok) throw new Failure(body);
+  return body;
 }
 
 let linearizableUntil = 0;

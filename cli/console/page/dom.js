@@ -1,6 +1,6 @@
 // Builds elements. A string always becomes a text node or an attribute's value, never markup.
 import { Failure } from "./api.js";
-import { relative, sentence } from "./format.js";
+import { principalText, relative, sentence } from "./format.js";
 
 /** @typedef {import("./types.js").Content} Content */
 /** @typedef {Record<string, string | number | boolean | undefined | (() => unknown)>} Attributes */
@@ -143,13 +143,20 @@ export const pager = (position, previous, next, texts = ["Previous", "Next"]) =>
   (previous || next) && h("div", { class: "pager" }, h("span", {}, position),
     [previous, next].map((onclick, i) => h("button", { type: "button", onclick, "aria-disabled": !onclick && "true" }, texts[i])));
 
+/** @param {import("./types.js").EarlierRejection | undefined} rejection */
+export const rejectedBefore = (rejection) => rejection && h("p", { class: "message bad" },
+  `${principalText(rejection.rejectedBy)} rejected the same request `, when(rejection.rejectedAt), ".",
+  detail(rejection.reason ? `Reason: ${rejection.reason}` : "No reason was given."));
+
 /** Shows an error's cause and the next step. @param {unknown} error */
 export function problem(error) {
   const report = error instanceof Failure ? error.report : { message: error instanceof Error ? error.message : String(error) };
   if (report.approval) {
-    return h("p", { class: "message warn", role: "alert" },
-      "Nothing was done yet: others must approve this first. They see the request on their page Approvals. Then repeat it unchanged.",
-      detail("Request ", code(report.approval)));
+    return h("div", { class: "stack" },
+      rejectedBefore(report.earlierRejection),
+      h("p", { class: "message warn", role: "alert" },
+        "Nothing was done yet: others must approve this first. They see the request on their page Approvals. Then repeat it unchanged.",
+        detail("Request ", code(report.approval))));
   }
   return h("p", { class: "message bad", role: "alert" }, sentence(report.message),
     report.policies && detail("Policies: ", report.policies.join(", ")),

@@ -16,8 +16,8 @@ export function parsePrincipal(text) {
   return { kind: `PRINCIPAL_KIND_${kind.toUpperCase()}`, namespace, name };
 }
 
-/** Capitalizes the first word, unless it is a name. @param {string} text */
-export const sentence = (text) => text.replace(/^[a-z](?=[a-z]*[:,]? )/, (c) => c.toUpperCase());
+/** Prepares a node's sentence: it gets local times, and a capital unless it begins with a name. @param {string} text */
+export const sentence = (text) => withLocalTimes(text).replace(/^[a-z](?=[a-z]*[:,]? )/, (c) => c.toUpperCase());
 
 /** @param {string | number} value */
 export function amount(value, unit = "") {
@@ -28,8 +28,14 @@ export function amount(value, unit = "") {
 /** Shows an amount with all its decimals. @param {string} decimal */
 export const exact = (decimal) => decimal.replace(/\d+/, (whole) => BigInt(whole).toLocaleString("en"));
 
+/** Gives separators to the amounts in a node's sentence, such as "250000 USDT". @param {string} text */
+export const withSeparators = (text) => text.replace(/\b\d+(\.\d+)?(?= [A-Z]{3,5}\b)/g, (decimal) => exact(decimal));
+
 /** Shows a gain or a loss. @param {number} value */
-export const signed = (value) => value.toLocaleString("en", { minimumFractionDigits: 2, maximumFractionDigits: 2, signDisplay: "exceptZero" });
+export function signed(value, unit = "") {
+  const number = value.toLocaleString("en", { minimumFractionDigits: 2, maximumFractionDigits: 2, signDisplay: "exceptZero" });
+  return `${number} ${unit}`.trim();
+}
 
 /** @param {number} count @param {string} noun */
 export const plural = (count, noun) => `${count.toLocaleString("en")} ${noun}${count === 1 ? "" : "s"}`;
@@ -73,8 +79,8 @@ export function inBrowserZone(text, laterDays = 0) {
   return local.toISOString();
 }
 
-/** Replaces the times in UTC in a node's sentence. Those of today lose their date. @param {string} text */
-export const withLocalTimes = (text) => text.replace(/\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ/g, (time) => {
+/** Replaces the times in UTC in a node's sentence. Those of today lose their date. A flag keeps its value. @param {string} text */
+export const withLocalTimes = (text) => text.replace(/(?<!--[a-z-]+[ =])\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ/g, (time) => {
   if (Number.isNaN(Date.parse(time))) return time;
   return new Date(time).toDateString() === new Date().toDateString() ? clock(time) : dateAndClock(time);
 });

@@ -57,7 +57,7 @@ async function start(own) {
     main.replaceChildren(h("h1", { class: "unseen" }, page.title), ...page.build(new URLSearchParams(query)));
   };
   addEventListener("hashchange", () => {
-    document.querySelector("dialog")?.close(); // after a link in it
+    document.querySelector("dialog")?.requestClose(); // after a link in it, or the browser's Back
     forgetReads();
     showPage();
     void banner.refresh(); // it must not contradict the new page

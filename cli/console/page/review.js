@@ -1,7 +1,7 @@
 /** @import { Coverage, ReviewedObject, SecretUser } from "./types.js" */
 import { forgetReads, read, wherePermitted, withLabels } from "./api.js";
 import { address, badge, detail, empty, field, h, input, note, problem, show, table, warning, when } from "./dom.js";
-import { dateAndClock, inBrowserZone, plural, sentence, withLocalTimes } from "./format.js";
+import { dateAndClock, inBrowserZone, plural, sentence } from "./format.js";
 import { Panel } from "./panel.js";
 import { remember } from "./place.js";
 
@@ -65,14 +65,14 @@ const userCells = ({ identity, action, may, permits, requests, lastAt }) => [
 /** @param {Coverage} coverage */
 const coverageOf = ({ since, until, requests, nodes, gaps }) => [
   note(`Covers ${plural(requests, "request")} from ${dateAndClock(since)} to ${dateAndClock(until)} on ${nodes.join(", ")}, with today's groups.`),
-  gaps.map((gap) => warning(`not covered: ${withLocalTimes(gap)}`)),
+  gaps.map((gap) => warning(`not covered: ${gap}`)),
 ];
 
 /** Returns an element that fills itself with the replay of a request for approval. Nobody has to wait for it. @param {string} hash */
 export function replayOf(hash) {
   const element = h("div", { class: "replay" }, note("Replaying the recorded requests…"));
   /** @param {{ text: string, isWarning: boolean }} line */
-  const draw = ({ text, isWarning }) => (isWarning ? warning : note)(sentence(withLocalTimes(text)));
+  const draw = ({ text, isWarning }) => (isWarning ? warning : note)(sentence(text));
   read("replay", { hash }).then(
     ({ lines }) => show(element, lines && [h("h3", {}, "Replay of the recorded requests"), lines.map(draw)]),
     (/** @type {unknown} */ error) => show(element, problem(error)));

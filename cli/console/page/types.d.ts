@@ -6,7 +6,12 @@ export type Content = Node | string | number | false | null | undefined | Conten
 
 export interface Principal { kind: string; namespace: string; name: string }
 export interface Named { namespace: string; name: string }
-export interface Report { message: string; reason?: string; incident?: string; approval?: string; policies?: string[]; next?: string; effects?: string[]; change?: string; isOutage?: boolean }
+export interface Report {
+  message: string; reason?: string; incident?: string; approval?: string; policies?: string[]; next?: string; effects?: string[]; change?: string;
+  isOutage?: boolean;
+  /** The page sets these two. `isLost` means that the console's own answer has not arrived. */
+  isLost?: boolean; earlierRejection?: EarlierRejection;
+}
 export interface Operator { identity: string; notAfter: string; namespace: string; cluster: string }
 
 export interface Scope { namespace?: string; credential?: string; broker?: string; symbol?: string; identity?: Principal }
@@ -25,6 +30,7 @@ export interface Limit extends Named, Partial<Record<Bound, string>> {
   identity?: Principal; revision: string; currency?: string; symbols: string[]; rates: Rate[];
   markets?: string[]; marginModes?: string[]; tradingHours?: string; noMarketOrders?: boolean; noBorrowing?: boolean; noRepeats?: boolean;
   noAccountModes?: boolean; observe?: boolean; deadMan?: string;
+  withoutQuorum?: string; sellInDoubt?: boolean; allowSlippage?: boolean; boundMarketEntries?: boolean;
   symbolLimits?: { symbol: string; maxQuantity: string; minPrice: string; maxPrice: string; maxPosition: string; lowestPrice: string }[];
   ordersSent?: string; cancelsSent?: string;
 }
@@ -33,8 +39,9 @@ export interface Account {
   worstCase?: { summary: string; nextStep: string; otherCoins: string };
   positions: { symbol: string; market: string; side: string; value: string; unknownOutcomeValue: string }[];
   spotPositionsOfBots: (Account["positions"][number] & { identity: Principal })[];
-  coins: { identity: Principal; symbol: string; quantity: string; inOpenSales: string }[];
+  coins: Coins[];
 }
+export interface Coins { identity?: Principal; symbol: string; quantity: string; unconfirmedValue: string; unconfirmedQuantity: string }
 export interface Count { allowed: number; refused: number; failed: number; unclear: number }
 export interface Order { time: string; request: string; what: string; refusal: string; why: string; outcome: string; result: string }
 export interface BotStatus { identity: Principal; credential: string; state: string; title: string; reason: string; nextStep: string; notes: string[] }
@@ -49,14 +56,15 @@ export interface ClosedPosition {
 }
 export interface Closing { halt?: Halt; results: { complete: boolean; positions: ClosedPosition[]; problems: string[]; notCovered: string[] }[] }
 export interface Orders {
-  bots: (Count & { identity: string; credential: string; last?: string })[]; warnings: string[];
+  bots: (Count & { identity: string; credential: string; last?: string; waiting: number })[]; warnings: string[];
   firstMinute: number; minutes: Count[]; orders: Order[]; leases: Record<string, string>;
 }
 
+export interface EarlierRejection { rejectedBy: Principal; rejectedAt: string; reason: string }
 export interface Approval {
   hash: string; state: string; requester: Principal; method: string; action: string; resource?: Named & { type: string }; content: string;
   demands: { policy: string; count: number; approvedBy: Principal[] }[];
-  expiresAt: string; rejectedBy?: Principal; rejectionReason: string; breakGlassReason: string;
+  expiresAt: string; rejectedBy?: Principal; rejectionReason: string; breakGlassReason: string; earlierRejection?: EarlierRejection;
   entry?: { symbol: string; market: string; side: string; value: string; highestValue: string; currency: string };
 }
 export interface Alert {
@@ -68,8 +76,10 @@ export interface Version { number: number; state: string; createdAt: string; ret
 export interface Versioned extends Named { versions: Version[]; activeVersion: number }
 export interface Credential extends Versioned { profile: string; environment: string; description: string; owner: string; revision: string; expiresAt?: string }
 export interface ListedSecret { credential: Credential; mayRead: boolean; restorableUntil?: string }
-export interface SecretVersion { version: Version; storedBy: string; keptId: string; restorableUntil?: string; deleted: boolean; restored: boolean }
-export interface SecretHistory { credential?: Credential; versions: SecretVersion[] }
+export interface SecretVersion {
+  version: Version; storedBy: string; keptId: string; restorableUntil?: string; deleted: boolean; restored: boolean; givenIn: number[];
+}
+export interface SecretHistory { credential?: Credential; versions: SecretVersion[]; callerActions: string[] }
 /** The value is in base64. */
 export interface SecretField { name: string; value: string }
 export interface StoredSecret { credential: Credential; warnings: string[] }
@@ -107,6 +117,10 @@ export interface AuditRecord {
   time: string; node: string; request: string; identity: string; action: string; resource: string; decision: string;
   reason: string; why: string; advice: string; policies: string[]; method: string; address: string; facts: string[];
 }
+export interface Explanation {
+  decision: string; errors: string[]; lacksToken: boolean;
+  findings: { policy: string; applies: boolean; requires: boolean; forbids: boolean; parts: string[] }[];
+}
 export interface Factors { hasKey: boolean; hasApp: boolean; nonce: string; challenge: string }
 export interface Shape { class: string; path?: string; x?: string; y?: string; text?: string }
 export interface Paged { nextPageToken: string }
@@ -121,23 +135,29 @@ export interface Results {
   revealField: { field: SecretField; version: number };
   createSecret: StoredSecret;
   updateSecret: StoredSecret;
+  deleteSecret: { restorableUntil?: string; warnings: string[] };
   parseEnv: { fields: SecretField[] };
   approval: { approval: Approval; policyChanges: Named[] };
   trading: { isUnused: boolean };
   orders: Orders;
   searchAudit: { records: AuditRecord[]; older: string; missing: string };
   exportAudit: { csv: string; count: number; missing: string };
+  explainDenial: Explanation;
   review: { resource: string; unused?: ReviewedObject[]; kept?: ReviewedObject[]; users?: SecretUser[]; coverage: Coverage };
   replay: { lines: { text: string; isWarning: boolean }[] | null };
   chart: { width: number; height: number; shapes: Shape[] };
   AcknowledgeAlert: { alert: Alert };
+  AnnotateSecret: { credential: Credential };
   Approve: { approval: Approval };
+  AssignCoins: { coins: Coins; warnings: string[] };
   ClosePositions: Closing;
+  DeleteLimit: { remaining: Limit[] };
   GetAccount: Account;
   GetAlert: { alert: Alert };
   GetBackupStatus: { schedule?: { every: string; keep: string }; destination: string; verifiedTime?: string; warnings: string[] };
   GetKey: { key: Key };
   GetLimit: { limit: Limit };
+  GetRecoveryWindow: { window?: string };
   GetResults: Journal;
   GetRotationStatus: RotationStatus;
   GetSecretHistory: SecretHistory;

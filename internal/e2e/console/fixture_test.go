@@ -40,8 +40,10 @@ type fixture struct {
 	exchange *stubexchange.Server
 }
 
-// newFixture starts a cluster that reaches exchanges only through a simulator on loopback.
-func newFixture(t *testing.T) *fixture {
+// newFixture starts three nodes that reach exchanges only through a simulator on loopback.
+func newFixture(t *testing.T) *fixture { return newFixtureWithNodes(t, 3) }
+
+func newFixtureWithNodes(t *testing.T, nodes int) *fixture {
 	exchange, err := stubexchange.New(stubexchange.Key{ID: canary + "-id", Secret: canary})
 	check(t, err)
 	proxy := httptest.NewServer(exchange)
@@ -51,15 +53,25 @@ func newFixture(t *testing.T) *fixture {
 	check(t, os.Mkdir(backups, 0o700))
 	hsm := testcluster.NewSoftHSMWithoutProxy(t)
 	hsm.LabelSuffix = hostileLabel
-	cluster := testcluster.New(t, testcluster.Options{RoundTrip: "200ms", Config: func(t testing.TB, n *testcluster.Node) string {
+	config := func(t testing.TB, n *testcluster.Node) string {
 		token := "dev: true\n"
 		if n.ID == "n3" {
 			token = hsm.Config(t, n)
 		}
 		return token + fmt.Sprintf("brokers:\n  proxy: %s\n  ca_file: %s\nbackup:\n  destination: %q\n", proxy.Listener.Addr(), authority, backups)
-	}})
+	}
+	cluster := testcluster.New(t, testcluster.Options{Nodes: nodes, RoundTrip: "200ms", Config: config})
 	cluster.Env = []string{"API_KEY=" + canary + "-id", "SECRET=" + canary}
 	return &fixture{cluster, t, exchange}
+}
+
+// inBrowser runs a subtest with its own browser, which has the first operator's console open.
+func (f *fixture) inBrowser(name string, test func(scene)) {
+	f.t.Run(name, func(t *testing.T) {
+		s := scene{&fixture{f.Cluster, t, f.exchange}, startBrowser(t)}
+		s.openAs(s.ContextFile())
+		test(s)
+	})
 }
 
 func check(t *testing.T, err error) {
