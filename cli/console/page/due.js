@@ -2,7 +2,7 @@
 /** @import { Content, Credential, Named, RotationFailure, RotationStatus, Source, Versioned } from "./types.js" */
 import { ignoreDenial, read } from "./api.js";
 import { badge, detail, h, note, warning, when } from "./dom.js";
-import { duration, principalText, secondsUntil, sentence, withLocalTimes } from "./format.js";
+import { duration, plural, principalText, secondsUntil, sentence, withLocalTimes } from "./format.js";
 import { may } from "./rights.js";
 
 const day = 86400;
@@ -46,11 +46,14 @@ export async function rotationStatus(namespace = "", keep = 1000) {
 /** @param {Versioned} object */
 function dutiesOfVersions(object, ending = "is destroyed") {
   const active = activeVersion(object);
-  return [
-    ...(active && secondsUntil(active.createdAt) < -365 * day ? [duty("older than a year", "warn")] : []),
-    ...object.versions.filter(({ state, destroyAt }) => state === "VERSION_STATE_RETIRED" && destroyAt)
-      .map(({ number, destroyAt }) => duty("", "plain", `version ${number} ${ending} `, when(destroyAt))),
-  ];
+  const duties = active && secondsUntil(active.createdAt) < -365 * day ? [duty("older than a year", "warn")] : [];
+  const [next, ...later] = object.versions.filter(({ state, destroyAt }) => state === "VERSION_STATE_RETIRED" && destroyAt)
+    .sort((a, b) => Date.parse(a.destroyAt ?? "") - Date.parse(b.destroyAt ?? ""));
+  if (next) {
+    const others = later.length > 0 && detail(`and ${plural(later.length, "more version")} later`);
+    duties.push(duty("", "plain", `version ${next.number} ${ending} `, when(next.destroyAt), others));
+  }
+  return duties;
 }
 
 /** @param {Source | undefined} source */

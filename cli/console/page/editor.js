@@ -1,88 +1,14 @@
-// The dialogs that create, change and restore a secret. They send only the fields that the operator has changed.
-/** @import { Content, Named, SecretHistory, SecretVersion, Source, StoredSecret } from "./types.js" */
-import { act, done, outdated, readLatest, showFailure } from "./action.js";
-import { Failure, ignoreMissing, reasonOf, send } from "./api.js";
-import { ask } from "./dialog.js";
-import { address, button, code, facts, field, h, input, note, textArea, warning } from "./dom.js";
-import { FieldRow } from "./fieldrow.js";
-import { dateAndClock, fullName } from "./format.js";
+// The dialogs that create and change a secret's values. They send only the fields that the operator has changed.
+/** @import { Changes } from "./fieldlist.js" */
+/** @import { Content, Named, SecretHistory, StoredSecret } from "./types.js" */
+import { act, done, readLatest, showFailure } from "./action.js";
+import { Failure, ignoreMissing, isUnanswered, operator, reasonOf } from "./api.js";
+import { ask, confirm } from "./dialog.js";
+import { address, code, field, h, input, note } from "./dom.js";
+import { FieldList } from "./fieldlist.js";
+import { fullName } from "./format.js";
+import { activeOf, describeChange, differences, fieldsOf, mayOn, rotatedFields } from "./history.js";
 import { may } from "./rights.js";
-import { fromBase64, toBase64 } from "./value.js";
-
-/** @param {SecretHistory} history */
-export const activeOf = ({ versions }) => versions.find(({ version }) => version.state === "VERSION_STATE_ACTIVE");
-
-/** Leaves out the field in which an import keeps the secret's path in Vault. @param {SecretHistory} history */
-export const fieldsOf = (history) => (activeOf(history)?.version.fieldNames ?? []).filter((name) => name !== "warder.vault");
-
-/** Returns the fields that only a rotation can change. SourceSettings in source.proto has these rules. @param {Source | undefined} source */
-export function rotatedFields(source) {
-  if (!source) return [];
-  const named = source.settings.fields.map((mapping) => mapping.split("=")[0]);
-  if (source.settings.databaseRole) return [...new Set([...named, "username", "password"])];
-  return named.length ? named : ["password"];
-}
-
-/** The rows of an editor, and the buttons that add some. */
-class FieldList {
-  /** @type {FieldRow[]} */
-  #all = [];
-  #list = h("div", { class: "field-rows" });
-  element = h("div", { class: "stack" }, this.#list, h("div", { class: "buttons" },
-    button("Add a field", () => this.add("").element.querySelector("input")?.focus()), button("Paste .env", () => this.#pasteEnv())));
-
-  get rows() {
-    return this.#all.filter(({ element }) => element.parentNode); // a new row removes itself
-  }
-
-  /** @param {ConstructorParameters<typeof FieldRow>} parameters */
-  add(...parameters) {
-    const row = new FieldRow(...parameters);
-    this.#all.push(row);
-    this.#list.append(row.element);
-    return row;
-  }
-
-  /** Keeps the operator's changes, and replaces the other rows by the stored fields. @param {Named} secret @param {string[]} names */
-  showStored(secret, names) {
-    for (const row of this.rows) if (!row.isChanged) row.element.remove();
-    for (const name of names) if (!this.#find(name)) this.add(name, secret);
-  }
-
-  /** @param {string} name */
-  #find(name) {
-    return this.rows.find((row) => row.name === name);
-  }
-
-  #pasteEnv() {
-    const text = textArea({ rows: 8, required: true, placeholder: "NAME=value" });
-    const asked = ask("Paste a .env text", [field("Text", text), note("It fills in the editor. Nothing is stored until you save.")], {
-      text: "Fill in",
-      run: async () => {
-        const { fields } = await send("parseEnv", { text: text.value });
-        for (const row of this.rows) if (row.isBlank) row.element.remove();
-        for (const { name, value } of fields) (this.#find(name) ?? this.add(name)).setValue(fromBase64(value));
-      },
-    });
-    text.focus();
-    return asked;
-  }
-
-  /** Returns the fields to set, and the names to remove. It throws if a name is wrong, or if nothing has changed. */
-  changes() {
-    const rows = this.rows.filter((row) => !row.isBlank);
-    for (const row of rows) {
-      // The message lacks the name, because it may be a value in the wrong box.
-      if (!/^[A-Za-z0-9][\w.-]{0,62}$/.test(row.name)) throw new Error("Each field needs a name of letters, digits, dots, _ and -, which begins with a letter or digit.");
-      if (this.#find(row.name) !== row) throw new Error(`Two fields have the name ${row.name}.`);
-    }
-    if (!rows.some((row) => row.isChanged)) throw new Error("There is nothing to save: no field is new, changed or removed.");
-    return {
-      fields: rows.flatMap(({ name, newValue }) => (newValue ? { name, value: toBase64(newValue) } : [])),
-      remove: rows.filter((row) => row.isRemoved).map((row) => row.name),
-    };
-  }
-}
 
 /** @param {string} text @returns {Named} */
 function parseName(text) {
@@ -92,13 +18,14 @@ function parseName(text) {
 }
 
 /** @param {StoredSecret} reply */
-const announceStored = ({ credential, warnings }) => done(`Stored version ${credential.activeVersion} of ${fullName(credential)}.`, warnings);
+export const announceStored = ({ credential, warnings }) =>
+  done(`Stored version ${credential.activeVersion} of ${fullName(credential)}.`, warnings);
 
 /**
  * Opens an editor that knows no stored fields.
  * @param {string} title
  * @param {Content} explanation
- * @param {(secret: Named, changes: object) => Promise<void>} save
+ * @param {(secret: Named, changes: Changes) => Promise<void>} save
  */
 function askForFields(title, explanation, save) {
   const [name, list] = [input({ required: true, placeholder: "shop/db" }), new FieldList()];
@@ -111,75 +38,129 @@ export const createSecret = () => askForFields("New secret", false, async (secre
   if (may("credential.read")) location.hash = address("secrets", { secret: fullName(secret) });
 });
 
-/** For an operator who may change a secret, but not open its page. */
-export const setValues = () => askForFields("Set values of a secret", note("This replaces or adds these fields. The secret's other fields stay as they are."),
-  async (secret, changes) => announceStored(await act("updateSecret", { ...secret, ...changes })));
-
-/** Says what has happened to a secret since a dialog has read it. @param {SecretHistory} present */
-function describeChange(present) {
-  const active = activeOf(present);
-  if (!present.credential || !active) return "somebody has deleted the secret meanwhile.";
-  return `the secret has changed meanwhile. Version ${active.version.number} is active, stored by ${active.storedBy || "somebody"}.`;
+/** Throws unless the operator agrees to store the empty values among some fields. @param {Changes["fields"]} fields */
+async function confirmEmptyValues(fields) {
+  const names = fields.filter(({ value }) => !value).map(({ name }) => name).join(", ");
+  if (!names) return;
+  const effect = h("p", {}, "Programs that read the secret get an empty text in place of the present value.");
+  if (!(await confirm(`Store an empty value in ${names}?`, effect, "Store empty value"))) {
+    throw new Error(`Nothing was saved. Enter a value for ${names}.`);
+  }
 }
 
-/** @param {Named} secret */
-async function readForEditing(secret) {
-  const history = await readLatest("GetSecretHistory", secret);
-  const reply = await readLatest("GetSource", secret).catch(ignoreMissing);
-  return { history, rotated: rotatedFields(reply?.source) };
+/** For an operator who may change a secret, but not open its page. */
+export function setValues() {
+  const explanation = note("This replaces or adds these fields. The secret's other fields stay as they are.");
+  return askForFields("Set values of a secret", explanation, async (secret, changes) => {
+    await confirmEmptyValues(changes.fields);
+    announceStored(await act("updateSecret", { ...secret, ...changes }));
+  });
 }
 
 /** @param {Named} secret */
 export async function editSecret(secret) {
-  const first = await readForEditing(secret).catch(showFailure);
-  if (!first) return;
-  const { rotated } = first;
-  let shown = first.history;
-  const list = new FieldList();
-  const showStored = () => list.showStored(secret, fieldsOf(shown).filter((name) => !rotated.includes(name)));
-  showStored();
-  const consent = h("div");
-  const save = async () => {
-    const { fields, remove } = list.changes();
-    const stored = fieldsOf(shown); // somebody else may have removed the same field
-    try {
-      announceStored(await act("updateSecret", { ...secret, fields, remove: remove.filter((name) => stored.includes(name)), revision: shown.credential?.revision ?? "0" }));
-    } catch (error) {
-      if (reasonOf(error) !== "CONFLICT") throw error;
-      shown = await readLatest("GetSecretHistory", secret);
-      showStored();
-      const contested = [...fields.map(({ name }) => name), ...remove].filter((name) => fieldsOf(shown).includes(name));
-      consent.replaceChildren(contested.length ? askToOverwrite(contested) : "");
-      throw new Failure({ message: `Nothing was saved: ${describeChange(shown)}`, next: "your changes are still here; save again to add them to that version" });
-    }
-  };
-  await ask(`Edit ${fullName(secret)}`, [
-    list.element,
-    rotated.length > 0 && note(`Only a rotation changes ${rotated.join(" and ")}: `, code(`warder rotation start ${fullName(secret)}`)),
-    consent,
-  ], { text: "Save", run: save });
+  try {
+    const history = await readLatest("GetSecretHistory", secret);
+    const reply = await readLatest("GetSource", secret).catch(ignoreMissing);
+    await new Editor(secret, history, rotatedFields(reply?.source)).open();
+  } catch (error) {
+    showFailure(error);
+  }
 }
 
-/** The console reads no value unasked, so it cannot tell which fields the other version has changed. @param {string[]} names */
-const askToOverwrite = (names) => h("label", { class: "choice" }, input({ type: "checkbox", required: true }),
-  h("span", {}, `Apply my changes to ${names.join(", ")}, even if the new version has changed them too. Its other fields stay.`));
+/** @param {string[]} a @param {string[]} b */
+const areSameNames = (a, b) => a.length === b.length && a.every((name) => b.includes(name));
 
-/** @param {Named} secret @param {SecretHistory} shown @param {SecretVersion} earlier */
-export function restoreVersion(secret, shown, { version, keptId, storedBy }) {
-  const active = activeOf(shown)?.version;
-  const lost = fieldsOf(shown).filter((name) => !version.fieldNames?.includes(name));
-  return ask(`Restore version ${version.number} of ${fullName(secret)}?`, [
-    facts([["Stored", [dateAndClock(version.createdAt), storedBy && ` by ${storedBy}`]], ["Fields", version.fieldNames?.join(", ")]]),
-    h("p", {}, "Its values become a new version", active && `, which replaces version ${active.number}`, ". Fields that a source rotates keep their present values."),
-    lost.length > 0 && warning(`This version lacks ${lost.join(", ")}.`),
-  ], {
-    text: "Restore",
-    async run() {
-      try {
-        announceStored(await act("RestoreSecret", { ...secret, ...(keptId ? { keptId } : { version: version.number }), ifRevision: shown.credential?.revision ?? "0" }));
-      } catch (error) {
-        throw reasonOf(error) === "CONFLICT" ? outdated(describeChange(await readLatest("GetSecretHistory", secret))) : error;
-      }
-    },
-  });
+/** The editor of a stored secret. */
+class Editor {
+  #secret;
+  #rotated;
+  /** The history whose active version the changes are based on. */
+  #shown;
+  #list = new FieldList();
+  #consent = h("div");
+  /** @type {Changes | undefined} What the last save without an answer has sent. */
+  #unanswered;
+
+  /** @param {Named} secret @param {SecretHistory} history @param {string[]} rotated The fields that only a rotation changes. */
+  constructor(secret, history, rotated) {
+    this.#secret = secret;
+    this.#shown = history;
+    this.#rotated = rotated;
+  }
+
+  open() {
+    const name = fullName(this.#secret);
+    this.#showStored();
+    return ask(`Edit ${name}`, [
+      this.#list.element,
+      this.#rotated.length > 0 && note(`Only a rotation changes ${this.#rotated.join(" and ")}: `, code(`warder rotation start ${name}`)),
+      this.#consent,
+    ], { text: "Save", run: () => this.#save() });
+  }
+
+  #showStored() {
+    const editable = fieldsOf(this.#shown).filter((name) => !this.#rotated.includes(name));
+    this.#list.showStored({ ...this.#secret, mayReveal: mayOn(this.#shown, "credential.reveal") }, editable);
+  }
+
+  async #save() {
+    const stored = fieldsOf(this.#shown);
+    const changes = this.#list.changes();
+    changes.remove = changes.remove.filter((name) => stored.includes(name)); // somebody else may have removed the same field
+    await confirmEmptyValues(changes.fields.filter(({ name }) => stored.includes(name)));
+    try {
+      announceStored(await act("updateSecret", { ...this.#secret, ...changes, revision: this.#shown.credential?.revision ?? "0" }));
+    } catch (error) {
+      if (isUnanswered(error)) this.#unanswered = changes;
+      if (reasonOf(error) !== "CONFLICT") throw error;
+      await this.#catchUp(changes);
+    }
+  }
+
+  /** Moves on to the present version after a conflict. It throws unless that version already has the changes. @param {Changes} changes */
+  async #catchUp(changes) {
+    const present = await readLatest("GetSecretHistory", this.#secret);
+    const number = activeOf(present)?.version.number;
+    const isOwn = await this.#isFromUnansweredSave(present);
+    if (isOwn && JSON.stringify(changes) === JSON.stringify(this.#unanswered)) {
+      done(`Your earlier save has stored version ${number} of ${fullName(this.#secret)}.`);
+      return;
+    }
+    const theirs = differences(activeOf(this.#shown), activeOf(present));
+    this.#shown = present;
+    this.#unanswered = undefined;
+    this.#showStored();
+    if (isOwn) throw new Error(`Your earlier save has stored version ${number}. Save again to add what you have changed since.`);
+
+    const setNames = changes.fields.map(({ name }) => name);
+    const overwritten = [...setNames, ...changes.remove].filter((name) => theirs.set.includes(name));
+    const revived = setNames.filter((name) => theirs.removed.includes(name));
+    this.#consent.replaceChildren(askForConsent(overwritten, revived));
+    const next = "your changes are still here; save again to add them to that version";
+    throw new Failure({ message: `Nothing was saved: ${describeChange(present)}`, next });
+  }
+
+  /** Reports whether the only new version is the operator's, with the fields that the unanswered save has sent. @param {SecretHistory} present */
+  async #isFromUnansweredSave(present) {
+    const [sent, before, active] = [this.#unanswered, activeOf(this.#shown), activeOf(present)];
+    if (!sent || !before || !active) return false;
+    if (active.version.number !== before.version.number + 1) return false;
+    if (active.storedBy !== (await operator()).identity) return false;
+    const { set, removed } = differences(before, active);
+    return areSameNames(set, sent.fields.map(({ name }) => name)) && areSameNames(removed, sent.remove);
+  }
+}
+
+/**
+ * Returns a box that must be ticked before the operator's changes undo somebody else's.
+ * @param {string[]} overwritten The fields that the new version has set.
+ * @param {string[]} revived The fields that it has removed.
+ */
+function askForConsent(overwritten, revived) {
+  if (!overwritten.length && !revived.length) return "";
+  return h("label", { class: "choice" }, input({ type: "checkbox", required: true }), h("span", {},
+    overwritten.length > 0 && `Apply my changes to ${overwritten.join(", ")}, which the new version has changed too. `,
+    revived.length > 0 && `Bring back ${revived.join(", ")}, which the new version has removed. `,
+    "Its other fields stay."));
 }

@@ -3,7 +3,6 @@
 import { showFailure } from "./action.js";
 import { badge, button, code, h, input, note, show, textArea } from "./dom.js";
 import { plural } from "./format.js";
-import { may } from "./rights.js";
 import { reveal, toText } from "./value.js";
 
 const maxBytes = 1 << 20;
@@ -11,8 +10,14 @@ const maxBytes = 1 << 20;
 /** A text area turns each CR into LF, so it can hold only a text without one. @param {Uint8Array} bytes */
 const editableText = (bytes) => (bytes.includes(13) ? undefined : toText(bytes));
 
-/** As on the command line, a single line loses the line end that copying has added. @param {string} text */
-const trimSingleLine = (text) => text.replace(/^([^\n]*)\n$/, "$1");
+/** As on the command line, a single line of text loses the line end that an editor or Enter has added. @param {Uint8Array} bytes */
+function trimSingleLine(bytes) {
+  const line = toText(bytes)?.replace(/\r?\n?$/, "");
+  const isSingleLine = line !== undefined && !/(?!\t)\p{Cc}/u.test(line);
+  return isSingleLine ? new TextEncoder().encode(line) : bytes;
+}
+
+/** @typedef {Named & {mayReveal: boolean}} EditedSecret */
 
 export class FieldRow {
   /** @type {"kept" | "set" | "removed"} What saving does with the field. */
@@ -31,7 +36,7 @@ export class FieldRow {
 
   /**
    * @param {string} name
-   * @param {Named} [storedIn] The secret, if it has this field. The row then keeps its value until the operator changes it.
+   * @param {EditedSecret} [storedIn] The secret, if it has this field. The row then keeps its value until the operator changes it.
    */
   constructor(name, storedIn) {
     this.#storedIn = storedIn;
@@ -60,9 +65,10 @@ export class FieldRow {
   /** Returns the value to store, or undefined if there is none. */
   get newValue() {
     if (this.#state !== "set" || this.isBlank) return undefined;
-    const typed = this.#loaded ? this.#area.value : trimSingleLine(this.#area.value);
-    const value = this.#given ?? new TextEncoder().encode(typed);
-    return this.#loaded?.join() === value.join() ? undefined : value;
+    const entered = this.#given ?? new TextEncoder().encode(this.#area.value);
+    const value = this.#given ?? trimSingleLine(entered);
+    const isAsStored = [entered, value].some((bytes) => bytes.join() === this.#loaded?.join());
+    return isAsStored ? undefined : value;
   }
 
   /** Reports whether this is a new row in which the operator has entered nothing. */
@@ -96,7 +102,7 @@ export class FieldRow {
   async #readFile() {
     const [file] = this.#file.files ?? [];
     if (file?.size > maxBytes) throw new Error(`${file.name} is larger than 1 MiB, which is the most that a secret holds.`);
-    if (file) this.setValue(new Uint8Array(await file.arrayBuffer()));
+    if (file) this.setValue(trimSingleLine(new Uint8Array(await file.arrayBuffer())));
     this.#file.value = ""; // so that the same file can be chosen again
   }
 
@@ -121,7 +127,7 @@ export class FieldRow {
     const remove = () => (secret ? this.#reset("removed") : this.element.remove());
     show(this.#buttons,
       secret && this.isChanged && badge(this.isRemoved ? "removed" : "changed", "warn"),
-      secret && this.#state === "kept" && may("credential.reveal") && button("Show", () => this.#load(secret).catch(showFailure)),
+      secret?.mayReveal && this.#state === "kept" && button("Show", () => this.#load(secret).catch(showFailure)),
       secret && this.#state !== "kept" && button(this.isChanged ? "Undo" : "Hide", () => this.#reset("kept")),
       !this.isRemoved && [button("From a file", () => this.#file.click()), button("Remove", remove)]);
   }

@@ -213,7 +213,7 @@ export const keysPage = () => inventoryPage({
     const status = await rotationStatus(request.namespace);
     return { items: keys.map((key) => ({ ...key, duties: dutiesOfKey(key, status) })), nextPageToken, missing: status.missing };
   },
-  texts: (/** @type {Key & {duties: Duty[]}} */ key) => [key.name, algorithm(key), enumText(key.purpose, "KEY_PURPOSE"), principalText(key.owner), ...dueStates(key)],
+  texts: (/** @type {Key & {duties: Duty[]}} */ key) => [fullName(key), algorithm(key), enumText(key.purpose, "KEY_PURPOSE"), principalText(key.owner), ...dueStates(key)],
   cells: (key, withNamespace) => [
     h("strong", {}, withNamespace ? fullName(key) : key.name),
     [algorithm(key), detail(key.custody === "KEY_CUSTODY_HSM" ? "in the HSM" : "sealed")],
@@ -261,7 +261,7 @@ export const signersPage = () => inventoryPage({
   title: "Signers",
   headings: ["Name", "Signs", "Keys"],
   list: ({ namespace }) => read("ListSigners", { namespace }).then(({ signers }) => ({ items: signers, nextPageToken: "" })),
-  texts: (/** @type {Signer} */ signer) => [signer.name, signer.settings.issuerUrl || "ssh", ...signer.keys.map(({ id }) => id)],
+  texts: (/** @type {Signer} */ signer) => [fullName(signer), signer.settings.issuerUrl || "ssh", ...signer.keys.map(({ id }) => id)],
   cells: (signer) => [
     [h("strong", {}, signer.name), signer.warning && warning(signer.warning)],
     signer.settings.ssh ? "SSH certificates" : ["tokens", detail(signer.settings.issuerUrl)],
@@ -273,6 +273,15 @@ export const signersPage = () => inventoryPage({
 /** @type {Record<string, "good" | "warn" | "bad" | "plain">} */
 const deviceTones = { pending: "plain", active: "good", expired: "warn", suspended: "warn", revoked: "bad" };
 
+/** Turns "plant/meter-7" into "meter-7", because the nodes search only the names within a namespace. @param {string} search @param {string} namespace */
+function withoutNamespace(search, namespace) {
+  const bare = (/** @type {string} */ word) => {
+    const prefix = [`device:${namespace}/`, `${namespace}/`].find((one) => word.toLowerCase().startsWith(one));
+    return word.slice(prefix?.length);
+  };
+  return search.split(/\s+/).map(bare).join(" ").trim();
+}
+
 export function devicesPage() {
   const filter = select([["", "All states"], ...Object.keys(deviceTones).map((state) => /** @type {[string, string]} */ ([`DEVICE_STATE_${state.toUpperCase()}`, state]))]);
   filter.setAttribute("aria-label", "State");
@@ -281,8 +290,11 @@ export function devicesPage() {
     others: "ListDevices",
     headings: ["Name", "State", "Model and labels", "Last contact", "Certificate expires", ""],
     filter,
-    list: (request, search) => read("ListDevices", { ...request, state: filter.value || undefined, search: search || undefined })
-      .then(({ devices, ...rest }) => ({ items: devices, ...rest })),
+    async list(request, search) {
+      const query = { state: filter.value || undefined, search: withoutNamespace(search, request.namespace) || undefined };
+      const { devices, ...rest } = await read("ListDevices", { ...request, ...query });
+      return { items: devices, ...rest };
+    },
     cells: (/** @type {Device} */ device, withNamespace) => {
       const state = enumText(device.state, "DEVICE_STATE");
       return [

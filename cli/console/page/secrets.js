@@ -17,6 +17,19 @@ import { fieldList, hasPage, secretLink, secretPage } from "./secret.js";
 export const furtherSteps = () => h("p", { class: "message warn" }, "Secrets that need a second factor or approvals are left out. ",
   button("Confirm that it is you", () => proveFactor().then(refreshAll)));
 
+/** Begins the page tokens of the deleted secrets, in a list that also has the others. */
+const deletedPart = "deleted ";
+
+/** Returns a page of a list in which the deleted secrets follow the others. @param {{pageToken: string}} request */
+async function readWithDeleted(request) {
+  if (!request.pageToken.startsWith(deletedPart)) {
+    const page = await read("secrets", request);
+    return { ...page, nextPageToken: page.nextPageToken || deletedPart };
+  }
+  const page = await read("secrets", { ...request, deleted: true, pageToken: request.pageToken.slice(deletedPart.length) });
+  return { ...page, nextPageToken: page.nextPageToken && deletedPart + page.nextPageToken };
+}
+
 /** @param {URLSearchParams} parameters */
 export function secretsPage(parameters) {
   const [, namespace, name] = /^([a-z0-9-]+)\/([a-z0-9-]+)$/.exec(parameters.get("secret") ?? "") ?? []; // the page puts it into commands
@@ -33,10 +46,10 @@ export function secretsPage(parameters) {
       may("credential.write") && button("New secret", createSecret, { class: "primary" }),
     ],
     spansNamespaces: true,
-    async list(request) {
+    async list(request, search) {
       const only = { expiring: filter.value === "expiring", deleted: filter.value === "deleted" };
       const [page, status] = await Promise.all([
-        read("secrets", { ...request, ...only }),
+        search && !filter.value ? readWithDeleted(request) : read("secrets", { ...request, ...only }),
         rotationStatus(request.namespace, seldom),
       ]);
       if (!request.pageToken) whole = page;
@@ -67,7 +80,7 @@ function cells(row) {
   }
   const active = activeVersion(secret);
   return [
-    name, secret.owner || "–", [secret.profile, secret.environment && `, ${secret.environment}`, detail(fieldList(active))],
+    name, secret.owner || "–", [secret.profile, secret.environment && `, ${secret.environment}`, detail(fieldList(active?.fieldNames))],
     hasPage(row) && active ? [`version ${active.number}`, detail("stored ", when(active.createdAt))] : versionCell(secret), dueCell(duties),
   ];
 }

@@ -285,6 +285,37 @@ const steps = {
     for (const text of texts) await see(text, dialog);
   },
 
+  seeNoDialog: () => dialog.waitFor({ state: "detached" }),
+
+  pressKey: (key) => page.keyboard.press(key),
+
+  readField: (label) => dialog.getByLabel(label).first().inputValue(),
+
+  // Returns the names of a panel's buttons.
+  listButtons: async (title) => (await region(title).getByRole("button").allInnerTexts()).join(", "),
+
+  // Returns the messages about what was done, and dismisses them.
+  async takeMessages(text) {
+    await seeDone(text);
+    const messages = await page.locator(".toast p").allInnerTexts();
+    await page.locator(".toast button").evaluateAll((buttons) => buttons.forEach((button) => button.click()));
+    return messages.join("\n").replace(/\n+/g, " ");
+  },
+
+  async search(name, text, ...texts) {
+    await visit(name);
+    await main.getByRole("searchbox").first().fill(text);
+    await page.waitForURL(/search/);
+    await loaded();
+    await texts.reduce((rows, one) => rows.filter({ hasText: one }), main.getByRole("row")).first().waitFor();
+  },
+
+  async chooseNamespace(namespace) {
+    await main.locator("input[list=namespaces]").fill(namespace);
+    await main.locator("input[list=namespaces]").blur();
+    await loaded();
+  },
+
   seeOnTop: (text) => see(text, page.locator(".top")),
 
   seeDone,
@@ -320,10 +351,11 @@ const steps = {
 
   pressInField: (name, text) => press(text, fieldRow(name)),
 
-  async chooseFile(name, path) {
+  // `bytes` is what the row says about a file that it cannot show.
+  async chooseFile(name, path, bytes) {
     const [chooser] = await Promise.all([page.waitForEvent("filechooser"), press("From a file", fieldRow(name))]);
     await chooser.setFiles(path);
-    await see("kept exactly", fieldRow(name));
+    await see(bytes ?? "changed", fieldRow(name));
   },
 
   async pasteEnv(text) {
@@ -396,6 +428,15 @@ const steps = {
   failCall: async (name) => void (await page.route(`**/api/${name}*`, (route) => route.abort())),
 
   stallCall: async (name) => void (await page.route(`**/api/${name}*`, () => {})),
+
+  // The next such call has its effect, and the page gets no answer.
+  async loseAnswer(name) {
+    await page.route(`**/api/${name}*`, async (route) => {
+      const response = await route.fetch({ headers: { ...route.request().headers(), origin: new URL(page.url()).origin } });
+      assert(response.ok(), await response.text());
+      await route.abort();
+    }, { times: 1 });
+  },
 
   // The page gets the next answer again and again.
   async freezeCall(name) {
@@ -673,14 +714,10 @@ const steps = {
 
   // The empty list of one namespace leads to another one.
   async findDevicesElsewhere(empty, other, device, back) {
-    const choose = async (namespace) => {
-      await main.locator("input[list=namespaces]").fill(namespace);
-      await main.locator("input[list=namespaces]").blur();
-    };
-    await choose(empty);
+    await steps.chooseNamespace(empty);
     await press(other, main);
     await see(device);
-    await choose(back);
+    await steps.chooseNamespace(back);
     await see("meter-000000");
   },
 

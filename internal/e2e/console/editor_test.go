@@ -45,7 +45,13 @@ func TestConsoleEditsSecrets(t *testing.T) {
 
 func (s scene) expectFields(want map[string]string) {
 	s.t.Helper()
-	request := &warderv1.RevealCredentialRequest{Namespace: "shop", Name: "app"}
+	s.expectSecret("shop/app", want)
+}
+
+func (s scene) expectSecret(secret string, want map[string]string) {
+	s.t.Helper()
+	namespace, name, _ := strings.Cut(secret, "/")
+	request := &warderv1.RevealCredentialRequest{Namespace: namespace, Name: name}
 	reply, err := s.Client.Credentials.RevealCredential(client.Linearizable(s.t.Context()), request)
 	check(s.t, err)
 	got := map[string]string{}
@@ -69,7 +75,7 @@ func (s scene) createInEditor() map[string]string {
 	s.browser("pressHere", "New secret")
 	s.browser("fill", "Namespace and name", "shop/app")
 	s.browser("pasteEnv", "# a comment\r\nexport URL='"+typed+"#1'\r\nCRLF=\"a\\r\\nb\"\r\nEMPTY=\r\nBLOB=x\r\n")
-	s.browser("chooseFile", "BLOB", writeFile(s.t, binaryValue))
+	s.browser("chooseFile", "BLOB", writeFile(s.t, binaryValue), "kept exactly")
 	s.browser("addField", "QUOTED", quotedValue)
 	s.browser("addField", "TOKEN", typed+"\n")
 	s.browser("portrayDialog", "new-secret")
@@ -112,26 +118,27 @@ func (s scene) editTogether(want map[string]string) {
 	bob.openAs(s.issue("operator:system/bob"))
 	for _, person := range []scene{s, bob} {
 		person.browser("openSecret", "shop/app")
-		person.browser("pressHere", "Edit")
+		person.browser("pressHere", "Edit values")
 	}
 	s.browser("appendToValue", "QUOTED", "more")
 	s.browser("pressInField", "BLOB", "Show") // a shown value stays as it is
 	s.browser("typeValue", "URL", "a slip")
 	s.browser("typeValue", "URL", "")
 	s.browser("pressInField", "EMPTY", "Remove")
+	bob.browser("typeValue", "QUOTED", typed+" of Bob")
 	bob.browser("typeValue", "TOKEN", typed+" of Bob")
 	bob.browser("addField", "NEW", typed)
 	bob.save("3")
-	want["TOKEN"], want["NEW"] = typed+" of Bob", typed
+	want["QUOTED"], want["TOKEN"], want["NEW"] = typed+" of Bob", typed+" of Bob", typed
 
 	s.browser("press", "Save")
 	s.browser("seeInDialog", "Nothing was saved", "Version 3 is active, stored by operator:system/bob", "NEW")
 	s.browser("portrayDialog", "conflict")
 	s.browser("press", "Save") // does nothing without the tick
 	s.expectFields(want)
-	s.browser("tick", "Apply my changes to QUOTED, EMPTY")
+	s.browser("tick", "Apply my changes to QUOTED, which")
 	s.save("4")
-	want["QUOTED"] += "more"
+	want["QUOTED"] = quotedValue + "more"
 	delete(want, "EMPTY")
 	s.expectFields(want)
 }
@@ -139,7 +146,7 @@ func (s scene) editTogether(want map[string]string) {
 func (s scene) restoreVersions(want map[string]string) {
 	s.browser("seeIn", "History", "4 active")
 	s.browser("pressHere", "Restore version 1")
-	s.browser("seeInDialog", "This version lacks NEW, UNSEEN")
+	s.browser("seeInDialog", "UNSEEN", "set in version 3 by operator:system/bob")
 	s.browser("portrayDialog", "restore")
 	s.run("secret update shop/app --generate TOKEN")
 	s.browser("press", "Restore")

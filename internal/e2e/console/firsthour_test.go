@@ -27,7 +27,7 @@ func TestConsoleInTheFirstHour(t *testing.T) {
 	}
 	s.browser("miss", "warder secret update")
 	s.browser("portray", "first-secret")
-	s.browser("pressHere", "Edit")
+	s.browser("pressHere", "Edit values")
 	s.browser("seeInDialog", "Only a rotation changes password")
 	s.browser("press", "Cancel")
 

@@ -45,7 +45,7 @@ func TestConsoleShowsSecrets(t *testing.T) {
 	s.followRotation()
 	s.browser("searchSecrets", "deleted", "", "shop/gone")
 	s.browser("follow", "shop/gone")
-	s.browser("seeIn", "About", "warder secret restore shop/gone")
+	s.browser("seeIn", "About", "restore a version below")
 	s.browser("portray", "admin-deleted")
 
 	s.startRotation("queue/waits", "echo", `{"accepted": true}`)
