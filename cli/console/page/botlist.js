@@ -9,6 +9,7 @@ import { may } from "./rights.js";
  * @property {string} identity Empty for a credential with a limit that no known bot uses.
  * @property {Credential} credential
  * @property {BotStatus} [status] Only a workload has one.
+ * @property {string} currency That of its limits, or empty.
  * @property {boolean} isDisabled
  * @property {boolean} isObserved One of its limits is not enforced.
  */
@@ -44,9 +45,12 @@ export async function findBots() {
         ...(orders?.bots ?? []).filter((bot) => bot.credential === fullName(credential)).map((bot) => bot.identity),
       ]);
       if (users.size > 1) users.delete("");
+      /** @param {string} identity */
+      const limitsOf = (identity) => limits.filter((limit) => ["", identity].includes(principalText(limit.identity)));
       return [...users].map((identity) => ({
         identity, credential, isDisabled: disabled.has(identity), status: statuses.find((bot) => principalText(bot.identity) === identity),
-        isObserved: limits.some((limit) => limit.observe && ["", identity].includes(principalText(limit.identity))),
+        isObserved: limitsOf(identity).some(({ observe }) => observe),
+        currency: limitsOf(identity).find(({ currency }) => currency)?.currency ?? "",
       }));
     });
   }));

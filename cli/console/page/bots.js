@@ -3,16 +3,18 @@
 /** @import { View } from "./list.js" */
 import { act, done } from "./action.js";
 import { ignoreDenial, read, seldom } from "./api.js";
+import { assignCoins, describeUnconfirmed, unconfirmedCoins } from "./assign.js";
 import { botKey, botName, findBots, haltsOf } from "./botlist.js";
 import { failedView, resultBadge, resultText, stateView } from "./botstate.js";
 import { chart } from "./chart.js";
 import { closePositions } from "./close.js";
 import { ask } from "./dialog.js";
 import { address, badge, button, code, detail, empty, field, h, input, matches, note, table, warning, when } from "./dom.js";
-import { amount, clock, fullName, parsePrincipal, principalText, sentence } from "./format.js";
+import { amount, clock, exact, fullName, parsePrincipal, principalText, sentence, withSeparators } from "./format.js";
 import { halt } from "./halts.js";
 import { daysPanel, equityPanel, fillsPanel, resultsPanel } from "./journal.js";
-import { changeLimit, limitView } from "./limits.js";
+import { changeLimit, removeOwnLimit } from "./limitform.js";
+import { limitView } from "./limits.js";
 import { listPanel } from "./list.js";
 import { panel } from "./panel.js";
 import { recall, remember } from "./place.js";
@@ -54,7 +56,7 @@ export function botsPage() {
         orders ? failedView(counts) : "–",
         when(counts.flatMap(({ last }) => last ?? []).sort().at(-1)),
         h("div", { class: "buttons" },
-          showsHalt() && button("Halt", () => halt(scope), { "aria-label": `Halt ${botName(bot)}` }),
+          showsHalt() && button("Halt", () => halt(scope, (halts) => haltsOf(bot, halts)), { "aria-label": `Halt ${botName(bot)}` }),
           may("trading.close") && button("Close", () => closePositions(bot), { "aria-label": `Close the positions of ${botName(bot)}` }),
           may("trading.resume") && button("Resume", () => resumeBot(bot, bots), { "aria-label": `Resume ${botName(bot)}`, class: halted && !haltsOf(bot, halted.halts).length && "quiet" })),
       ];
@@ -95,7 +97,7 @@ function botDetails(bot) {
           note(h("span", { class: "legend allowed" }, "accepted"), h("span", { class: "legend refused" }, "refused or failed")),
         ];
       }),
-      seesAccount && panel("Change of equity today", async (body) => equity(body, await read("GetAccount", { namespace, name, withLossHistory: true })))),
+      seesAccount && panel("Change of equity today", async (body) => equity(body, bot, await read("GetAccount", { namespace, name, withLossHistory: true })))),
     h("div", { class: "pair" },
       h("div", { class: "stack" },
         seesAccount && panel("Limits", async () => limits(bot, await account())),
@@ -114,8 +116,8 @@ async function worstCase({ identity, credential: { namespace, name } }) {
   const { worstCase: worst } = await read("GetAccount", { namespace, name, equityFor: parsePrincipal(identity) }, seldom);
   if (!worst) return empty("The node does not say.");
   return [
-    h("p", {}, h("strong", {}, sentence(worst.summary))),
-    worst.otherCoins && h("p", {}, sentence(worst.otherCoins)),
+    h("p", {}, h("strong", {}, sentence(withSeparators(worst.summary)))),
+    worst.otherCoins && h("p", {}, sentence(withSeparators(worst.otherCoins))),
     worst.nextStep && note(`To lower that: ${worst.nextStep}`),
   ];
 }
@@ -137,13 +139,17 @@ const orderTable = (orders) => table(["Time", "Order", "Result"], orders.map((or
 async function limits(bot, account) {
   const { namespace, name } = bot.credential;
   const all = (await read("ListLimits", { namespace })).limits.filter((limit) => limit.name === name);
+  const ofAccount = all.find(({ identity }) => !identity);
   return [...new Set(["", bot.identity])].map((identity) => {
     const limit = all.find((one) => principalText(one.identity) === identity);
     const whose = identity ? "this bot alone" : `all bots of ${namespace}/${name}`;
-    const change = () => changeLimit({ namespace, name, identity: identity ? parsePrincipal(identity) : undefined }, Boolean(limit));
+    const owner = { namespace, name, identity: identity ? parsePrincipal(identity) : undefined };
     const verb = limit ? "Change" : "Set";
+    const buttons = h("div", { class: "buttons" },
+      limit?.identity && button("Remove", () => removeOwnLimit(owner, ofAccount), { "aria-label": `Remove the limit for ${whose}` }),
+      button(verb, () => changeLimit(owner, Boolean(limit), ofAccount), { "aria-label": `${verb} the limit for ${whose}` }));
     return h("div", { class: "limit" },
-      h("header", {}, h("h3", {}, `For ${whose}`, !limit && ": no limit"), may("limit.write") && button(verb, change, { "aria-label": `${verb} the limit for ${whose}` })),
+      h("header", {}, h("h3", {}, `For ${whose}`, !limit && ": no limit"), may("limit.write") && buttons),
       limit && limitView(limit, account),
       limit?.identity && limit.maxPosition && note("On spot, the position is the bot's own. In other markets, it is the account's."));
   }).concat(all.length ? [h("div", { class: "note" }, "Nodes reserve large parts of a limit for their next orders. Fills has what was traded.")] : []);
@@ -151,28 +157,34 @@ async function limits(bot, account) {
 
 const maxGap = 10; // minutes; the cluster stores a reading every 5, and the line has a gap where there is none
 
-/** @param {HTMLElement} body @param {Account} account */
-async function equity(body, { readAt, loss, lossSince, lossHistory }) {
+/** @param {HTMLElement} body @param {Bot} bot @param {Account} account */
+async function equity(body, { currency }, { readAt, loss, lossSince, lossHistory }) {
   if (!readAt || !lossSince) return empty("Warder follows the equity of accounts that have a daily loss limit or a maximum drawdown.");
   const readings = [...lossHistory.filter((one) => one.readAt !== readAt), { readAt, loss }];
   const [times, gains] = [readings.map((one) => Date.parse(one.readAt) / 60_000), readings.map((one) => -Number(one.loss) || 0)];
   const starts = times.flatMap((time, i) => (i === 0 || time - times[i - 1] > maxGap ? i : []));
   const lines = starts.map((start, i) => ({ class: "line", x: times.slice(start, starts[i + 1]), y: gains.slice(start, starts[i + 1]) }))
     .filter(({ x }) => x.length > 1);
-  const text = `${Number(loss) > 0 ? "A loss" : "A gain"} of ${amount(Math.abs(Number(loss)))} since ${clock(lossSince)}`;
+  const text = `${Number(loss) > 0 ? "A loss" : "A gain"} of ${amount(Math.abs(Number(loss)), currency)} since ${clock(lossSince)}`;
   return [lines.length ? await chart(body, text, lines) : empty("The chart begins with the next reading of the account."), note(h("strong", {}, text))];
 }
 
 /** @param {Bot} bot @param {Account} account */
-function positions(bot, { readAt, positions: held, coins }) {
+function positions(bot, account) {
+  const { readAt, positions: held, coins } = account;
+  const unconfirmed = unconfirmedCoins(bot, account);
   const own = coins.filter(({ identity }) => principalText(identity) === bot.identity);
   if (!readAt) return empty("The account was not read yet. Warder reads it while bots trade under a limit on position or loss.");
   return [
     !held.length ? empty("No positions.") : table(["Symbol", "Side", "#Value, with open orders"],
       held.map(({ symbol, market, side, value, unknownOutcomeValue: unknown }) => [
-        [symbol, detail(market)], side === "buy" ? "long" : "short", [amount(value), unknown && detail(`${amount(unknown)} of it has an unknown outcome`)],
+        [symbol, detail(market)],
+        side === "buy" ? "long" : "short",
+        [amount(value, bot.currency), unknown && detail(`${amount(unknown, bot.currency)} of it has an unknown outcome`)],
       ])),
-    note(own.length > 0 && `The bot's own coins: ${own.map(({ quantity, symbol }) => `${amount(quantity)} of ${symbol}`).join(", ")}. `, "Read ", when(readAt), "."),
+    unconfirmed.map((one) => warning(describeUnconfirmed(bot, one))),
+    unconfirmed.length > 0 && may("limit.write") && h("div", {}, button("Assign coins…", () => assignCoins(bot, unconfirmed))),
+    note(own.length > 0 && `The bot's own coins: ${own.map(({ quantity, symbol }) => `${exact(quantity)} of ${symbol}`).join(", ")}. `, "Read ", when(readAt), "."),
   ];
 }
 

@@ -1,14 +1,16 @@
 // Closes a bot's positions, like "warder close".
 /** @import { ClosedPosition, Closing, Scope } from "./types.js" */
 /** @import { Bot } from "./botlist.js" */
-import { act } from "./action.js";
+import { act, readLatest } from "./action.js";
 import { awaitLatestChanges, Failure, isDenial } from "./api.js";
+import { assignCoins, describeUnconfirmed, unconfirmedCoins } from "./assign.js";
 import { botName } from "./botlist.js";
 import { ask, whileWaiting } from "./dialog.js";
 import { badge, detail, empty, h, note, problem, table, warning } from "./dom.js";
 import { enumText, exact, fullName, parsePrincipal, plural, sentence } from "./format.js";
 import { scopeText } from "./halts.js";
 import { refreshAll } from "./panel.js";
+import { may } from "./rights.js";
 
 /** @type {Record<string, Parameters<typeof badge>>} */
 const outcomes = {
@@ -43,18 +45,36 @@ const describe = ({ results }, isPlan) => results.map(({ positions, problems, no
 /** @param {Closing} closing */
 const isComplete = ({ results }) => results.every(({ complete }) => complete);
 
+/** Returns the coins that keep a closing from being complete, however often it is repeated. @param {Bot} bot */
+async function readUnconfirmed(bot) {
+  const { namespace, name } = bot.credential;
+  const account = await readLatest("GetAccount", { namespace, name }).catch(() => undefined); // the result's notes name the command
+  return account ? unconfirmedCoins(bot, account) : [];
+}
+
+/** @param {Closing} closing */
+function nextStep({ results }) {
+  const isInDoubt = results.some(({ positions }) => positions.some(({ outcome }) => outcome === "CLOSE_OUTCOME_IN_DOUBT"));
+  if (isInDoubt) return "The outcome of some orders is unknown. Follow the notes below, or close again in three minutes.";
+  return "Something remains. Close again, or close the rest at the exchange.";
+}
+
 /** @param {Bot} bot @param {Closing} closing */
-function showResult(bot, closing) {
+async function showResult(bot, closing) {
   const staying = closing.results.flatMap(({ positions }) => positions).filter(({ outcome }) => outcome === "CLOSE_OUTCOME_OUTSIDE_LIMIT").length;
-  return ask(isComplete(closing) ? `Closed the positions of ${botName(bot)}` : `Could not close everything for ${botName(bot)}`, [
-    !isComplete(closing) && h("p", { class: "message bad", role: "alert" }, "Something remains or is unknown. Close again, or close the rest at the exchange."),
+  const unconfirmed = isComplete(closing) ? [] : await readUnconfirmed(bot);
+  const steps = unconfirmed.length ? unconfirmed.map((coins) => describeUnconfirmed(bot, coins)) : [nextStep(closing)];
+  const assignAndClose = async () => (await assignCoins(bot, unconfirmed)) && closePositions(bot);
+  const choices = unconfirmed.length && may("limit.write") ? [{ text: "Assign coins…", run: async () => void assignAndClose() }] : [];
+  void ask(isComplete(closing) ? `Closed the positions of ${botName(bot)}` : `Could not close everything for ${botName(bot)}`, [
+    !isComplete(closing) && steps.map((text) => h("p", { class: "message bad", role: "alert" }, text)),
     describe(closing, false),
     staying > 0 && warning(`the account keeps ${plural(staying, "position")} that the limit does not cover.`),
     h("p", {}, "Entries stay halted until you resume.", detail("The halt applies to ", scopeText(closing.halt?.scope), ".")),
-  ]);
+  ], ...choices);
 }
 
-/** Shows the plan, asks, and shows the result. @param {Bot} bot */
+/** Shows the plan, asks, and shows the result. @param {Bot} bot @returns {Promise<void>} */
 export async function closePositions(bot) {
   const { namespace, name } = bot.credential;
   /** @type {Scope} */
@@ -72,7 +92,7 @@ export async function closePositions(bot) {
     isDangerous: true,
     async run() {
       try {
-        void showResult(bot, await act("ClosePositions", { scope, reason: "asked in the console" })); // also if this dialog was closed meanwhile
+        await showResult(bot, await act("ClosePositions", { scope, reason: "asked in the console" })); // also if this dialog was closed meanwhile
       } catch (error) {
         if (!(error instanceof Failure) || isDenial(error) || error.report.approval) throw error;
         throw new Failure({ ...error.report, next: `positions may still be open, and closing is safe to repeat${error.report.next ? `; ${error.report.next}` : ""}` });

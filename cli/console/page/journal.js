@@ -30,7 +30,7 @@ export function equityPanel(bot) {
     const lines = starts.map((start, i) => points.slice(start, starts[i + 1])).map((line) => (line.length > 1 ? line : [line[0], line[0]]))
       .map((line) => ({ class: "line", x: line.map(({ readAt }) => Date.parse(readAt) / 60_000), y: line.map(({ equity }) => Number(equity)) }));
     const last = points[points.length - 1];
-    const text = `${amount(last.equity)} on ${dayText(last.readAt)}, ${clock(last.readAt)}`;
+    const text = `${amount(last.equity, bot.currency)} on ${dayText(last.readAt)}, ${clock(last.readAt)}`;
     return [
       await chart(body, `Equity: ${text}`, lines, { withoutZero: true }),
       note(h("strong", {}, `${text}.`), " It moves with deposits and withdrawals. On spot, it has only the bots' coins and the result of their trades."),
@@ -59,7 +59,7 @@ export const resultsPanel = (bot) => new Panel("Result of each day", async (body
   const x = slots.map(({ start }) => (start + oneDay / 2) / 60_000);
   const results = slots.map(({ day }) => Number(day?.result ?? 0));
   const gaps = slots.map(({ start, day }) => Number(!day && start > Date.parse(journal.days[0].date)));
-  const text = `${signed(results.reduce((sum, one) => sum + one, 0))} in ${plural(journal.days.length, "day")} with readings`;
+  const text = `${signed(results.reduce((sum, one) => sum + one, 0), bot.currency)} in ${plural(journal.days.length, "day")} with readings`;
   return [
     await chart(body, `Result of each day: ${text}`, [
       { class: "gap", isBars: true, isBand: true, x, y: gaps },
@@ -89,8 +89,8 @@ export const daysPanel = (bot) => listPanel("Days, in UTC", "Search days", async
   const found = allDays(journal.days).reverse().filter(({ start, day }) => matches(search, dayText(start, "UTC"), day ? day.date : "no readings"));
   return !found.length ? empty("No day matches.") : page(found, (shown) => table(["Day", "#Result", "#Equity"], shown.map(({ start, day }) => [
     [dayText(start, "UTC"), day && detail(coverage(start, day))],
-    day ? signed(Number(day.result)) : h("span", { class: "note" }, "no readings"),
-    day ? amount(day.equity) : "–",
+    day ? signed(Number(day.result), bot.currency) : h("span", { class: "note" }, "no readings"),
+    day ? amount(day.equity, bot.currency) : "–",
   ])));
 });
 

@@ -1,24 +1,31 @@
-/** @import { Account, Bound, Limit, Named, Principal } from "./types.js" */
-import { act, done, prepare, readLatest } from "./action.js";
-import { Failure, ignoreMissing, reasonOf, withLabels } from "./api.js";
-import { ask } from "./dialog.js";
-import { badge, facts, field, h, input, note } from "./dom.js";
-import { amount, enumText, fullName, principalText } from "./format.js";
+// Shows a limit, and how much of it is used.
+/** @import { Account, Bound, Limit } from "./types.js" */
+import { badge, facts, h } from "./dom.js";
+import { amount, principalText } from "./format.js";
+
+/**
+ * @typedef {object} Control A number in a limit. It is either a `bound` or a `rate`.
+ * @property {string} label
+ * @property {string} unit
+ * @property {Bound} [bound]
+ * @property {string} [rate]
+ * @property {boolean} [isForAccount] A limit for one bot cannot have it.
+ */
 
 const money = "money";
 
-/** @type {{label: string, unit: string, bound?: Bound, rate?: string}[]} */
-const controls = [
+/** @type {Control[]} */
+export const controls = [
   { label: "Position", unit: money, bound: "maxPosition" },
-  { label: "Loss in a day", unit: money, bound: "maxDailyLoss" },
-  { label: "Drawdown", unit: money, bound: "maxDrawdown" },
+  { label: "Loss in a day", unit: money, bound: "maxDailyLoss", isForAccount: true },
+  { label: "Drawdown", unit: money, bound: "maxDrawdown", isForAccount: true },
   { label: "Equity", unit: "USD", bound: "maxEquity" },
   { label: "One order", unit: money, bound: "maxOrderValue" },
   { label: "Entries in an hour without approval", unit: money, bound: "approveAbove" },
-  { label: "Open orders", unit: money, rate: "TRADING_RATE_KIND_OPEN_EXPOSURE" },
-  { label: "Turnover in a day", unit: money, rate: "TRADING_RATE_KIND_VALUE_PER_DAY" },
-  { label: "Turnover in an hour", unit: money, rate: "TRADING_RATE_KIND_VALUE_PER_HOUR" },
-  { label: "Turnover in a minute", unit: money, rate: "TRADING_RATE_KIND_VALUE_PER_MINUTE" },
+  { label: "Open orders", unit: money, rate: "TRADING_RATE_KIND_OPEN_EXPOSURE", isForAccount: true },
+  { label: "Turnover of entries in a day", unit: money, rate: "TRADING_RATE_KIND_VALUE_PER_DAY" },
+  { label: "Turnover of entries in an hour", unit: money, rate: "TRADING_RATE_KIND_VALUE_PER_HOUR" },
+  { label: "Turnover of entries in a minute", unit: money, rate: "TRADING_RATE_KIND_VALUE_PER_MINUTE" },
   { label: "Entries in a day", unit: "", rate: "TRADING_RATE_KIND_ORDERS_PER_DAY" },
   { label: "Orders in a minute", unit: "", rate: "TRADING_RATE_KIND_ORDERS_PER_MINUTE" },
   { label: "Orders in a second", unit: "", rate: "TRADING_RATE_KIND_ORDERS_PER_SECOND" },
@@ -28,11 +35,11 @@ const controls = [
   { label: "Leverage", unit: "", bound: "maxLeverage" },
 ];
 
-/** @param {Limit} limit @param {typeof controls[number]} control */
-const valueOf = (limit, { bound, rate }) => (bound ? limit[bound] : limit.rates.find(({ kind }) => kind === rate)?.limit) ?? "";
+/** @param {Limit} limit @param {Control} control */
+export const valueOf = (limit, { bound, rate }) => (bound ? limit[bound] : limit.rates.find(({ kind }) => kind === rate)?.limit) ?? "";
 
-/** @param {Limit} limit @param {typeof controls[number]} control */
-const unitOf = (limit, { unit }) => (unit === money ? (limit.currency ?? "") : unit);
+/** @param {Limit} limit @param {Control} control */
+export const unitOf = (limit, { unit }) => (unit === money ? (limit.currency ?? "") : unit);
 
 /** Returns the larger of the long and the short side. @param {Account["positions"]} positions */
 const exposure = (positions) =>
@@ -49,7 +56,7 @@ function countedPositions({ identity }, { positions, spotPositionsOfBots }) {
 
 /**
  * Returns how much of a bound is used: NaN if that is not known, and undefined if the bound applies to single orders.
- * @param {Limit} limit @param {typeof controls[number]} control @param {Account} account
+ * @param {Limit} limit @param {Control} control @param {Account} account
  */
 function usage(limit, { bound, rate }, account) {
   if (bound === "maxPosition") return account.readAt ? exposure(countedPositions(limit, account)) : NaN;
@@ -99,81 +106,4 @@ export function limitView(limit, account) {
     ["Not allowed", [limit.noMarketOrders && "market orders", limit.noBorrowing && "borrowing", limit.noRepeats && "repeated entries",
       limit.noAccountModes && "modes for all symbols"].filter(Boolean).join(", ")],
   ])];
-}
-
-/** @param {string} label @param {string} text */
-function checkNumber(label, text) {
-  if (text && !/^\d+(\.\d+)?$/.test(text)) throw new Error(`${label}: write a number such as 1000.5, without separators.`);
-  if (text && Number(text) === 0) throw new Error(`${label} cannot be 0. To remove the bound, empty the field. To stop entries, halt the bot.`);
-  return text;
-}
-
-/** Returns the name that a control has in the nodes' messages, such as "max-leverage". @param {typeof controls[number]} control */
-const flagOf = ({ bound, rate = "" }) => (bound ? bound.replace(/[A-Z]/g, (c) => `-${c.toLowerCase()}`) : enumText(rate, "TRADING_RATE_KIND"));
-
-const withFormLabels = withLabels(controls.flatMap((control) => [
-  [`--${flagOf(control)}`, `"${control.label}"`], [`the limit ${flagOf(control)}`, `"${control.label}"`],
-]));
-
-const labels = ["Symbols", ...controls.map(({ label }) => label)];
-
-/** Returns the text of each field of the form, in the order of `labels`. @param {Limit} limit */
-const textsOf = (limit) => [limit.symbols.join(", "), ...controls.map((control) => valueOf(limit, control))];
-
-/** @param {Limit} limit @param {string[]} texts As from `textsOf`. */
-function withTexts(limit, [symbols, ...bounds]) {
-  // Without the counts of use, a request that waits for approval stays the same.
-  const rates = limit.rates.filter(({ kind }) => !controls.some(({ rate }) => rate === kind)).map(({ kind, limit }) => ({ kind, limit }));
-  const changed = { ...limit, symbols: symbols.split(/[\s,]+/).filter(Boolean), rates, ordersSent: "0", cancelsSent: "0" };
-  controls.forEach(({ label, bound, rate }, i) => {
-    const value = checkNumber(label, bounds[i].trim());
-    if (bound) changed[bound] = value;
-    else if (rate && value) rates.push({ kind: rate, limit: value });
-  });
-  return changed;
-}
-
-/**
- * Puts somebody else's changes into the form, even over the operator's own entries, and returns the error that lists them.
- * @param {HTMLInputElement[]} inputs @param {Limit} shown @param {Limit} present
- */
-function showChanges(inputs, shown, present) {
-  const [before, now] = [textsOf(shown), textsOf(present)];
-  const changed = [...labels.keys()].filter((i) => before[i] !== now[i]);
-  for (const i of changed) inputs[i].value = now[i];
-  const list = changed.map((i) => `${labels[i]} from ${before[i] || "no limit"} to ${now[i] || "no limit"}`).join("; ");
-  return new Failure({
-    message: `Nothing was saved: somebody has changed the limit meanwhile. ${list || "The change is in a setting that this form lacks"}.`,
-    next: "the form now has these values, and your other entries; check them, and save again",
-  });
-}
-
-/** @param {Named & {identity?: Principal}} owner @param {boolean} exists */
-export async function changeLimit(owner, exists) {
-  /** @type {Limit} */
-  const none = { ...owner, revision: "0", symbols: [], rates: [] };
-  const first = exists ? (await prepare("GetLimit", owner))?.limit : none;
-  if (!first) return;
-  let limit = first;
-  const inputs = textsOf(limit).map((value, i) => input(i === 0 ? { value, placeholder: "all" } : { value, placeholder: "no limit", inputmode: "decimal" }));
-  const units = ["", ...controls.map((control) => unitOf(limit, control))];
-  const name = principalText(owner.identity) || `all bots of ${fullName(owner)}`;
-  await ask(`Limit for ${name}`, [
-    h("div", { class: "fields" }, labels.map((label, i) => field(label + (units[i] && ` (${units[i]})`), inputs[i]))),
-    note("An empty field removes its bound. What was used still counts. The limit's other settings stay as they are."),
-  ], {
-    text: "Save limit",
-    async run() {
-      const request = { limit: withTexts(limit, inputs.map(({ value }) => value)), expectedRevision: limit.revision };
-      try {
-        const { warnings } = await act("SetLimit", request).catch(withFormLabels);
-        done(`Saved the limit for ${name}.`, warnings);
-      } catch (error) {
-        if (reasonOf(error) !== "CONFLICT") throw error;
-        const shown = limit;
-        limit = (await readLatest("GetLimit", owner).catch(ignoreMissing))?.limit ?? none;
-        throw showChanges(inputs, shown, limit);
-      }
-    },
-  });
 }

@@ -1,6 +1,6 @@
 /** @import { Content } from "./types.js" */
 import { alertSummary, openAlerts } from "./alerts.js";
-import { read, seldom } from "./api.js";
+import { read, seldom, wherePermitted } from "./api.js";
 import { pendingApprovals } from "./approvals.js";
 import { total } from "./botstate.js";
 import { badge, code, detail, facts, h, note, table, warning, when } from "./dom.js";
@@ -9,7 +9,7 @@ import { amount, duration, enumText, plural } from "./format.js";
 import { haltList } from "./halts.js";
 import { isReady } from "./nodes.js";
 import { panel } from "./panel.js";
-import { may, showsNodes, showsSecrets, showsTrading } from "./rights.js";
+import { may, showsBots, showsNodes, showsSecrets, showsTrading } from "./rights.js";
 import { rotationList } from "./rotations.js";
 
 // A permit can have conditions, so the nodes may refuse what `may` reports as possible.
@@ -19,7 +19,7 @@ export function overviewPage() {
   return [
     h("div", { class: "tiles" },
       showsNodes() ? tile("Nodes ready", nodesTile) : showsSecrets() && tile("Secrets", secretsTile, "#secrets"),
-      showsTrading() && [tile("Trading", tradingTile), may("audit.read") && tile("Orders in an hour", ordersTile, "#bots")],
+      showsTrading() && [tile("Trading", tradingTile, showsBots() ? "#bots" : undefined), may("audit.read") && tile("Orders in an hour", ordersTile, "#bots")],
       may("alert.read") && tile("Alerts", alertsTile, "#alerts"),
       tile("Approvals", approvalsTile, "#approvals")),
     showsTrading() && panel("Halts", haltList, { optional }),
@@ -49,15 +49,29 @@ async function secretsTile() {
 }
 
 async function tradingTile() {
-  const { halts } = await read("ListHalts");
-  return halts.length ? figure(plural(halts.length, "halt"), "bad", "in force") : figure("Allowed", "", "nothing is halted");
+  const [{ halts }, listed] = await Promise.all([
+    read("ListHalts"),
+    wherePermitted((namespace) => read("ListBotStatuses", { namespace, allNamespaces: true })).catch(() => undefined), // halts must show
+  ]);
+  /** @param {string} state @param {string} words */
+  const count = (state, words) => {
+    const bots = listed?.bots.filter((bot) => bot.state === state) ?? [];
+    return bots.length ? [`${plural(bots.length, "bot")} ${words}`] : [];
+  };
+  const troubles = [...count("blocked", "blocked"), ...count("failing", "failing")];
+  if (halts.length) return figure(plural(halts.length, "halt"), "bad", ["in force", ...troubles].join(", "));
+  if (troubles.length) return figure(troubles[0], "bad", [...troubles.slice(1), "nothing is halted"].join(", "));
+  return listed ? figure("Allowed", "", "nothing is halted or blocked") : figure("No halt", "", "the states of the bots are unknown");
 }
 
 async function ordersTile() {
   const { bots, warnings } = await read("orders");
-  const [allowed, refused, failed] = [total(bots, "allowed"), total(bots, "refused"), total(bots, "failed") + total(bots, "unclear")];
-  const text = `${refused.toLocaleString("en")} refused, ${failed.toLocaleString("en")} failed at the exchange${warnings.length ? "; some are missing" : ""}`;
-  return figure((allowed + refused).toLocaleString("en"), "", text);
+  const [allowed, refused, failed, unclear] = [total(bots, "allowed"), total(bots, "refused"), total(bots, "failed"), total(bots, "unclear")];
+  const unanswered = bots.reduce((sum, { waiting }) => sum + waiting, unclear);
+  const counts = [`${amount(refused)} refused`];
+  if (failed) counts.push(`${amount(failed)} failed at the exchange`);
+  if (unanswered) counts.push(`${amount(unanswered)} without a clear answer`);
+  return figure(amount(allowed + refused), unanswered ? "warn" : "", counts.join(", ") + (warnings.length ? "; some are missing" : ""));
 }
 
 async function alertsTile() {

@@ -25,7 +25,7 @@ export async function resumeBot(bot, all) {
     choices.map(({ one, box }) => h("label", { class: "choice" }, box, h("span", {},
       kind(one), " ", scopeText(one.scope),
       detail(one.reason), detail("By ", author(one), ", ", when(one.haltedAt)),
-      !isOwn(one, bot, all) && h("small", { class: "caution" }, "Ending it also resumes the other bots that it covers."),
+      !isOwn(one, bot, all) && h("small", { class: "caution" }, "It also ends for the other bots that it covers."),
       one.byLossLimit && h("small", { class: "caution" }, lossCaution(one))))),
   ], {
     text: "Resume",

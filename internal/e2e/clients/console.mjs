@@ -482,8 +482,8 @@ const steps = {
 
   async seeResults(name) {
     await chooseBot(name);
-    await page.getByRole("img", { name: /^Result of each day: -[\d.]+ in [12] days? with readings/ }).waitFor();
-    await page.getByRole("img", { name: /^Equity: -[\d.]+ on/ }).waitFor();
+    await page.getByRole("img", { name: /^Result of each day: -[\d.]+ USDT in [12] days? with readings/ }).waitFor();
+    await page.getByRole("img", { name: /^Equity: -[\d.]+ USDT on/ }).waitFor();
     await region("Days, in UTC").getByRole("row").nth(1).waitFor();
     await picture("journal-new", true);
   },
