@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"warder/daemon/alerts/watch/detect"
 	"warder/daemon/core/authorization/policy"
 )
 
@@ -46,6 +47,18 @@ func TestSearchKnowsEachResourceType(t *testing.T) {
 	} {
 		if got, err := resourceForSearch(text); got != want || (err == nil) != (want != "") {
 			t.Errorf("%s: got %q, %v, want %q", text, got, err, want)
+		}
+	}
+}
+
+func TestEachKindOfAlertHasItsStep(t *testing.T) {
+	steps, err := files.ReadFile("page/alertsteps.js")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, known := range detect.Kinds() {
+		if !strings.Contains(string(steps), strconv.Quote(string(known.Kind))+": ") {
+			t.Errorf("page/alertsteps.js lacks %s", known.Kind)
 		}
 	}
 }

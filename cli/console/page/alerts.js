@@ -1,6 +1,7 @@
 /** @import { Alert } from "./types.js" */
 import { act, done, outdated, readLatest } from "./action.js";
-import { read, wherePermitted } from "./api.js";
+import { nextStep } from "./alertsteps.js";
+import { operator, read, wherePermitted } from "./api.js";
 import { ask } from "./dialog.js";
 import { address, badge, button, code, detail, empty, facts, field, h, input, matches, note, table, when } from "./dom.js";
 import { dateAndClock, enumText, plural, principalText, sentence } from "./format.js";
@@ -24,14 +25,30 @@ async function newest(state) {
 
 export const openAlerts = () => newest("ALERT_STATE_OPEN");
 
+/** @param {Alert} alert */
+const isAcknowledged = (alert) => stateOf(alert) === "acknowledged";
+
+/** @param {Alert} alert */
+const mayAcknowledge = (alert) => !isAcknowledged(alert) && may("alert.acknowledge");
+
+/** @param {Alert} alert */
+function alertCells(alert) {
+  const verb = mayAcknowledge(alert) ? "Acknowledge" : "Show";
+  return [
+    h("div", { class: "name" }, h("strong", {}, alert.kind), detail(subjectOf(alert))),
+    [
+      sentence(alert.summary),
+      detail(sentence(alert.outcome)),
+      !isAcknowledged(alert) && h("div", { class: "step" }, h("strong", {}, "Next: "), nextStep(alert)),
+    ],
+    stateBadge(alert),
+    when(alert.lastSeenAt),
+    button(mayAcknowledge(alert) ? `${verb}…` : verb, () => review(alert), { "aria-label": `${verb} ${alert.kind} ${subjectOf(alert)}` }),
+  ];
+}
+
 /** @param {Alert[]} alerts */
-const alertTable = (alerts) => table(["Alert", "What was seen", "State", "Last seen", ""], alerts.map((alert) => [
-  [h("strong", {}, alert.kind), detail(subjectOf(alert))],
-  [sentence(alert.summary), detail(sentence(alert.outcome))],
-  stateBadge(alert),
-  when(alert.lastSeenAt),
-  button("Evidence", () => review(alert), { "aria-label": `Evidence of ${alert.kind} ${subjectOf(alert)}` }),
-]));
+const alertTable = (alerts) => table(["Alert", "What was seen", "State", "Last seen", ""], alerts.map(alertCells));
 
 /** The newest open alerts, for the overview. */
 export async function alertSummary() {
@@ -43,7 +60,7 @@ export async function alertSummary() {
 export const alertsPage = () => [listPanel("Alerts", "Search alerts", async ({ search, page }) => {
   const [open, all] = await Promise.all([openAlerts(), newest()]);
   const found = [...open.alerts, ...all.alerts.filter((alert) => stateOf(alert) !== "open")]
-    .filter((alert) => matches(search, alert.id, alert.kind, subjectOf(alert), alert.credential, alert.summary, stateOf(alert)));
+    .filter((alert) => matches(search, `${alert.namespace}/${alert.id}`, alert.kind, subjectOf(alert), alert.credential, alert.summary, stateOf(alert)));
   return [
     found.length ? page(found, alertTable) : empty(search ? "No alert matches." : "There are no alerts."),
     all.hasMore && note("Older alerts are left out. ", code("warder alert list"), " shows them."),
@@ -53,8 +70,7 @@ export const alertsPage = () => [listPanel("Alerts", "Search alerts", async ({ s
 /** @param {Alert} alert */
 function review(alert) {
   const { namespace, id } = alert;
-  const mayAcknowledge = stateOf(alert) !== "acknowledged" && may("alert.acknowledge");
-  const text = input({ maxlength: 500 });
+  const text = input({ maxlength: 256 });
   const checkShown = async () => { // not the count, which grows as long as the cause lasts
     const { alert: present } = await readLatest("GetAlert", { namespace, id });
     if (present.response !== alert.response || present.outcome !== alert.outcome) {
@@ -64,7 +80,13 @@ function review(alert) {
   const acknowledge = {
     text: "Acknowledge",
     async run() {
-      await act("AcknowledgeAlert", { namespace, id, note: text.value.trim() }, checkShown);
+      const typed = text.value.trim();
+      const { alert: stored } = await act("AcknowledgeAlert", { namespace, id, note: typed }, checkShown);
+      const by = principalText(stored.acknowledgedBy); // the node keeps the first acknowledgement
+      if (by !== (await operator()).identity || stored.note !== typed) {
+        const theirs = stored.note ? `with the note "${stored.note}"` : "without a note";
+        throw outdated(`${by} has already acknowledged the alert, ${theirs}.${typed && " Your note is not stored."}`);
+      }
       done(`Acknowledged the alert about ${subjectOf(alert)}.`);
     },
   };
@@ -75,6 +97,7 @@ function review(alert) {
   return ask(`${alert.kind}: ${subjectOf(alert)}`, [
     h("p", { class: "message warn" }, sentence(alert.summary)),
     facts([
+      ["Next step", !isAcknowledged(alert) && nextStep(alert)],
       ["State", stateBadge(alert)],
       ["Credential", alert.credential],
       ["Symbol", alert.symbol],
@@ -85,6 +108,6 @@ function review(alert) {
       ["Note", alert.note],
       ["ID", code(`${namespace}/${id}`)],
     ]),
-    mayAcknowledge && [field("Note", text), note("Acknowledging ends the alert's throttle. It resumes no trading and enables no identity.")],
-  ], ...(mayAcknowledge ? [acknowledge] : []));
+    mayAcknowledge(alert) && [field("Note", text), note("Acknowledging ends the alert's throttle. It resumes no trading and enables no identity.")],
+  ], ...(mayAcknowledge(alert) ? [acknowledge] : []));
 }

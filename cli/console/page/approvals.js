@@ -2,7 +2,7 @@
 import { act, done, prepare } from "./action.js";
 import { operator, readPages } from "./api.js";
 import { ask } from "./dialog.js";
-import { badge, button, code, detail, empty, facts, field, h, input, lines, matches, note, table, when } from "./dom.js";
+import { badge, button, code, detail, empty, facts, field, h, input, lines, matches, note, rejectedBefore, table, when } from "./dom.js";
 import { amount, enumText, fullName, principalText } from "./format.js";
 import { listPanel } from "./list.js";
 import { replayOf } from "./review.js";
@@ -16,21 +16,35 @@ const isPending = (approval) => stateOf(approval) === "pending";
 /** @param {Approval} approval */
 const resourceOf = ({ resource }) => (resource ? [resource.type, fullName(resource)].filter(Boolean).join(":") : "");
 
-/** Returns the action, or the order that a bot wants to send. @param {Approval} approval */
-const titleOf = ({ action, entry }) => (entry ? `${entry.side || "trade"} ${entry.symbol} for ${amount(entry.value, entry.currency)}` : action);
+/** Several calls share an action, so a request is named after its call. These names would mislead. @type {Record<string, string>} */
+const callTitles = {
+  PutCredential: "Create a secret or key",
+  RotateCredential: "Change values",
+  AnnotateSecret: "Change owner, description or expiry",
+  DeleteCredential: "Delete a secret or key",
+  RestoreSecret: "Restore a version",
+  PutPolicy: "Store a policy",
+};
+
+/** Returns what a request does, such as "Set limit", or the order that a bot wants to send. @param {Approval} approval */
+function titleOf({ method, entry }) {
+  if (entry) return `${entry.side || "trade"} ${entry.symbol} for ${amount(entry.value, entry.currency)}`;
+  const call = method.slice(method.lastIndexOf("/") + 1);
+  return callTitles[call] ?? call.replace(/(?<=[a-z])[A-Z][a-z]*/g, (word) => ` ${word.length > 1 ? word.toLowerCase() : word}`);
+}
 
 const allApprovals = async () => (await readPages("ListApprovals", {})).flatMap((page) => page.approvals);
 
 export const pendingApprovals = async () => (await allApprovals()).filter(isPending);
 
 export const approvalsPage = () => [listPanel("Requests for approval", "Search requests", async ({ search, page }) => {
-  const found = (await allApprovals()).filter((one) => matches(search, one.hash, titleOf(one), resourceOf(one), principalText(one.requester), stateOf(one)))
+  const found = (await allApprovals()).filter((one) => matches(search, one.hash, titleOf(one), one.action, resourceOf(one), principalText(one.requester), stateOf(one)))
     .sort((a, b) => Number(isPending(b)) - Number(isPending(a)) || Date.parse(b.expiresAt) - Date.parse(a.expiresAt));
   if (!found.length) return empty(search ? "No request matches." : "No request waits for approval.");
   return page(found, (shown) => table(["Request", "By", "State", "Expires", ""], shown.map((one) => [
     [h("strong", {}, titleOf(one)), detail(resourceOf(one))],
     principalText(one.requester),
-    [stateBadge(one), isPending(one) && detail(one.demands.map(({ approvedBy, count }) => `${approvedBy.length} of ${count}`).join(", "), " approved")],
+    stateCell(one),
     when(one.expiresAt),
     button(isPending(one) ? "Review" : "Show", () => review(one.hash), { "aria-label": `${isPending(one) ? "Review" : "Show"} ${titleOf(one)} ${resourceOf(one)}` }),
   ])));
@@ -41,6 +55,16 @@ function stateBadge(approval) {
   const state = stateOf(approval);
   return badge(state, state === "pending" ? "warn" : state === "approved" ? "good" : "plain");
 }
+
+/** @param {Approval} approval */
+const stateCell = (approval) => [
+  stateBadge(approval),
+  isPending(approval) && [
+    approval.earlierRejection && [" ", badge("rejected before", "bad")],
+    detail(approval.demands.map(({ approvedBy, count }) => `${approvedBy.length} of ${count}`).join(", "), " approved"),
+  ],
+  approval.rejectionReason && detail(approval.rejectionReason),
+];
 
 const nonASCII = /(\P{ASCII}+)/u;
 
@@ -72,7 +96,8 @@ async function review(hash) {
   const mayReject = ["pending", "approved"].includes(stateOf(approval));
   const { entry } = approval;
   const content = (approval.content.trimEnd() || "The request has no fields.").split("\n");
-  await ask(entry ? "A bot asks to send an order" : `${principalText(approval.requester)} asks for ${approval.action} on ${resourceOf(approval)}`, [
+  await ask(entry ? "A bot asks to send an order" : `${titleOf(approval)}: ${resourceOf(approval)}`, [
+    rejectedBefore(approval.earlierRejection),
     effectsIn(content),
     facts([
       ["Order", entry && h("strong", {}, titleOf(approval))],
@@ -80,7 +105,7 @@ async function review(hash) {
       ["Credential", entry && approval.resource && fullName(approval.resource)],
       ["Requested by", principalText(approval.requester)],
       ["State", stateBadge(approval)],
-      ["Call", !entry && approval.method],
+      ["Action", !entry && [approval.action, detail(approval.method)]],
       ["Approved by", entry && approval.demands[0].approvedBy.map(principalText).join(", ")],
       ["Demanded by", !entry && approval.demands.map(({ policy, count, approvedBy }) =>
         h("div", {}, `${policy}: ${approvedBy.length} of ${count} approved`, detail(approvedBy.map(principalText).join(", "))))],
@@ -103,7 +128,7 @@ async function review(hash) {
 
 /** @param {string} hash */
 function reject(hash) {
-  const reason = input({ maxlength: 500 });
+  const reason = input({ maxlength: 128 });
   return ask("Reject the request?", field("Reason, which the requester sees", reason), {
     text: "Reject",
     isDangerous: true,

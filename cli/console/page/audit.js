@@ -1,11 +1,12 @@
-/** @import { AuditRecord, Content } from "./types.js" */
+/** @import { AuditRecord, Content, Explanation } from "./types.js" */
 import { act, announce, showFailure } from "./action.js";
 import { forgetReads, read, withLabels } from "./api.js";
 import { ask } from "./dialog.js";
-import { address, badge, button, code, detail, empty, facts, field, h, input, lines, note, pager, select, table, warning } from "./dom.js";
+import { address, badge, button, code, detail, empty, facts, field, h, input, lines, note, pager, problem, select, show, table, warning } from "./dom.js";
 import { dateAndClock, inBrowserZone, plural, sentence } from "./format.js";
 import { Panel } from "./panel.js";
 import { remember } from "./place.js";
+import { may } from "./rights.js";
 
 const withFormLabels = withLabels([["--since", "Since"], ["--until", "Until"]]);
 
@@ -73,9 +74,46 @@ const unbroken = (...content) => h("div", { class: "unbroken" }, ...content);
 /** @param {AuditRecord} record */
 const decision = (record) => (record.decision === "deny" ? badge(record.reason.replaceAll("-", " "), "bad") : badge("allowed")); // not green: the exchange can still reject an order
 
+/** @param {Explanation["findings"][number]} finding */
+function bearing({ applies, requires, forbids }) {
+  if (!applies) return "would permit it if";
+  if (requires) return "requires further steps";
+  return forbids ? "forbids it" : "permits it";
+}
+
+/** @param {Explanation} explanation */
+function explanationView({ decision, errors, lacksToken, findings }) {
+  const isPermitted = decision === "DECISION_ALLOW";
+  return [
+    h("h3", {}, "Under the present policies"),
+    decision !== "DECISION_UNSPECIFIED" && h("p", {}, isPermitted ? "The action is permitted now." : "It is still denied."),
+    lacksToken && h("p", {}, "The request also needs a token, and no permit for token.issue covers it."),
+    errors.map(warning),
+    findings.map((finding) => h("p", {}, code(finding.policy), ` ${bearing(finding)}`, finding.parts.map((part) => detail(code(part))))),
+    decision === "DECISION_DENY" && !findings.length && note("No permit comes close. It needs a new permit, or a role."),
+  ];
+}
+
+/** Returns an element that fills itself with what the policies say about a denied request. @param {AuditRecord} record */
+function explanationOf({ request, time }) {
+  const element = h("div", { class: "replay" }, note("Testing the request against the present policies…"));
+  read("explainDenial", { request, time }).then(
+    (explanation) => show(element, explanationView(explanation)),
+    (/** @type {unknown} */ error) => show(element, problem(error)));
+  return element;
+}
+
+/** @param {AuditRecord} record */
+function whyDenied(record) {
+  const cause = (/** @type {string} */ next) => h("p", { class: "message bad" }, sentence(record.why), detail(sentence(next)));
+  if (record.reason !== "permission-denied") return cause(record.advice);
+  if (!record.action || !record.identity) return cause("");
+  return may("policy.test") ? [cause(""), explanationOf(record)] : cause("An operator with policy.test sees here which permit is missing.");
+}
+
 /** @param {AuditRecord} record */
 const showRecord = (record) => ask(record.decision === "deny" ? "Why this was denied" : "Audit record", [
-  record.why && h("p", { class: "message bad" }, sentence(record.why), detail(sentence(record.advice))),
+  record.why && whyDenied(record),
   record.reason === "trading-halted" && record.why.endsWith("...") &&
     note("This record has only the start of the reason. ", h("a", { href: address("audit", { action: "trading.halt", since: "", until: record.time }) },
       "See the halt's own record")),

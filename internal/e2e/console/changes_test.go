@@ -3,12 +3,9 @@
 package console_test
 
 import (
-	"regexp"
 	"strings"
 	"testing"
 )
-
-var incidentAdvice = regexp.MustCompile(`--incident [A-Z0-9]{26}`)
 
 // TestConsoleWhileThingsChange has an operator at the command line, and failing nodes, beside the one in the browser.
 func TestConsoleWhileThingsChange(t *testing.T) {
@@ -81,7 +78,7 @@ func (s scene) saveChangedLimit() {
 	s.browser("fill", "Entries in a day", "4321")
 	s.run("limit set trading/grid --max-order-value 876 --yes")
 	s.browser("press", "Save limit")
-	s.browser("seeInDialog", "Nothing was saved", "One order from 1100 to 876")
+	s.browser("seeInDialog", "Nothing was saved", "One order from 1,100 USDT to 876 USDT")
 	s.browser("portrayDialog", "changed-limit")
 	s.browser("press", "Save limit")
 	s.browser("seeDone", "Saved the limit")
@@ -112,9 +109,11 @@ func (s scene) searchTheAuditLog(grid *bot) {
 		s.t.Fatal("the bot has read its key")
 	}
 	s.browser("searchAuditBy", "Identity", "workload:trading/grid", "permission denied")
-	if details := s.browser("openDetails", "permission denied"); !incidentAdvice.MatchString(details) {
-		s.t.Errorf("the advice lacks the request's ID: %s", details)
+	if details := s.browser("openDetails", "permission denied"); strings.Contains(details, "warder policy") {
+		s.t.Errorf("the dialog sends the operator to the command line: %s", details)
 	}
+	s.browser("seeInDialog", "Under the present policies", "It is still denied", "would permit it if")
+	s.browser("portrayDialog", "explained-denial")
 	s.browser("press", "OK")
 }
 
@@ -153,7 +152,7 @@ func (s scene) readLongRequest() {
 		s.t.Fatalf("the request needs no approval: %s", output)
 	}
 	start := s.browser("openRequest", "trading/long")
-	const title = "operator:system/bob asks for policy.write on policy:trading/long"
+	const title = "Store a policy: policy:trading/long"
 	if !strings.HasPrefix(start, title) || !strings.Contains(start, "Widens access") {
 		s.t.Errorf("the dialog begins with: %s", start)
 	}
