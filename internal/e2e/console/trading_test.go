@@ -181,7 +181,7 @@ func (s scene) seeTrouble(grid *bot) {
 	s.browser("seePanel", "Orders in an hour", "1 without a clear answer")
 }
 
-// TestConsoleClosesAfterACrash takes two minutes, because Warder first looks for the orders that the dead node may have sent.
+// TestConsoleClosesAfterACrash takes three minutes, because Warder first looks for the orders that the dead node may have sent.
 func TestConsoleClosesAfterACrash(t *testing.T) {
 	s := scene{newFixture(t), startBrowser(t)}
 	grid := s.addBot("grid", 1, firstBotFlags)
@@ -217,8 +217,8 @@ func TestConsoleClosesAfterACrash(t *testing.T) {
 	s.browser("press", "Assign coins")
 	s.browser("seeInDialog", "to close")
 	s.browser("finishClosing", "assigned", "Closed the positions of trading/grid")
-	const fees = 0.001 * (0.002 + 0.0014)
-	if left := account.Holding(instrument); math.Abs(left-ownersCoins) > 1.01*fees {
+	const lotSize = 0.00001 // the exchange sells no less, so that much can remain
+	if left := account.Holding(instrument); math.Abs(left-ownersCoins) >= lotSize {
 		t.Errorf("the account has %v BTC, and the owner had %v", left, ownersCoins)
 	}
 }
