@@ -12,8 +12,10 @@ import (
 	"testing"
 	"time"
 
+	warderv1 "warder/api/warder/v1"
 	"warder/internal/testkit/seedtest"
 	"warder/internal/testkit/testnode"
+	"warder/internal/vaultorigin"
 )
 
 //suite:slow
@@ -212,12 +214,31 @@ func TestAGrantBelongsToItsSecret(t *testing.T) {
 		f.Warder(get + web)
 
 		f.Warder(remove)
-		f.Warder(put + " --vault-path secret/db") // as a client of Vault writes
+		writeAsVaultClient(f, "db")
 		f.Warder(get + web)
 		f.Warder(remove)
-		f.Warder(put + " --vault-path other/db")
+		f.Says(put+" --vault-path secret/db", "grants .1. have ended")
+		f.Fails(get+web, "PERMISSION_DENIED")
+
+		f.Warder(allow)
+		f.Warder(remove)
+		writeAsVaultClient(f, "other")
 		f.Fails(get+web, "PERMISSION_DENIED")
 	})
+}
+
+// writeAsVaultClient creates shop/db at a path of the mount secret, with the request that an endpoint sends.
+func writeAsVaultClient(f *testnode.Fixture, path string) {
+	texts, err := vaultorigin.Origin{Mount: "secret", Path: path, StoredAs: 1}.Fields(map[string]json.RawMessage{"key": []byte(`"a"`)})
+	f.Check(err)
+	request := &warderv1.PutCredentialRequest{
+		Namespace: "shop", Name: "db", Profile: "static", IfVault: &warderv1.VaultCondition{Path: "secret/" + path},
+	}
+	for name, text := range texts {
+		request.Fields = append(request.Fields, &warderv1.SecretField{Name: name, Value: []byte(text)})
+	}
+	_, err = f.Node.Admin().Credentials.PutCredential(f.T.Context(), request)
+	f.Check(err)
 }
 
 // partFixture has an owner and an editor of secret/shop/*, a colleague without rights, and secrets inside and outside of that path.

@@ -65,6 +65,7 @@ func (s credentialService) putForVault(
 	ctx context.Context, condition credential.VaultCondition, first credential.Change,
 ) (*warderv1.PutCredentialResponse, error) {
 	write := credential.VaultWrite{Condition: condition, IsUpdate: rpc.AuthorizedObject[bool](ctx)}
+	first.ContinuesPath = true
 	stored, origin, err := s.credentials.CreateForVault(ctx, AuthorizedCredential(ctx), write, first, s.clock())
 	return &warderv1.PutCredentialResponse{
 		Credential: s.fromCredential(ctx, stored), VaultOffset: origin.Offset(), VaultLabels: fromVaultLabels(origin.CustomMetadata),

@@ -30,6 +30,7 @@ policy that permits credential.read and credential.reveal on this secret, and le
 If the reader is in another namespace, the policy is stored in the namespace system. The command fails if a forbid overrides it.
 
 The access belongs to this secret. It returns with "warder secret restore", and never covers a new secret of the same name.
+Only a client of Vault continues a deleted secret, by writing to its path.
 
 With --for, the access ends by itself, and the reader's programs then stop. Permanent access of the same reader stays as it is.`,
 		Example: `  warder secret allow shop/db workload:shop/web

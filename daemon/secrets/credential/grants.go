@@ -13,8 +13,8 @@ import (
 )
 
 // This file tells a secret from a later one of the same name. A grant for one secret stays stored while that is deleted, so that it
-// returns with a restore. It ends when the secret is destroyed, or another takes the name. A secret with the deleted one's path in Vault
-// is no other secret, because Vault's clients expect a write to continue a path.
+// returns with a restore. It ends when the secret is destroyed, or another takes the name. What a client of Vault writes to the deleted
+// one's path is no other secret, because such clients expect a write to continue a path.
 
 // endPredecessorsGrants ends the grants from before the last deletion of a name that a new secret takes. Later grants were made for
 // the new one.
@@ -23,7 +23,7 @@ func endPredecessorsGrants(tx *kv.Tx, h Handle, first Change) error {
 	if wasDeleted, err := kvjson.Find(tx, deletedKey(h), &deleted); err != nil || !wasDeleted {
 		return err
 	}
-	if origin := first.Values.Origin(); origin.Mount != "" && origin.Mount == deleted.Mount && origin.Path == deleted.Path {
+	if origin := first.Values.Origin(); first.ContinuesPath && origin.Mount == deleted.Mount && origin.Path == deleted.Path {
 		return nil
 	}
 	ended, err := policy.EndGrantsTx(tx, h.Resource(), deleted.At)

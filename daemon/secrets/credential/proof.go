@@ -42,6 +42,8 @@ type Change struct {
 	CopiedFrom *Original
 	// Ending, if set, describes the destruction of the replaced version. It matters only if Grace is 0.
 	Ending *Ending
+	// ContinuesPath means that a client of Vault writes. A deleted secret with the same path then keeps its grants.
+	ContinuesPath bool
 	// EndedGrants, if set, gets the grants of a deleted secret that have ended because a new credential has taken its name.
 	EndedGrants *[]grant.Grant
 	// AfterRestore, if set, runs in the transaction of [Store.Restore], with the version whose value is active again.
