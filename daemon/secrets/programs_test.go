@@ -322,7 +322,8 @@ func TestAgentGuardsVaultsAPI(t *testing.T) {
 			read: `^200 .*"DB_USER":"ann"`, read + "?version=1": `^200 .*"version":1`, read + "?version=2": "^404",
 			"GET secret/data/unlisted": "^404", "GET shop/data/unlisted": "^404", "GET secret/prod/app": "^404",
 			"GET secret/data/prod/app/../../unlisted": "^400",
-			"GET secret/data/binary":                  "^400 .*not text", "PUT secret/data/prod/app": "^405", "LIST secret/metadata": `^200 .*"keys":\["binary","prod/"\]`,
+			"GET secret/data/binary":                  "^400 .*not text",
+			"PUT secret/data/prod/app":                "^405", "LIST secret/metadata": `^200 .*"keys":\["binary","prod/"\]`,
 			"GET sys/internal/ui/mounts/secret/prod/app": `^200 .*"version":"2"`, "GET sys/internal/ui/mounts/other": "^403",
 		} {
 			f.Match(line, ask(line), []string{want})

@@ -30,7 +30,8 @@ import (
 // the single request for that part would be. botadd.go stores the parts.
 
 var (
-	errBotName      = problem.Public(problem.AlreadyExists, "the bot's name is taken", problem.Hint("nothing was changed; choose another name"))
+	errBotName = problem.Public(problem.AlreadyExists, "the bot's name is taken",
+		problem.Hint("nothing was changed; choose another name"))
 	errBotForbidden = problem.Public(problem.IllegalState, "the bot could not trade",
 		problem.Hint("nothing was changed; find the forbid with warder policy list, and exempt the group "+bot.Group.String()))
 	modelGroup    = identity.MustName(remedy.ModelGroup)
