@@ -188,6 +188,7 @@ func TestAnOwnerGivesNoMoreThanSheHas(t *testing.T) {
 func TestAGrantBelongsToItsSecret(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
+		f.ConnectAsOperator()
 		web := identityIn(f, "workload:mail/web", "")
 		const put, allow, get = "secret put shop/db --generate key", "secret allow shop/db workload:mail/web", "secret get shop/db"
 		const remove = "secret delete shop/db --yes"
