@@ -48,6 +48,8 @@ type Client struct {
 	rpcs      *connect.Client // for the generated clients
 	longPolls longPoller
 	preferred atomic.Uint32 // index of the endpoint that last answered
+	// needsTokens is the result of [Client.isWorkloadOrDevice], once that has read a certificate. A renewal keeps the identity.
+	needsTokens atomic.Pointer[bool]
 	// leader has taken the last request to a broker. It is nil if one of the configured endpoints has.
 	leader atomic.Pointer[endpoint]
 }

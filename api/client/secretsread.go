@@ -202,6 +202,9 @@ func (c *Client) isWorkloadOrDevice(ctx context.Context) bool {
 	if c.config.Certificate == nil {
 		return false
 	}
+	if known := c.needsTokens.Load(); known != nil {
+		return *known
+	}
 	pair, err := c.config.Certificate(ctx)
 	if err != nil || pair == nil || len(pair.Certificate) == 0 {
 		return false // the first request reports the error
@@ -214,5 +217,7 @@ func (c *Client) isWorkloadOrDevice(ctx context.Context) bool {
 		return false
 	}
 	parts := strings.Split(leaf.URIs[0].Path, "/")
-	return len(parts) == 5 && (parts[3] == "workload" || parts[3] == "device")
+	isEither := len(parts) == 5 && (parts[3] == "workload" || parts[3] == "device")
+	c.needsTokens.Store(&isEither)
+	return isEither
 }
