@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"slices"
 	"syscall"
 
 	"warder/cli"
@@ -38,8 +39,9 @@ func main() {
 
 // heapBudget returns the size in bytes to which the heap may grow under load. docs/reference/performance.md has the resulting memory.
 func heapBudget() uint64 {
-	if len(os.Args) > 1 && os.Args[1] == "server" {
-		return 64 << 20
+	runsBesideAProgram := func(word string) bool { return word == "agent" || word == "exec" || word == "hsm-module" }
+	if slices.ContainsFunc(os.Args, runsBesideAProgram) {
+		return 11 << 20
 	}
-	return 11 << 20
+	return 64 << 20
 }

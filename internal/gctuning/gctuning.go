@@ -24,6 +24,9 @@ const (
 	minPercent     = 50
 	defaultPercent = 100
 	maxPercent     = 800
+
+	// firstHeapGoal is the size in bytes at which Go first collects with the default GOGC.
+	firstHeapGoal = 4 << 20
 )
 
 // RespectContainerLimit sets Go's memory limit to three quarters of the limit of the process's control group, unless GOMEMLIMIT is set. The
@@ -36,7 +39,12 @@ func RespectContainerLimit() {
 
 // Start adjusts GOGC after each collection, for the rest of the process's life. The heap stays within budget bytes, unless the live objects
 // take more than two thirds of that. Only package main calls it.
-func Start(budget uint64) { adjustAfterNextCollection(defaultPercent, budget) }
+// The first collection waits until half of the budget is used, so a short command needs none.
+func Start(budget uint64) {
+	percent := min(max(defaultPercent*budget/2/firstHeapGoal, defaultPercent), maxPercent)
+	debug.SetGCPercent(int(percent))
+	adjustAfterNextCollection(percent, budget)
+}
 
 func adjustAfterNextCollection(percent, budget uint64) {
 	// Nothing refers to this object, so its cleanup runs after the next collection.

@@ -29,7 +29,7 @@ func TestNextPercent(t *testing.T) {
 }
 
 func TestFrequentCollectionsRaiseGOGC(t *testing.T) {
-	Start(256 << 20)
+	adjustAfterNextCollection(defaultPercent, 256<<20)
 	gogc := []metrics.Sample{{Name: "/gc/gogc:percent"}}
 	for range 10_000 {
 		runtime.GC()
