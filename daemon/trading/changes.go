@@ -209,6 +209,9 @@ func stopsItsBots(n *feature.Node) access.Judge {
 
 // judgeNewCredential treats a new key under an old limit like a rotation. A limit outlives its credential, and the counted loss does not.
 func judgeNewCredential(_ context.Context, tx *kv.Tx, change *access.Change) error {
+	if request, _ := change.Message.(*warderv1.PutCredentialRequest); request.GetProfile() == credential.Static { // no bot trades with it
+		return nil
+	}
 	limits, err := risk.LimitsIn(tx, credentialOf(change))
 	if _, missing := credential.Read(tx, credentialOf(change)); len(limits) > 0 && missing != nil {
 		change.Add(effect.Loosens("lets the bots of an earlier credential with this name trade again, and count their positions and losses anew").Announce())

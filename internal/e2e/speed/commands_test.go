@@ -30,8 +30,6 @@ type commandServer interface {
 	create(t testing.TB, duration time.Duration) measurement
 }
 
-const creators = 16
-
 var created atomic.Int64
 
 func anySecret() string { return secretName(rand.N(secretCount())) }
@@ -65,7 +63,7 @@ func (n *nodeSecrets) startProgram(t testing.TB, duration time.Duration) measure
 }
 
 func (n *nodeSecrets) create(t testing.TB, duration time.Duration) measurement {
-	return measureFor(t, n.server, creators, duration, func(int) error {
+	return measureFor(t, n.server, readers, duration, func(int) error {
 		name := secretName(int(created.Add(1)))
 		request := &warderv1.PutCredentialRequest{Namespace: "new", Name: name, Profile: "static", Fields: secretField}
 		_, err := n.cluster.Client.Credentials.PutCredential(t.Context(), request)
@@ -104,9 +102,9 @@ func (v *vaultSecrets) startProgram(t testing.TB, duration time.Duration) measur
 }
 
 func (v *vaultSecrets) create(t testing.TB, duration time.Duration) measurement {
-	conns := dial(t, v.server, nil, creators)
+	conns := dial(t, v.server, nil, readers)
 	defer closeAll(conns)
-	return measureFor(t, v.server, creators, duration, func(i int) error {
+	return measureFor(t, v.server, readers, duration, func(i int) error {
 		conns[i].Request = rawhttp.Post("/v1/secret/data/new/"+secretName(int(created.Add(1))), v.rootToken, vaultSecretBody)
 		return send(conns[i])
 	})
