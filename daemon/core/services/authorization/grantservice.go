@@ -285,16 +285,47 @@ func (s grantService) remainingPermits(ctx context.Context, g grant.Grant) (perm
 	if g.Who.Kind == grant.Group {
 		return nil
 	}
-	sample := policy.SampleRequest(s.subjectsOfGrant(g)[0], policy.Action(g.Role.MainAction()), g, s.vaultPath(ctx, g.Namespace, g.Secret))
-	decision := s.policies.Latest(ctx).Decide(sample)
-	if decision.Denied() {
-		return nil
+	ids := s.permitsOfSample(ctx, g, s.vaultPath(ctx, g.Namespace, g.Secret))
+	if len(ids) == 0 && g.IsPattern() {
+		ids = s.permitsOfStoredSecrets(ctx, g)
 	}
 	caller := rpc.CallerOf(ctx)
-	for _, id := range decision.Policies {
+	for _, id := range ids {
 		permits = slicesx.AppendNew(permits, nameOfStatement(caller, id))
 	}
 	return permits
+}
+
+// permitsOfSample returns the permits that give the grant's identity its main action. vaultPath is that of the grant's one secret.
+func (s grantService) permitsOfSample(ctx context.Context, g grant.Grant, vaultPath string) []string {
+	sample := policy.SampleRequest(s.subjectsOfGrant(g)[0], policy.Action(g.Role.MainAction()), g, vaultPath)
+	if decision := s.policies.Latest(ctx).Decide(sample); !decision.Denied() {
+		return decision.Policies
+	}
+	return nil
+}
+
+// permitsOfStoredSecrets returns the permits that together cover each secret that a part has now, or nil. They can be written in
+// another form, such as for a prefix in place of a path.
+func (s grantService) permitsOfStoredSecrets(ctx context.Context, g grant.Grant) (ids []string) {
+	reviewer, err := s.reviewer(ctx)
+	if err != nil || reviewer.Credentials == nil {
+		return nil
+	}
+	for secret := range reviewer.Credentials(g.Namespace, identity.Name{}) {
+		single := g
+		single.Part = grant.Part{Secret: secret.Name.String()}
+		path := s.vaultPath(ctx, g.Namespace, single.Secret)
+		if !g.HasSecret(single.Secret, path) {
+			continue
+		}
+		permits := s.permitsOfSample(ctx, single, path)
+		if len(permits) == 0 {
+			return nil
+		}
+		ids = slicesx.AppendNew(ids, permits...)
+	}
+	return ids
 }
 
 // nameOfStatement hides the ID of a statement whose namespace the caller does not see.
