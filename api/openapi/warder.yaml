@@ -4107,6 +4107,10 @@ components:
           title: expected_revision
           format: int64
           description: If set, the request fails with CONFLICT unless the stored policy has this revision.
+        isGrant:
+          type: boolean
+          title: is_grant
+          description: The caller knows that the policy is a grant. With expected_revision, the kinds of grants that are new in 0.10.0 need that.
       title: DeletePolicyRequest
       additionalProperties: false
     warder.v1.DeletePolicyResponse:

@@ -6,6 +6,8 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
+	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -215,7 +217,7 @@ func TestAGrantBelongsToItsSecret(t *testing.T) {
 		f.Warder(get + web)
 
 		f.Warder(remove)
-		writeAsVaultClient(f, "db")
+		writeAsVaultClient(f, "secret")
 		f.Warder(get + web)
 		f.Warder(remove)
 		f.Says(put+" --vault-path secret/db", "grants .1. have ended")
@@ -228,18 +230,54 @@ func TestAGrantBelongsToItsSecret(t *testing.T) {
 	})
 }
 
-// writeAsVaultClient creates shop/db at a path of the mount secret, with the request that an endpoint sends.
-func writeAsVaultClient(f *testnode.Fixture, path string) {
-	texts, err := vaultorigin.Origin{Mount: "secret", Path: path, StoredAs: 1}.Fields(map[string]json.RawMessage{"key": []byte(`"a"`)})
+// writeAsVaultClient creates shop/db at the path db of a mount, with the request that an endpoint sends.
+func writeAsVaultClient(f *testnode.Fixture, mount string) {
+	texts, err := vaultorigin.Origin{Mount: mount, Path: "db", StoredAs: 1}.Fields(map[string]json.RawMessage{"key": []byte(`"a"`)})
 	f.Check(err)
 	request := &warderv1.PutCredentialRequest{
-		Namespace: "shop", Name: "db", Profile: "static", IfVault: &warderv1.VaultCondition{Path: "secret/" + path},
+		Namespace: "shop", Name: "db", Profile: "static", IfVault: &warderv1.VaultCondition{Path: mount + "/db"},
 	}
 	for name, text := range texts {
 		request.Fields = append(request.Fields, &warderv1.SecretField{Name: name, Value: []byte(text)})
 	}
 	_, err = f.Node.Admin().Credentials.PutCredential(f.T.Context(), request)
 	f.Check(err)
+}
+
+func TestRevokingAPartNamesAccessInAnotherForm(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewOperatorFixture(t)
+		f.Warder("secret put teams/pay-db --generate key --vault-path secret/pay/db")
+		f.Warder("identity create operator:teams/ann --group pay")
+		f.Warder("policy grant group:teams/pay reader --path secret/pay/*")
+		const role = " operator:teams/ann reader --prefix pay-"
+		f.Warder("policy grant" + role)
+		f.Fails("policy revoke"+role, "grant-reader-pay")
+
+		f.Warder("secret put teams/pay-cards --generate key")
+		f.Warder("policy grant" + role)
+		f.Warder("policy revoke" + role) // she has lost a secret
+	})
+}
+
+func TestOnlyAnApplyThatKnowsARoleForAPartDeletesIt(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewOperatorFixture(t)
+		f.ConnectAsOperator()
+		f.Warder("identity create operator:teams/ann")
+		f.Warder("policy grant operator:teams/ann reader --prefix pay-")
+		policies := f.Node.Admin().Policies
+		list, err := policies.ListPolicies(t.Context(), &warderv1.ListPoliciesRequest{Namespace: "teams"})
+		f.Check(err)
+		stored := list.GetPolicies()[0]
+		asLastRelease := &warderv1.DeletePolicyRequest{Namespace: "teams", Name: stored.GetName(), ExpectedRevision: new(stored.GetRevision())}
+		_, err = policies.DeletePolicy(t.Context(), asLastRelease)
+		f.Match("the refusal", fmt.Sprint(err), []string{"does not know as one"})
+
+		f.Warder("export $DIR/files teams")
+		f.Check(os.Remove(filepath.Join(f.Dir, "files/teams/policies", stored.GetName()+".cedar")))
+		f.Warder("apply $DIR/files --prune --yes --accept-risks", "done: delete policy teams/"+stored.GetName())
+	})
 }
 
 // partFixture has an owner and an editor of secret/shop/*, a colleague without rights, and secrets inside and outside of that path.

@@ -636,8 +636,10 @@ type DeletePolicyRequest struct {
 	Name      string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	// If set, the request fails with CONFLICT unless the stored policy has this revision.
 	ExpectedRevision *uint64 `protobuf:"varint,3,opt,name=expected_revision,json=expectedRevision,proto3,oneof" json:"expected_revision,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// The caller knows that the policy is a grant. With expected_revision, the kinds of grants that are new in 0.10.0 need that.
+	IsGrant       bool `protobuf:"varint,4,opt,name=is_grant,json=isGrant,proto3" json:"is_grant,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DeletePolicyRequest) Reset() {
@@ -689,6 +691,13 @@ func (x *DeletePolicyRequest) GetExpectedRevision() uint64 {
 		return *x.ExpectedRevision
 	}
 	return 0
+}
+
+func (x *DeletePolicyRequest) GetIsGrant() bool {
+	if x != nil {
+		return x.IsGrant
+	}
+	return false
 }
 
 type DeletePolicyResponse struct {
@@ -1575,11 +1584,12 @@ const file_warder_v1_policy_proto_rawDesc = "" +
 	"\x14ListPoliciesResponse\x12-\n" +
 	"\bpolicies\x18\x01 \x03(\v2\x11.warder.v1.PolicyR\bpolicies\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12)\n" +
-	"\x10other_namespaces\x18\x03 \x03(\tR\x0fotherNamespaces\"\xd5\x01\n" +
+	"\x10other_namespaces\x18\x03 \x03(\tR\x0fotherNamespaces\"\xf0\x01\n" +
 	"\x13DeletePolicyRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x125\n" +
 	"\x04name\x18\x02 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x04name\x120\n" +
-	"\x11expected_revision\x18\x03 \x01(\x04H\x00R\x10expectedRevision\x88\x01\x01B\x14\n" +
+	"\x11expected_revision\x18\x03 \x01(\x04H\x00R\x10expectedRevision\x88\x01\x01\x12\x19\n" +
+	"\bis_grant\x18\x04 \x01(\bR\aisGrantB\x14\n" +
 	"\x12_expected_revision\"\x16\n" +
 	"\x14DeletePolicyResponse\"\xc1\x01\n" +
 	"\x10ContextAttribute\x12.\n" +

@@ -194,6 +194,7 @@ func (ch *change) removal() step {
 	switch r.kind {
 	case policy:
 		request := &warderv1.DeletePolicyRequest{Namespace: r.namespace, Name: r.name, ExpectedRevision: ch.revision()}
+		request.IsGrant = ch.stored != nil && ch.stored.grant != nil
 		removal.stage, removal.request.Request = deletePolicies, &warderv1.PlanStep_DeletePolicy{DeletePolicy: request}
 	case limit:
 		request := &warderv1.DeleteLimitRequest{Namespace: r.namespace, Name: r.name, Identity: r.principal()}

@@ -12,6 +12,7 @@ import (
 	"warder/daemon/core/authorization/registry"
 	"warder/daemon/core/base/effect"
 	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/requests/access"
 	"warder/daemon/core/requests/rpc"
 	"warder/keystore/kv"
@@ -46,12 +47,26 @@ func judgePutPolicy(_ context.Context, tx *kv.Tx, change *access.Change) error {
 func judgeDeletePolicy(_ context.Context, tx *kv.Tx, change *access.Change) error {
 	at := change.Target.Resource
 	stored, exists, err := policy.FindTx(tx, at.Namespace, at.Name)
+	if prunesUnknownGrant(change.Message.(*warderv1.DeletePolicyRequest), stored) {
+		return fmt.Errorf("%w: %s/%s", errUnknownGrant, at.Namespace, at.Name)
+	}
 	if exists {
 		judgeDeletionOf(stored, change)
 	} else {
 		change.Replaces("")
 	}
 	return err
+}
+
+var errUnknownGrant = problem.Public(problem.IllegalState, "this program would delete a grant that it does not know as one",
+	problem.Hint("upgrade the program that runs warder apply; to end the grant, run warder policy revoke"))
+
+// prunesUnknownGrant reports whether "apply --prune" of release 0.9.0 takes a grant for a policy that has lost its file.
+func prunesUnknownGrant(request *warderv1.DeletePolicyRequest, stored policy.Stored) bool {
+	if stored.Grant == nil || request.ExpectedRevision == nil || request.GetIsGrant() {
+		return false
+	}
+	return stored.Grant.IsPattern() || stored.NeedsRelease0100()
 }
 
 func judgeDeletionOf(stored policy.Stored, change *access.Change) {

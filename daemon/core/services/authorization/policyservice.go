@@ -55,7 +55,7 @@ func NewPolicyService(policies *policy.Store, identities *registry.Registry, rev
 		},
 		"DeletePolicy": {
 			Action: policy.PolicyWrite, Callers: access.Registered | access.Local, Limit: ratelimit.Admin,
-			Resolve: rpc.TargetByName(policy.Policy), Judge: judgeDeletePolicy, JudgedFields: 3,
+			Resolve: rpc.TargetByName(policy.Policy), Judge: judgeDeletePolicy, JudgedFields: 4,
 			BeforeMigration: true,
 		},
 		"TestPolicy": {
