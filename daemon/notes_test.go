@@ -55,7 +55,7 @@ func noteParts(n *feature.Node) feature.Parts {
 	s := &notes{n.DB, n.Clock}
 	row := access.Operation{
 		Action: noteWrite, Callers: access.Registered, Limit: ratelimit.Write, Resolve: rpc.TargetByName("Note"),
-		Judge: access.Neutral, JudgedFields: 3,
+		Judge: access.Neutral, JudgedFields: 4,
 	}
 	return feature.Parts{
 		Name:     "notes",
