@@ -172,6 +172,21 @@ func TestAllowDoesNotReplaceAPermitThatAProgramNeeds(t *testing.T) {
 }
 
 //suite:slow
+func TestTheTokenOfAPartKeepsNoProgramOutsideIt(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f, web := newShop(t)
+		const token = `permit (principal == Workload::"shop/web", action == Action::"token.issue", resource);`
+		const read = `permit (principal == Workload::"shop/web", action == Action::"credential.reveal", resource);`
+		f.Pipe(token+read, "policy put shop/web -")
+		f.Warder("policy grant workload:shop/web reader --prefix pay-")
+		defer holdDB(f, web)()
+		f.WriteFile("read.cedar", []byte(read))
+		f.WantExit(2, "policy put shop/web $DIR/read.cedar", "takes shop/db from shop/web")
+		f.Warder("policy delete shop/web --yes")
+	})
+}
+
+//suite:slow
 func TestOnlyALostPermitIsASideEffect(t *testing.T) {
 	const stops, lockOut = "takes shop/db from shop/web", `forbid (principal == Workload::"shop/web", action, resource);`
 	const readsByGroup = `permit (principal in Group::"shop/backend"` + readsDB

@@ -164,7 +164,10 @@ func (g *Grant) checkTokenGrants(policies *policy.Set) error {
 
 // storedPath returns the path by which policies know a secret, or "".
 func (g *Grant) storedPath(secret policy.Resource) string {
-	stored := g.withStoredContext(context.Background(), Permission{Action: policy.CredentialRotate, Resource: secret})
+	stored := g.wantedFacts
+	if g.pipeline != nil {
+		stored = g.withStoredContext(context.Background(), Permission{Action: policy.CredentialRotate, Resource: secret})
+	}
 	path, _ := stored[policy.VaultPathAttribute].(string)
 	return path
 }

@@ -59,6 +59,8 @@ type Grant struct {
 	isDryRun        bool                // see [Pipeline.DryRun]
 	rehearsal       *Rehearsal          // see [Pipeline.Rehearse]
 	stored          *Facts              // what [Target.Read] has found, or nil
+
+	wantedFacts map[string]any // of the secret that the token of a [ProgramRequest] is for, because that has no pipeline
 }
 
 // Caller returns who sent the request.

@@ -79,6 +79,7 @@ func (r ProgramRequest) grants() []*Grant {
 		Context:  TokenContext(policy.OwnTokenTTL),
 		Wanted:   func() []Permission { return []Permission{{Action: r.Action, Resource: r.Resource}} },
 	}}
+	token.wantedFacts = r.Facts.Context
 	return []*Grant{use, token}
 }
 
