@@ -27,12 +27,14 @@ func (s statement) isPlainForbid() bool {
 	return s.policy.Effect() == cedar.Forbid && s.requirements.IsZero() && !s.hasException()
 }
 
-// hasException reports whether a condition has "unless", "!=" or "!".
+// hasException reports whether a condition has "unless", "!=", "!", "false" or "if".
 func (s statement) hasException() bool {
 	isNegation := func(term ast.IsNode) bool {
-		switch term.(type) {
-		case ast.NodeTypeNot, ast.NodeTypeNotEquals:
+		switch term := term.(type) {
+		case ast.NodeTypeNot, ast.NodeTypeNotEquals, ast.NodeTypeIfThenElse:
 			return true
+		case ast.NodeValue:
+			return term.Value.Equal(cedar.False)
 		}
 		return false
 	}
