@@ -33,6 +33,7 @@ func TestTeamsShareANamespace(t *testing.T) {
 		const asInVault = "policy grant group:teams/shop editor --namespace teams --path secret/data/shop/*"
 		f.Fails(asInVault, "leave out data/")
 		f.Fails("policy revoke group:teams/shop editor --path secret/bank/*"+shop, "only one --path")
+		f.Fails("policy grant group:teams/shop editor --path secret/shop/../bank/*", "the folder . or ..")
 		f.Warder(asInVault + " --no-check --dry-run")
 		f.Warder("policy grant group:teams/shop editor"+shop, `editor of secret/shop/\* in the namespace teams`)
 		f.Warder("secret put teams/shop-db --generate key --vault-path secret/shop/db" + fay)

@@ -50,7 +50,7 @@ func New(n *feature.Node, stores Stores, exchanges Exchanges) ([]feature.Parts, 
 		Node: n.Self.Node, DB: n.DB, Audit: n.Audit, Derive: n.Derive, Clock: n.Clock, Members: n.Cluster.Members, Query: n.Query,
 		SteadyClock: n.SteadyClock, MayRead: mayStillRead(n), Source: factsOfSource,
 	})
-	n.Policies.RecognizeKeys(consumers.Versions.IsKey)
+	n.Policies.LookUpIn(consumers.Versions)
 	encrypting := encryption.New(encryption.Config{DB: n.DB, Keys: keys, AuditRotation: rotationAuditor(n)})
 	databases := newDatabases(n)
 	sources := sourceService{newSources(n, databases, consumers), credentials, n.Policies}

@@ -70,3 +70,32 @@ func TestUpdateThatDelaysTheExpiryOfAKeptValueLoosens(t *testing.T) {
 		f.Warder("secret list -A --expiring", "!shop/api")
 	})
 }
+
+func TestAnswersAboutAccessKnowThatAPartsTokenCoversOnlyItsPart(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewOperatorFixture(t)
+		f.Warder("secret put teams/shop-db --generate key --vault-path secret/shop/db")
+		f.Warder("secret put teams/bank-db --generate key --vault-path secret/bank/db")
+		for name, part := range map[string]string{"by-path": "--path secret/shop/*", "by-prefix": "--prefix shop-"} {
+			who := "workload:teams/" + name
+			permit := func(secret string) []byte {
+				return []byte(`permit (principal == Workload::"teams/` + name + `", action == Action::"credential.reveal",
+					resource == Credential::"teams/` + secret + `");`)
+			}
+			f.WriteFile("inside", permit("shop-db"))
+			f.WriteFile("outside", permit("bank-db"))
+			f.Warder("identity create " + who + " --out $DIR/" + name)
+			f.Warder("policy grant " + who + " reader " + part)
+			f.Warder("policy test " + who + " credential.reveal credential:teams/shop-db")
+			f.Warder("policy put teams/inside-" + name + " $DIR/inside")
+			f.Fails("policy put teams/outside-"+name+" $DIR/outside", "can get no token")
+
+			f.Warder("policy grant " + who + " reader")
+			f.Warder("policy put teams/outside-" + name + " $DIR/outside")
+			f.Says("policy revoke " + who + " reader")
+			f.Fails("secret get teams/bank-db --context $DIR/"+name+"/context.yaml", "needs a permit for token.issue")
+			f.WantExit(2, "policy test "+who+" credential.reveal credential:teams/bank-db", "it needs a token")
+			f.Says("diagnose", who+" cannot use this permit")
+		}
+	})
+}

@@ -159,8 +159,9 @@ func newPolicyTestCmd(sess *session.Session) *cobra.Command {
 		Long: `Show whether the stored policies would allow a request, which statements decide that, and what would have to change for
 another decision.
 
-Pass each attribute of the request with --attribute; "warder policy schema" lists them. Quantities and prices are fixed-point numbers:
-write 1 as 100000000. The test assumes that a change widens access, unless you pass --attribute loosens:bool=false.
+Pass each attribute of the request with --attribute; "warder policy schema" lists them. A secret has its stored path in Vault.
+Quantities and prices are fixed-point numbers: write 1 as 100000000. The test assumes that a change widens access, unless you pass
+--attribute loosens:bool=false.
 
 The exit code is 0 if the request would be allowed, and 2 if it would be denied, or would need MFA or approvals.`,
 		Example: `  warder policy test workload:trading/bot credential.sign credential:trading/main \

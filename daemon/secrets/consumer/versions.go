@@ -106,6 +106,15 @@ func (v *Versions) IsKey(namespace, name identity.Name) bool {
 	return err != nil || found.IsKey
 }
 
+// VaultPath returns the path in Vault of a secret's active version. It returns "" for a secret without one, and for a damaged secret.
+func (v *Versions) VaultPath(namespace, name identity.Name) string {
+	path, _ := kvread.View(context.Background(), v.cfg.DB, func(tx *kv.Tx) (string, error) {
+		path, _, err := credential.VaultPathIn(tx, credential.Handle{Namespace: namespace, Name: name}, 0)
+		return path, err
+	})
+	return path
+}
+
 // A tag proves that a recorded read has returned a version to an identity. Clients treat it as opaque.
 //
 //	number u32 | stored u64 | the first 16 bytes of HMAC-SHA-256(number | stored | secret's name)

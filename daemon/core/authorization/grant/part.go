@@ -35,6 +35,8 @@ func (p Part) check() error {
 		return err
 	case p.Path != "" && !validPath().MatchString(p.Path):
 		return fmt.Errorf("%w: the path %q is not a mount and its folders followed by /*, such as secret/shop/*", ErrInvalid, p.Path)
+	case strings.Contains("/"+p.Path, "/../"), strings.Contains("/"+p.Path, "/./"):
+		return fmt.Errorf("%w: no secret has a path with the folder . or .., as in %q", ErrInvalid, p.Path)
 	case p.Prefix != "" && !validPrefix().MatchString(p.Prefix):
 		return fmt.Errorf("%w: the prefix %q is not the beginning of a name, such as shop-", ErrInvalid, p.Prefix)
 	}

@@ -2,6 +2,7 @@ package policy
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -26,6 +27,18 @@ type Finding struct {
 	// Parts are the source texts of the statement's scope and conditions. If the statement does not apply, they are only
 	// those that the request does not satisfy.
 	Parts []string
+}
+
+// WithStoredPath adds the path of a request's secret to its context, if policies see one for the action and the context has none.
+func (s *Set) WithStoredPath(r Request) Request {
+	isPath := func(attribute ContextAttribute) bool { return attribute.Name == VaultPathAttribute }
+	if !r.Action.Exists() || !slices.ContainsFunc(r.Action.Spec().Context, isPath) {
+		return r
+	}
+	given := r.Context
+	r.Context = map[string]any{VaultPathAttribute: s.VaultPath(r.Resource)}
+	maps.Copy(r.Context, given)
+	return r
 }
 
 // Explain decides a request and returns the statements that led to the decision. If no permit matches, it also returns the permits that

@@ -15,11 +15,19 @@ import (
 
 const onlyAnnotation = "only"
 
-// RecognizeKeys tells the store which credentials are no plain secrets. Call it before [Store.Run].
-func (s *Store) RecognizeKeys(isKey func(namespace, name identity.Name) bool) {
+// Credentials looks up what decisions need to know of a stored credential.
+type Credentials interface {
+	// IsKey reports whether a credential is no plain secret.
+	IsKey(namespace, name identity.Name) bool
+	// VaultPath returns the path of a credential's active version, or "".
+	VaultPath(namespace, name identity.Name) string
+}
+
+// LookUpIn tells the store where to find credentials. Call it before [Store.Run].
+func (s *Store) LookUpIn(credentials Credentials) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.isKey, s.isCompiled = isKey, false
+	s.credentials, s.isCompiled = credentials, false
 }
 
 // isOnlyForSecret reports whether the statement has @only or @share, and checks the former.
@@ -58,18 +66,26 @@ func (s *Set) namesKey(r *Request) bool {
 		return r.IsAboutKey
 	}
 	r.IsLookedUp = true
-	if r.Resource.Type != Credential || s.isKey == nil {
+	if r.Resource.Type != Credential || s.credentials == nil {
 		return false
 	}
 	if s.guardsKey(r) || s.hasPermitForSecret(r.Resource) {
-		r.IsAboutKey = s.isKey(r.Resource.Namespace, r.Resource.Name)
+		r.IsAboutKey = s.credentials.IsKey(r.Resource.Namespace, r.Resource.Name)
 	}
 	return r.IsAboutKey
 }
 
 // IsKey reports whether a stored credential is an exchange's key.
 func (s *Set) IsKey(namespace, name identity.Name) bool {
-	return s.isKey != nil && s.isKey(namespace, name)
+	return s.credentials != nil && s.credentials.IsKey(namespace, name)
+}
+
+// VaultPath returns the path that a stored credential has in Vault, or "".
+func (s *Set) VaultPath(credential Resource) string {
+	if s.credentials == nil || credential.Type != Credential {
+		return ""
+	}
+	return s.credentials.VaultPath(credential.Namespace, credential.Name)
 }
 
 func (s *Set) hasPermitForSecret(credential Resource) bool {

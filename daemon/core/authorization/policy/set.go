@@ -30,11 +30,11 @@ type Set struct {
 	readsChange    bool                            // a policy reads context.loosens or context.reveals
 	requirements   map[types.PolicyID]Requirements // of the statements that have any
 
-	secretPermits map[types.PolicyID]*compiledDocument     // the permits with @only or @share
-	secrets       map[string]bool                          // the credentials and the namespaces that they name
-	parts         map[types.PolicyID]partOfPermit          // the permits of the roles for a path or a prefix
-	isKey         func(namespace, name identity.Name) bool // may be nil
-	clock         func() time.Time                         // may be nil
+	secretPermits map[types.PolicyID]*compiledDocument // the permits with @only or @share
+	secrets       map[string]bool                      // the credentials and the namespaces that they name
+	parts         map[types.PolicyID]partOfPermit      // the permits of the roles for a path or a prefix
+	credentials   Credentials                          // may be nil
+	clock         func() time.Time                     // may be nil
 }
 
 type documentKey struct{ namespace, name identity.Name }
@@ -109,7 +109,7 @@ func compileAt(old *Set, stored []Stored, now time.Time) *Set {
 	set := &Set{stored: stored, namespaces: map[identity.Name]*partition{}, documents: map[documentKey]*compiledDocument{}, requirements: map[types.PolicyID]Requirements{}}
 	set.secretPermits, set.secrets = map[types.PolicyID]*compiledDocument{}, map[string]bool{}
 	set.parts = map[types.PolicyID]partOfPermit{}
-	set.isKey, set.isWide, set.clock, set.period.asOf = old.isKey, old.isWide, old.clock, now
+	set.credentials, set.isWide, set.clock, set.period.asOf = old.credentials, old.isWide, old.clock, now
 	for _, one := range stored {
 		p := set.namespaces[one.Namespace]
 		if p == nil {

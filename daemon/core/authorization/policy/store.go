@@ -61,9 +61,9 @@ type Store struct {
 	current atomic.Pointer[Set]
 	watcher *kv.Follower
 
-	mu    sync.Mutex                               // held by Reload, so that an older set never replaces a newer one
-	last  *Set                                     // the last set that was compiled; the next one reuses its policies; guarded by mu
-	isKey func(namespace, name identity.Name) bool // see [Store.RecognizeKeys]; guarded by mu
+	mu          sync.Mutex  // held by Reload, so that an older set never replaces a newer one
+	last        *Set        // the last set that was compiled; the next one reuses its policies; guarded by mu
+	credentials Credentials // see [Store.LookUpIn]; guarded by mu
 
 	byRecord   map[kv.Target]Stored // guarded by mu
 	isCompiled bool                 // last has what byRecord has; guarded by mu
@@ -144,7 +144,7 @@ func (s *Store) reload(ctx context.Context) error {
 		return nil
 	}
 	s.last, s.isCompiled = Compile(s.last, slices.SortedFunc(maps.Values(s.byRecord), compareNames)), true
-	s.last.isKey, s.last.isWide, s.last.clock = s.isKey, s.isWide, s.Clock
+	s.last.credentials, s.last.isWide, s.last.clock = s.credentials, s.isWide, s.Clock
 	for namespace, err := range s.last.InvalidPolicies() {
 		s.log.ErrorContext(ctx, "a stored policy is invalid: every request that this namespace's policies decide is denied until you replace or delete the policy",
 			"namespace", namespace.String(), "error", err)

@@ -53,8 +53,12 @@ func (s *Set) isForOtherToken(one statement, asked *Question) bool {
 	if !s.CoversGrant(permits, use.Action, use.Resource) {
 		return true
 	}
-	path, isKnown := use.Context[VaultPathAttribute].(string)
-	return isKnown && s.ServesBeyondParts(permits, use, func() string { return path })
+	return s.ServesBeyondParts(permits, use, func() string {
+		if path, isGiven := use.Context[VaultPathAttribute].(string); isGiven {
+			return path
+		}
+		return s.VaultPath(use.Resource)
+	})
 }
 
 // permitsWithoutToken finds the workloads that get tokens only from permits with @only, and have further permits that need a token.

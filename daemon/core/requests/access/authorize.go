@@ -155,7 +155,7 @@ func (g *Grant) checkTokenGrants(policies *policy.Set) error {
 		isBeyond := !policies.CoversGrant(g.policies, wanted.Action, wanted.Resource) && (ttl > policy.OwnTokenTTL || policies.CouldPermit(use))
 		if isBeyond || policies.ServesBeyondParts(g.policies, use, func() string { return g.storedPath(wanted.Resource) }) {
 			g.policies = nil
-			return fmt.Errorf("%w: this token for %s needs a permit for token.issue; that of warder secret allow covers only its secret",
+			return fmt.Errorf("%w: this token for %s needs a permit for token.issue; that of a grant covers only the grant's secrets",
 				ErrDenied, DescribeResource(wanted.Resource))
 		}
 	}

@@ -243,6 +243,9 @@ func (s policyService) TestPolicy(ctx context.Context, request *warderv1.TestPol
 		asked.SignIn.Groups = known.SeenGroups
 	}
 	asked.SignIn.IsCreated = known.IsCreated()
+	if caller := rpc.CallerOf(ctx); caller.Sees(wanted.Namespace) {
+		asked = policies.WithStoredPath(asked)
+	}
 	verdict, findings, err := policies.Explain(asked)
 	if err != nil {
 		return nil, err
