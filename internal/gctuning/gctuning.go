@@ -29,6 +29,14 @@ const (
 	firstHeapGoal = 4 << 20
 )
 
+// The init functions of the program's libraries allocate nearly firstHeapGoal, and a collection among them makes a short command a
+// quarter slower. Go initializes this package before most of them, because it does not import package net.
+func init() {
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(2 * defaultPercent)
+	}
+}
+
 // RespectContainerLimit sets Go's memory limit to three quarters of the limit of the process's control group, unless GOMEMLIMIT is set. The
 // rest is for mapped files, and for the process with the HSM's library. Only package main calls it.
 func RespectContainerLimit() {
