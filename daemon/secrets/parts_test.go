@@ -445,3 +445,19 @@ func TestRolesForAPathStayWithinIt(t *testing.T) {
 		}
 	})
 }
+
+func TestANewPartTakesNoSecretOfAnotherUnseen(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewOperatorFixture(t)
+		f.Warder("policy grant group:teams/hr editor --path hr/*")
+		f.Fails("policy grant group:teams/ops editor --prefix ops-", "overlaps", "group:teams/hr", "whole mount")
+		f.Warder("policy grant group:teams/ops editor --prefix ops- --no-check")
+		f.Warder("policy grant group:teams/on-call reader --prefix ops-")
+
+		f.Warder("secret put --namespace other --vault-mount kv/eu --vault-path kv/eu/hr/pay --generate key", "other/hr-pay")
+		f.Warder("policy grant group:other/people editor --path kv/eu/hr/*")
+		f.Fails("policy grant group:other/ops editor --prefix hr-", "hr-pay at kv/eu/hr/pay is in both")
+		f.Warder("policy grant group:other/ops editor --prefix ops-")
+		f.Fails("secret put --namespace other --vault-path secret/ops/../hr/pay --generate key", "invalid --vault-path")
+	})
+}

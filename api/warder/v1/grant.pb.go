@@ -29,8 +29,10 @@ type PutGrantRequest struct {
 	Grant *RoleGrant             `protobuf:"bytes,1,opt,name=grant,proto3" json:"grant,omitempty"`
 	// Accepts a secret that is not stored yet. It has no effect for an owner.
 	SecretMayBeMissing bool `protobuf:"varint,2,opt,name=secret_may_be_missing,json=secretMayBeMissing,proto3" json:"secret_may_be_missing,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// Accepts a path that shares secrets with somebody's prefix, or the reverse.
+	MayOverlap    bool `protobuf:"varint,3,opt,name=may_overlap,json=mayOverlap,proto3" json:"may_overlap,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PutGrantRequest) Reset() {
@@ -73,6 +75,13 @@ func (x *PutGrantRequest) GetGrant() *RoleGrant {
 func (x *PutGrantRequest) GetSecretMayBeMissing() bool {
 	if x != nil {
 		return x.SecretMayBeMissing
+	}
+	return false
+}
+
+func (x *PutGrantRequest) GetMayOverlap() bool {
+	if x != nil {
+		return x.MayOverlap
 	}
 	return false
 }
@@ -470,10 +479,12 @@ var File_warder_v1_grant_proto protoreflect.FileDescriptor
 
 const file_warder_v1_grant_proto_rawDesc = "" +
 	"\n" +
-	"\x15warder/v1/grant.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x16warder/v1/policy.proto\"x\n" +
+	"\x15warder/v1/grant.proto\x12\twarder.v1\x1a\x1bbuf/validate/validate.proto\x1a\x16warder/v1/policy.proto\"\x99\x01\n" +
 	"\x0fPutGrantRequest\x122\n" +
 	"\x05grant\x18\x01 \x01(\v2\x14.warder.v1.RoleGrantB\x06\xbaH\x03\xc8\x01\x01R\x05grant\x121\n" +
-	"\x15secret_may_be_missing\x18\x02 \x01(\bR\x12secretMayBeMissing\"u\n" +
+	"\x15secret_may_be_missing\x18\x02 \x01(\bR\x12secretMayBeMissing\x12\x1f\n" +
+	"\vmay_overlap\x18\x03 \x01(\bR\n" +
+	"mayOverlap\"u\n" +
 	"\x10PutGrantResponse\x12)\n" +
 	"\x06policy\x18\x01 \x01(\v2\x11.warder.v1.PolicyR\x06policy\x12\x1a\n" +
 	"\bwarnings\x18\x02 \x03(\tR\bwarnings\x12\x1a\n" +

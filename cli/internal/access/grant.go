@@ -102,13 +102,13 @@ With --for, the role ends by itself, and programs that need it then stop. A perm
 			if isDryRun {
 				return showGrantText(c, g)
 			}
-			return storeGrant(c, g, &ends)
+			return storeGrant(c, &warderv1.PutGrantRequest{Grant: g, MayOverlap: skipsCheck}, &ends)
 		}),
 	}
 	ends.Add(cmd)
 	part.add(cmd)
 	cmd.Flags().BoolVar(&isDryRun, "dry-run", false, "only print the policy, such as for the folder of warder apply")
-	cmd.Flags().BoolVar(&skipsCheck, "no-check", false, "accept a --path whose first folder is data or metadata")
+	cmd.Flags().BoolVar(&skipsCheck, "no-check", false, "accept a --path that begins with data or metadata, or overlaps a --prefix")
 	return cmd
 }
 
@@ -137,12 +137,12 @@ func showGrantText(c *session.Client, g *warderv1.RoleGrant) error {
 	return c.Show(result, func(t *output.Table) { t.AppendText(p.GetText()) })
 }
 
-func storeGrant(c *session.Client, g *warderv1.RoleGrant, ends *grant.EndFlags) error {
-	reply, err := grant.Put(c, &warderv1.PutGrantRequest{Grant: g}, ends)
+func storeGrant(c *session.Client, request *warderv1.PutGrantRequest, ends *grant.EndFlags) error {
+	reply, err := grant.Put(c, request, ends)
 	if err != nil {
 		return err
 	}
-	result := describeGrant(reply.GetPolicy())
+	g, result := request.GetGrant(), describeGrant(reply.GetPolicy())
 	return c.Show(result, func(t *output.Table) {
 		t.Row("granted", g.GetWho()+" is "+describeRole(g))
 		t.RowIfSet("until", output.Time(reply.GetPolicy().GetEndsAt()))

@@ -33,6 +33,9 @@ func (o vaultPathOptions) split() (mount, path string, isBelow bool) {
 	return mount, path, isBelow
 }
 
+// isDots reports whether a part of a path is one that no client of Vault can request.
+func isDots(part string) bool { return part == "." || part == ".." }
+
 type putFunc func(c *session.Client, namespace, name string) (*warderv1.PutCredentialResponse, error)
 
 // putUnderFreeName stores a new secret under the first of its path's names that no other secret has, as an endpoint does.
@@ -81,7 +84,7 @@ func (o vaultPathOptions) addFirstOrigin(c *session.Client, request *warderv1.Ro
 func (o vaultPathOptions) withOrigin(namespace, name string, fields []*warderv1.SecretField) ([]*warderv1.SecretField, error) {
 	mount, path, isBelow := o.split()
 	switch names := vaultorigin.Names(mount, path); {
-	case !isBelow || !vaultorigin.IsPath(o.path):
+	case !isBelow || !vaultorigin.IsPath(o.path), slices.ContainsFunc(strings.Split(path, "/"), isDots):
 		return nil, failure.New("name a secret below the mount, as in --vault-path secret/prod/db", "invalid --vault-path %q", o.path)
 	case !slices.Contains(names, name):
 		for i, name := range names {

@@ -75,6 +75,9 @@ func (p Part) IsNestedWith(other Part) bool {
 	return strings.HasPrefix(p.names(), other.names()) || strings.HasPrefix(other.names(), p.names())
 }
 
+// IsWholeMount reports whether the part is a path without a folder, such as secret/*.
+func (p Part) IsWholeMount() bool { return p.Path != "" && p.names() == "" }
+
 // names returns how the names in the part begin, if the path's mount has no slash.
 func (p Part) names() string {
 	_, belowMount, _ := strings.Cut(p.folder(), "/")

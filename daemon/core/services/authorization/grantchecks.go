@@ -39,6 +39,8 @@ var (
 		problem.Hint("warder bot add lets a program use the key without seeing it"))
 	errShortens = problem.Public(problem.IllegalState, "the grant would end access earlier",
 		problem.Hint("to shorten it, first run warder policy revoke or warder secret disallow"))
+	errOverlaps = problem.Public(problem.IllegalState, "the part overlaps another",
+		problem.Hint("give all teams of a namespace paths, or all prefixes; if both should have these secrets, add --no-check"))
 	errForbidden     = problem.Public(problem.IllegalState, "the grant would have no effect", problem.Hint("change that policy first"))
 	errOwnerNeedsEnd = problem.Public(problem.IllegalState, "an owner may not do that for good", problem.Hint("add --for"))
 	errBeyondOwner   = problem.Public(problem.PermissionDenied, "an owner may not do that", problem.Hint("ask an administrator"))
@@ -140,6 +142,41 @@ func (s grantService) checkKeepsTime(ctx context.Context, g grant.Grant) error {
 	return nil
 }
 
+// checkStandsApart refuses a new part that shares secrets with another although neither's text shows it. That happens between a path
+// and a prefix, because a secret's name leaves out its mount, and need not follow its path.
+func (s grantService) checkStandsApart(reviewer *policy.Reviewer, g grant.Grant) error {
+	var others []grant.Grant
+	for _, stored := range reviewer.Stored.Grants() {
+		other := *stored.Grant
+		if other.Namespace != g.Namespace || !other.IsPattern() || other.HasEnded(s.policies.Clock()) {
+			continue
+		}
+		if other.Includes(g.Part, "") { // the part is not new
+			return nil
+		}
+		if !other.IsNestedWith(g.Part) && (other.Path == "") != (g.Path == "") {
+			others = append(others, other)
+		}
+	}
+	if len(others) == 0 || reviewer.Credentials == nil {
+		return nil
+	}
+	for _, other := range others {
+		if other.IsWholeMount() || g.IsWholeMount() {
+			return fmt.Errorf("%w: %s has %s, and the secrets of a whole mount can have any name", errOverlaps, other.Who, other.Access())
+		}
+	}
+	for secret := range reviewer.Credentials(g.Namespace, identity.Name{}) {
+		name, path := secret.Name.String(), reviewer.Stored.VaultPath(secret)
+		for _, other := range others {
+			if g.HasSecret(name, path) && other.HasSecret(name, path) {
+				return fmt.Errorf("%w: %s has %s, and %s at %s is in both", errOverlaps, other.Who, other.Access(), name, path)
+			}
+		}
+	}
+	return nil
+}
+
 func (s grantService) checkGrantee(g grant.Grant) error {
 	principal, isIdentity := g.Who.Principal()
 	if !isIdentity {
@@ -205,7 +242,7 @@ func (s grantService) checkOwnerMayChange(
 	}
 	lasting := slices.DeleteFunc(slices.Clone(including), g.Outlasts)
 	if len(lasting) == 0 {
-		return nil, fmt.Errorf("%w: the grant must end with your role, by %s", errBeyondOwner, including[0].End.Format(time.RFC3339))
+		return nil, fmt.Errorf("%w: the grant lasts longer than your role, which ends at %s", errBeyondOwner, including[0].End.Format(time.RFC3339))
 	}
 	known := s.granteeOf(g)
 	isColleague := g.Who.Namespace == caller.Principal.Namespace || known.IsCreated()

@@ -43,7 +43,7 @@ func newGrantService(policies policyService, n *feature.Node) *rpc.Service {
 	return rpc.NewService[warderv1connect.GrantServiceHandler](warderv1connect.RegisterGrantServiceHandler, s, rpc.Rows{
 		"PutGrant": {
 			Action: policy.PolicyWrite, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: s.putGrantTarget,
-			Judge: judgePutGrant, JudgedFields: 9, Asks: asOwner,
+			Judge: judgePutGrant, JudgedFields: 10, Asks: asOwner,
 		},
 		"EndGrant": {
 			Action: policy.PolicyWrite, Callers: access.Registered | access.Local, Limit: ratelimit.Admin, Resolve: s.endGrantTarget,
@@ -179,6 +179,11 @@ func (s grantService) storeGrant(
 	}
 	if err := s.checkKeepsTime(ctx, g); err != nil {
 		return nil, err
+	}
+	if g.IsPattern() && !request.GetMayOverlap() {
+		if err := s.checkStandsApart(reviewer, g); err != nil {
+			return nil, err
+		}
 	}
 	warnings, coverage, err := reviewer.Check(write.Document)
 	if err != nil {
