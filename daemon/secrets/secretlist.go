@@ -239,7 +239,7 @@ type listedKind struct {
 type listRights struct {
 	list   policy.Decision // of credential.read on the namespace
 	signIn policy.SignIn
-	mayUse func(name identity.Name) bool // see [policy.Set.MayPermitIn]
+	mayUse func(name identity.Name) bool // see [policy.Set.MayPermitIn]; nil unless list is denied
 }
 
 func (l secretList) rightsIn(ctx context.Context, kind listedKind) listRights {
@@ -248,7 +248,10 @@ func (l secretList) rightsIn(ctx context.Context, kind listedKind) listRights {
 		caller := rpc.CallerOf(ctx)
 		asked := caller.PolicyRequest(policy.CredentialRead, policy.Resource{Type: policy.Namespace, Namespace: kind.namespace}, nil)
 		asked.IsAboutKey = kind.isKey
-		rights = listRights{l.rules.Decide(asked), asked.SignIn, l.rules.MayPermitIn(asked, policy.CredentialRead, policy.CredentialReveal)}
+		rights = listRights{list: l.rules.Decide(asked), signIn: asked.SignIn}
+		if rights.list.Denied() {
+			rights.mayUse = l.rules.MayPermitIn(asked, policy.CredentialRead, policy.CredentialReveal)
+		}
 		l.rights[kind] = rights
 	}
 	return rights

@@ -60,16 +60,29 @@ func (s *Set) decideQuery(q *cedarQuery) Decision {
 	return s.demandApproval(&q.source, decision)
 }
 
-// candidates yields the statements whose scope can match the principal, in the form that form returns. It skips those whose form is nil.
+// candidates yields the statements whose scope can match the request, in the form that form returns. It skips those whose form is nil.
 func (q *cedarQuery) candidates(form func(statement) *cedar.Policy) statements {
 	return func(yield func(types.PolicyID, *cedar.Policy) bool) {
-		for _, p := range q.partitions {
-			for _, scope := range q.scopes {
-				for _, s := range p.index[scope] {
-					if q.ignores(s) {
-						continue
-					}
-					if policy := form(s); policy != nil && !yield(s.id, policy) {
+		for s := range q.inScope {
+			if q.ignores(s) {
+				continue
+			}
+			if policy := form(s); policy != nil && !yield(s.id, policy) {
+				return
+			}
+		}
+	}
+}
+
+// inScope yields the statements whose scope can match the principal and the resource.
+func (q *cedarQuery) inScope(yield func(statement) bool) {
+	resources := slices.Compact([]types.EntityUID{{}, q.request.Resource, namespaceEntity(q.source.Resource.Namespace)})
+	for _, p := range q.partitions {
+		for _, scope := range q.scopes {
+			positions := p.byResource[scope]
+			for _, resource := range resources {
+				for _, i := range positions[resource] {
+					if !yield(p.all[i]) {
 						return
 					}
 				}

@@ -76,9 +76,11 @@ type scopeKey struct {
 
 // partition contains the compiled policies of one namespace.
 type partition struct {
-	all    []statement
-	index  map[scopeKey][]statement
-	broken error // why stored policies are invalid; if not nil, every request that this namespace's policies decide is denied
+	all   []statement
+	index map[scopeKey][]statement
+	// byResource has the positions in all. Its inner key is the result of [statement.resourceKey].
+	byResource map[scopeKey]map[types.EntityUID][]int
+	broken     error // why stored policies are invalid; if not nil, every request that this namespace's policies decide is denied
 
 	strictest    Requirements // the requirements of all statements together
 	namesRenewal bool         // a statement names DeviceRenew
@@ -86,9 +88,24 @@ type partition struct {
 	forbids *partition // the same without permits; nil if nothing is left
 }
 
-func newPartition() *partition { return &partition{index: map[scopeKey][]statement{}} }
+func newPartition() *partition {
+	return &partition{index: map[scopeKey][]statement{}, byResource: map[scopeKey]map[types.EntityUID][]int{}}
+}
+
+// resourceKey returns the one resource or namespace that a statement's scope is for, or the zero entity.
+func (s statement) resourceKey() types.EntityUID {
+	if entity := scopeEntity(s.tree().Resource); entity.Type != "Group" { // a device that asks about itself is in its groups
+		return entity
+	}
+	return types.EntityUID{}
+}
 
 func (p *partition) add(s statement) {
+	if p.byResource[s.scope] == nil {
+		p.byResource[s.scope] = map[types.EntityUID][]int{}
+	}
+	positions, key := p.byResource[s.scope], s.resourceKey()
+	positions[key] = append(positions[key], len(p.all))
 	p.all, p.index[s.scope] = append(p.all, s), append(p.index[s.scope], s)
 	if !s.requirements.IsZero() {
 		p.strictest = p.strictest.And(s.requirements)
