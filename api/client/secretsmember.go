@@ -61,5 +61,5 @@ func (s *SecretStore) ReadEarlier(ctx context.Context, name string, version uint
 	if err != nil {
 		return TaggedSecret{}, fmt.Errorf("read version %d of %s: %w", version, name, err)
 	}
-	return TaggedSecret{secretOf(response), response.GetTag(), response.GetCreatedAt().AsTime()}, nil
+	return TaggedSecret{SecretOf(response), response.GetTag(), response.GetCreatedAt().AsTime()}, nil
 }

@@ -76,7 +76,7 @@ func (s *SecretStore) read(ctx context.Context, name string, entry secretEntry, 
 	if err != nil {
 		return entry, fmt.Errorf("read credential %s: %w", name, err)
 	}
-	next := secretEntry{secret: secretOf(response), tag: response.GetTag(), storedAt: response.GetCreatedAt().AsTime()}
+	next := secretEntry{secret: SecretOf(response), tag: response.GetTag(), storedAt: response.GetCreatedAt().AsTime()}
 	if response.GetCreatedAt() == nil || !next.storedAt.Before(entry.storedAt) || maps.Equal(next.secret.Fields, entry.secret.Fields) {
 		return next, nil
 	}
@@ -120,10 +120,11 @@ func (c *Client) ReadCredentialAt(ctx context.Context, fullName, vaultPath strin
 	if err != nil {
 		return Secret{}, err
 	}
-	return secretOf(response), nil
+	return SecretOf(response), nil
 }
 
-func secretOf(response *warderv1.RevealCredentialResponse) Secret {
+// SecretOf returns the version that a response of RevealCredential has.
+func SecretOf(response *warderv1.RevealCredentialResponse) Secret {
 	secret := Secret{response.GetVersion(), map[string]string{}}
 	for _, field := range response.GetFields() {
 		secret.Fields[field.GetName()] = string(field.GetValue())

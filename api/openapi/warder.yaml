@@ -11444,6 +11444,10 @@ components:
           type: boolean
           title: secret_may_be_missing
           description: Accepts a secret that is not stored yet. It has no effect for an owner.
+        mayOverlap:
+          type: boolean
+          title: may_overlap
+          description: Accepts a path that shares secrets with somebody's prefix, or the reverse.
       title: PutGrantRequest
       required:
         - grant
@@ -12922,6 +12926,49 @@ components:
             $ref: '#/components/schemas/warder.v1.VaultLabel'
           title: vault_labels
       title: RevealCredentialResponse
+      additionalProperties: false
+    warder.v1.RevealCredentialsRequest:
+      type: object
+      properties:
+        namespace:
+          type: string
+          title: namespace
+          maxLength: 63
+          pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
+        names:
+          type: array
+          items:
+            type: string
+            maxLength: 63
+            pattern: ^[a-z0-9]+(-[a-z0-9]+)*$
+          title: names
+          maxItems: 1000
+      title: RevealCredentialsRequest
+      additionalProperties: false
+    warder.v1.RevealCredentialsResponse:
+      type: object
+      properties:
+        credentials:
+          type: object
+          title: credentials
+          additionalProperties:
+            title: value
+            $ref: '#/components/schemas/warder.v1.RevealCredentialResponse'
+          description: |-
+            The active versions, by name. The node stops reading at the first refusal, or when the response is full. RevealCredential returns
+             the value or the error for a name that is missing here.
+      title: RevealCredentialsResponse
+      additionalProperties: false
+    warder.v1.RevealCredentialsResponse.CredentialsEntry:
+      type: object
+      properties:
+        key:
+          type: string
+          title: key
+        value:
+          title: value
+          $ref: '#/components/schemas/warder.v1.RevealCredentialResponse'
+      title: CredentialsEntry
       additionalProperties: false
     warder.v1.ReviewAccessRequest:
       type: object
@@ -19044,6 +19091,44 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/warder.v1.RevealCredentialResponse'
+  /warder.v1.CredentialService/RevealCredentials:
+    post:
+      tags:
+        - CredentialService
+      summary: RevealCredentials
+      description: |-
+        RevealCredentials saves an operator the round trips of many calls of RevealCredential. The node decides and records each read
+         as such a call.
+      operationId: CredentialService_RevealCredentials
+      parameters:
+        - name: Connect-Protocol-Version
+          in: header
+          required: true
+          schema:
+            $ref: '#/components/schemas/connect-protocol-version'
+        - name: Connect-Timeout-Ms
+          in: header
+          schema:
+            $ref: '#/components/schemas/connect-timeout-header'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/warder.v1.RevealCredentialsRequest'
+        required: true
+      responses:
+        default:
+          description: Error
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/connect.error'
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/warder.v1.RevealCredentialsResponse'
   /warder.v1.CredentialService/RotateCredential:
     post:
       tags:

@@ -85,6 +85,7 @@ func NewCredentialService(
 			Action: policy.CredentialReveal, Callers: access.Registered, Limit: ratelimit.Read, NeedsToken: true, Resolve: s.revealTarget,
 			OmitsUnreadFacts: true, InlineTokenFor: policy.Credential,
 		},
+		"RevealCredentials": {Open: true, Callers: access.Registered, Limit: ratelimit.Read, Resolve: rpc.OperatorTarget},
 		"RotateCredential": {
 			Action: policy.CredentialRotate, Callers: access.Registered, Limit: ratelimit.Write, Resolve: s.conditionalTarget,
 			Judge: access.Both(access.Both(rotatesSecret, judgeKeptExpiry(clock)), withPresent(clock, judgeReplacement)), JudgedFields: 27,
@@ -115,6 +116,7 @@ func NewCredentialService(
 		},
 	}).ForWorkloads("PutCredential", "RotateCredential", "DeleteCredential").
 		WithLargeRequests(maxLargeMessage, "PutCredential", "RotateCredential").
+		WithSteps(rpc.NewStep(s.RevealCredential)).
 		WithFastPaths(rpc.NewFastPath("RevealCredential", s.RevealCredential), rpc.NewFastPath("PutCredential", s.PutCredential), rpc.NewFastPath("SignWithCredential", s.SignWithCredential))
 }
 

@@ -1431,6 +1431,104 @@ func (x *RevealCredentialResponse) GetVaultLabels() []*VaultLabel {
 	return nil
 }
 
+type RevealCredentialsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Namespace     string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	Names         []string               `protobuf:"bytes,2,rep,name=names,proto3" json:"names,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RevealCredentialsRequest) Reset() {
+	*x = RevealCredentialsRequest{}
+	mi := &file_warder_v1_credential_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RevealCredentialsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RevealCredentialsRequest) ProtoMessage() {}
+
+func (x *RevealCredentialsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_credential_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RevealCredentialsRequest.ProtoReflect.Descriptor instead.
+func (*RevealCredentialsRequest) Descriptor() ([]byte, []int) {
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *RevealCredentialsRequest) GetNamespace() string {
+	if x != nil {
+		return x.Namespace
+	}
+	return ""
+}
+
+func (x *RevealCredentialsRequest) GetNames() []string {
+	if x != nil {
+		return x.Names
+	}
+	return nil
+}
+
+type RevealCredentialsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The active versions, by name. The node stops reading at the first refusal, or when the response is full. RevealCredential returns
+	// the value or the error for a name that is missing here.
+	Credentials   map[string]*RevealCredentialResponse `protobuf:"bytes,1,rep,name=credentials,proto3" json:"credentials,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RevealCredentialsResponse) Reset() {
+	*x = RevealCredentialsResponse{}
+	mi := &file_warder_v1_credential_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RevealCredentialsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RevealCredentialsResponse) ProtoMessage() {}
+
+func (x *RevealCredentialsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_warder_v1_credential_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RevealCredentialsResponse.ProtoReflect.Descriptor instead.
+func (*RevealCredentialsResponse) Descriptor() ([]byte, []int) {
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *RevealCredentialsResponse) GetCredentials() map[string]*RevealCredentialResponse {
+	if x != nil {
+		return x.Credentials
+	}
+	return nil
+}
+
 // VaultVersion is a version as Vault's clients see it.
 type VaultVersion struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
@@ -1446,7 +1544,7 @@ type VaultVersion struct {
 
 func (x *VaultVersion) Reset() {
 	*x = VaultVersion{}
-	mi := &file_warder_v1_credential_proto_msgTypes[16]
+	mi := &file_warder_v1_credential_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1458,7 +1556,7 @@ func (x *VaultVersion) String() string {
 func (*VaultVersion) ProtoMessage() {}
 
 func (x *VaultVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[16]
+	mi := &file_warder_v1_credential_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1471,7 +1569,7 @@ func (x *VaultVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VaultVersion.ProtoReflect.Descriptor instead.
 func (*VaultVersion) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{16}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *VaultVersion) GetNumber() uint32 {
@@ -1513,7 +1611,7 @@ type VaultLabel struct {
 
 func (x *VaultLabel) Reset() {
 	*x = VaultLabel{}
-	mi := &file_warder_v1_credential_proto_msgTypes[17]
+	mi := &file_warder_v1_credential_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1525,7 +1623,7 @@ func (x *VaultLabel) String() string {
 func (*VaultLabel) ProtoMessage() {}
 
 func (x *VaultLabel) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[17]
+	mi := &file_warder_v1_credential_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1538,7 +1636,7 @@ func (x *VaultLabel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VaultLabel.ProtoReflect.Descriptor instead.
 func (*VaultLabel) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{17}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *VaultLabel) GetKey() string {
@@ -1569,7 +1667,7 @@ type VaultCondition struct {
 
 func (x *VaultCondition) Reset() {
 	*x = VaultCondition{}
-	mi := &file_warder_v1_credential_proto_msgTypes[18]
+	mi := &file_warder_v1_credential_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1581,7 +1679,7 @@ func (x *VaultCondition) String() string {
 func (*VaultCondition) ProtoMessage() {}
 
 func (x *VaultCondition) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[18]
+	mi := &file_warder_v1_credential_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1594,7 +1692,7 @@ func (x *VaultCondition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VaultCondition.ProtoReflect.Descriptor instead.
 func (*VaultCondition) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{18}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *VaultCondition) GetPath() string {
@@ -1650,7 +1748,7 @@ type RotateCredentialRequest struct {
 
 func (x *RotateCredentialRequest) Reset() {
 	*x = RotateCredentialRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[19]
+	mi := &file_warder_v1_credential_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1662,7 +1760,7 @@ func (x *RotateCredentialRequest) String() string {
 func (*RotateCredentialRequest) ProtoMessage() {}
 
 func (x *RotateCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[19]
+	mi := &file_warder_v1_credential_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1675,7 +1773,7 @@ func (x *RotateCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateCredentialRequest.ProtoReflect.Descriptor instead.
 func (*RotateCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{19}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RotateCredentialRequest) GetNamespace() string {
@@ -1811,7 +1909,7 @@ type RotateCredentialResponse struct {
 
 func (x *RotateCredentialResponse) Reset() {
 	*x = RotateCredentialResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[20]
+	mi := &file_warder_v1_credential_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1823,7 +1921,7 @@ func (x *RotateCredentialResponse) String() string {
 func (*RotateCredentialResponse) ProtoMessage() {}
 
 func (x *RotateCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[20]
+	mi := &file_warder_v1_credential_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1836,7 +1934,7 @@ func (x *RotateCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateCredentialResponse.ProtoReflect.Descriptor instead.
 func (*RotateCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{20}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RotateCredentialResponse) GetCredential() *Credential {
@@ -1900,7 +1998,7 @@ type SetCredentialEnvironmentRequest struct {
 
 func (x *SetCredentialEnvironmentRequest) Reset() {
 	*x = SetCredentialEnvironmentRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[21]
+	mi := &file_warder_v1_credential_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1912,7 +2010,7 @@ func (x *SetCredentialEnvironmentRequest) String() string {
 func (*SetCredentialEnvironmentRequest) ProtoMessage() {}
 
 func (x *SetCredentialEnvironmentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[21]
+	mi := &file_warder_v1_credential_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1925,7 +2023,7 @@ func (x *SetCredentialEnvironmentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetCredentialEnvironmentRequest.ProtoReflect.Descriptor instead.
 func (*SetCredentialEnvironmentRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{21}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SetCredentialEnvironmentRequest) GetNamespace() string {
@@ -1958,7 +2056,7 @@ type SetCredentialEnvironmentResponse struct {
 
 func (x *SetCredentialEnvironmentResponse) Reset() {
 	*x = SetCredentialEnvironmentResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[22]
+	mi := &file_warder_v1_credential_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1970,7 +2068,7 @@ func (x *SetCredentialEnvironmentResponse) String() string {
 func (*SetCredentialEnvironmentResponse) ProtoMessage() {}
 
 func (x *SetCredentialEnvironmentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[22]
+	mi := &file_warder_v1_credential_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1983,7 +2081,7 @@ func (x *SetCredentialEnvironmentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetCredentialEnvironmentResponse.ProtoReflect.Descriptor instead.
 func (*SetCredentialEnvironmentResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{22}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *SetCredentialEnvironmentResponse) GetCredential() *Credential {
@@ -2005,7 +2103,7 @@ type HttpHeader struct {
 
 func (x *HttpHeader) Reset() {
 	*x = HttpHeader{}
-	mi := &file_warder_v1_credential_proto_msgTypes[23]
+	mi := &file_warder_v1_credential_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2017,7 +2115,7 @@ func (x *HttpHeader) String() string {
 func (*HttpHeader) ProtoMessage() {}
 
 func (x *HttpHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[23]
+	mi := &file_warder_v1_credential_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2030,7 +2128,7 @@ func (x *HttpHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HttpHeader.ProtoReflect.Descriptor instead.
 func (*HttpHeader) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{23}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *HttpHeader) GetName() string {
@@ -2060,7 +2158,7 @@ type HttpRequest struct {
 
 func (x *HttpRequest) Reset() {
 	*x = HttpRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[24]
+	mi := &file_warder_v1_credential_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2072,7 +2170,7 @@ func (x *HttpRequest) String() string {
 func (*HttpRequest) ProtoMessage() {}
 
 func (x *HttpRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[24]
+	mi := &file_warder_v1_credential_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2085,7 +2183,7 @@ func (x *HttpRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HttpRequest.ProtoReflect.Descriptor instead.
 func (*HttpRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{24}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *HttpRequest) GetMethod() HttpMethod {
@@ -2127,7 +2225,7 @@ type SignWithCredentialRequest struct {
 
 func (x *SignWithCredentialRequest) Reset() {
 	*x = SignWithCredentialRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[25]
+	mi := &file_warder_v1_credential_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2139,7 +2237,7 @@ func (x *SignWithCredentialRequest) String() string {
 func (*SignWithCredentialRequest) ProtoMessage() {}
 
 func (x *SignWithCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[25]
+	mi := &file_warder_v1_credential_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2152,7 +2250,7 @@ func (x *SignWithCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignWithCredentialRequest.ProtoReflect.Descriptor instead.
 func (*SignWithCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{25}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *SignWithCredentialRequest) GetNamespace() string {
@@ -2188,7 +2286,7 @@ type SignWithCredentialResponse struct {
 
 func (x *SignWithCredentialResponse) Reset() {
 	*x = SignWithCredentialResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[26]
+	mi := &file_warder_v1_credential_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2200,7 +2298,7 @@ func (x *SignWithCredentialResponse) String() string {
 func (*SignWithCredentialResponse) ProtoMessage() {}
 
 func (x *SignWithCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[26]
+	mi := &file_warder_v1_credential_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2213,7 +2311,7 @@ func (x *SignWithCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignWithCredentialResponse.ProtoReflect.Descriptor instead.
 func (*SignWithCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{26}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *SignWithCredentialResponse) GetRequest() *HttpRequest {
@@ -2255,7 +2353,7 @@ type DestroyCredentialVersionRequest struct {
 
 func (x *DestroyCredentialVersionRequest) Reset() {
 	*x = DestroyCredentialVersionRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[27]
+	mi := &file_warder_v1_credential_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2267,7 +2365,7 @@ func (x *DestroyCredentialVersionRequest) String() string {
 func (*DestroyCredentialVersionRequest) ProtoMessage() {}
 
 func (x *DestroyCredentialVersionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[27]
+	mi := &file_warder_v1_credential_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2280,7 +2378,7 @@ func (x *DestroyCredentialVersionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DestroyCredentialVersionRequest.ProtoReflect.Descriptor instead.
 func (*DestroyCredentialVersionRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{27}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *DestroyCredentialVersionRequest) GetNamespace() string {
@@ -2337,7 +2435,7 @@ type DestroyCredentialVersionResponse struct {
 
 func (x *DestroyCredentialVersionResponse) Reset() {
 	*x = DestroyCredentialVersionResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[28]
+	mi := &file_warder_v1_credential_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2349,7 +2447,7 @@ func (x *DestroyCredentialVersionResponse) String() string {
 func (*DestroyCredentialVersionResponse) ProtoMessage() {}
 
 func (x *DestroyCredentialVersionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[28]
+	mi := &file_warder_v1_credential_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2362,7 +2460,7 @@ func (x *DestroyCredentialVersionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DestroyCredentialVersionResponse.ProtoReflect.Descriptor instead.
 func (*DestroyCredentialVersionResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{28}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *DestroyCredentialVersionResponse) GetCredential() *Credential {
@@ -2403,7 +2501,7 @@ type DeleteCredentialRequest struct {
 
 func (x *DeleteCredentialRequest) Reset() {
 	*x = DeleteCredentialRequest{}
-	mi := &file_warder_v1_credential_proto_msgTypes[29]
+	mi := &file_warder_v1_credential_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2415,7 +2513,7 @@ func (x *DeleteCredentialRequest) String() string {
 func (*DeleteCredentialRequest) ProtoMessage() {}
 
 func (x *DeleteCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[29]
+	mi := &file_warder_v1_credential_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2428,7 +2526,7 @@ func (x *DeleteCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteCredentialRequest.ProtoReflect.Descriptor instead.
 func (*DeleteCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{29}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *DeleteCredentialRequest) GetNamespace() string {
@@ -2487,7 +2585,7 @@ type DeleteCredentialResponse struct {
 
 func (x *DeleteCredentialResponse) Reset() {
 	*x = DeleteCredentialResponse{}
-	mi := &file_warder_v1_credential_proto_msgTypes[30]
+	mi := &file_warder_v1_credential_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2499,7 +2597,7 @@ func (x *DeleteCredentialResponse) String() string {
 func (*DeleteCredentialResponse) ProtoMessage() {}
 
 func (x *DeleteCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_warder_v1_credential_proto_msgTypes[30]
+	mi := &file_warder_v1_credential_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2512,7 +2610,7 @@ func (x *DeleteCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteCredentialResponse.ProtoReflect.Descriptor instead.
 func (*DeleteCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_warder_v1_credential_proto_rawDescGZIP(), []int{30}
+	return file_warder_v1_credential_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *DeleteCredentialResponse) GetRestorableUntil() *timestamppb.Timestamp {
@@ -2661,7 +2759,15 @@ const file_warder_v1_credential_proto_rawDesc = "" +
 	"created_at\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\tcreatedAt\x12<\n" +
 	"\rvault_version\x18\a \x01(\v2\x17.warder.v1.VaultVersionR\fvaultVersion\x128\n" +
 	"\fvault_labels\x18\b \x03(\v2\x15.warder.v1.VaultLabelR\vvaultLabelsB\x06\n" +
-	"\x04_tag\"\xba\x01\n" +
+	"\x04_tag\"\x9c\x01\n" +
+	"\x18RevealCredentialsRequest\x12?\n" +
+	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x12?\n" +
+	"\x05names\x18\x02 \x03(\tB)\xbaH&\x92\x01#\x10\xe8\a\"\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x05names\"\xd9\x01\n" +
+	"\x19RevealCredentialsResponse\x12W\n" +
+	"\vcredentials\x18\x01 \x03(\v25.warder.v1.RevealCredentialsResponse.CredentialsEntryR\vcredentials\x1ac\n" +
+	"\x10CredentialsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x129\n" +
+	"\x05value\x18\x02 \x01(\v2#.warder.v1.RevealCredentialResponseR\x05value:\x028\x01\"\xba\x01\n" +
 	"\fVaultVersion\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x129\n" +
 	"\n" +
@@ -2778,13 +2884,14 @@ const file_warder_v1_credential_proto_rawDesc = "" +
 	"\x17ENDPOINT_CLASS_TRANSFER\x10\x04\x12\x1b\n" +
 	"\x17ENDPOINT_CLASS_WITHDRAW\x10\x05\x12!\n" +
 	"\x1dENDPOINT_CLASS_KEY_MANAGEMENT\x10\x06\x12\x18\n" +
-	"\x14ENDPOINT_CLASS_TOKEN\x10\a2\xec\a\n" +
+	"\x14ENDPOINT_CLASS_TOKEN\x10\a2\xd1\b\n" +
 	"\x11CredentialService\x12R\n" +
 	"\rPutCredential\x12\x1f.warder.v1.PutCredentialRequest\x1a .warder.v1.PutCredentialResponse\x12]\n" +
 	"\x0fListCredentials\x12!.warder.v1.ListCredentialsRequest\x1a\".warder.v1.ListCredentialsResponse\"\x03\x90\x02\x02\x12]\n" +
 	"\x0fListVaultFolder\x12!.warder.v1.ListVaultFolderRequest\x1a\".warder.v1.ListVaultFolderResponse\"\x03\x90\x02\x02\x12W\n" +
 	"\rGetCredential\x12\x1f.warder.v1.GetCredentialRequest\x1a .warder.v1.GetCredentialResponse\"\x03\x90\x02\x02\x12`\n" +
-	"\x10RevealCredential\x12\".warder.v1.RevealCredentialRequest\x1a#.warder.v1.RevealCredentialResponse\"\x03\x90\x02\x02\x12[\n" +
+	"\x10RevealCredential\x12\".warder.v1.RevealCredentialRequest\x1a#.warder.v1.RevealCredentialResponse\"\x03\x90\x02\x02\x12c\n" +
+	"\x11RevealCredentials\x12#.warder.v1.RevealCredentialsRequest\x1a$.warder.v1.RevealCredentialsResponse\"\x03\x90\x02\x02\x12[\n" +
 	"\x10RotateCredential\x12\".warder.v1.RotateCredentialRequest\x1a#.warder.v1.RotateCredentialResponse\x12s\n" +
 	"\x18SetCredentialEnvironment\x12*.warder.v1.SetCredentialEnvironmentRequest\x1a+.warder.v1.SetCredentialEnvironmentResponse\x12f\n" +
 	"\x12SignWithCredential\x12$.warder.v1.SignWithCredentialRequest\x1a%.warder.v1.SignWithCredentialResponse\"\x03\x90\x02\x02\x12s\n" +
@@ -2804,7 +2911,7 @@ func file_warder_v1_credential_proto_rawDescGZIP() []byte {
 }
 
 var file_warder_v1_credential_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_warder_v1_credential_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
+var file_warder_v1_credential_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
 var file_warder_v1_credential_proto_goTypes = []any{
 	(HttpMethod)(0),                          // 0: warder.v1.HttpMethod
 	(EndpointClass)(0),                       // 1: warder.v1.EndpointClass
@@ -2824,96 +2931,103 @@ var file_warder_v1_credential_proto_goTypes = []any{
 	(*GetCredentialResponse)(nil),            // 15: warder.v1.GetCredentialResponse
 	(*RevealCredentialRequest)(nil),          // 16: warder.v1.RevealCredentialRequest
 	(*RevealCredentialResponse)(nil),         // 17: warder.v1.RevealCredentialResponse
-	(*VaultVersion)(nil),                     // 18: warder.v1.VaultVersion
-	(*VaultLabel)(nil),                       // 19: warder.v1.VaultLabel
-	(*VaultCondition)(nil),                   // 20: warder.v1.VaultCondition
-	(*RotateCredentialRequest)(nil),          // 21: warder.v1.RotateCredentialRequest
-	(*RotateCredentialResponse)(nil),         // 22: warder.v1.RotateCredentialResponse
-	(*SetCredentialEnvironmentRequest)(nil),  // 23: warder.v1.SetCredentialEnvironmentRequest
-	(*SetCredentialEnvironmentResponse)(nil), // 24: warder.v1.SetCredentialEnvironmentResponse
-	(*HttpHeader)(nil),                       // 25: warder.v1.HttpHeader
-	(*HttpRequest)(nil),                      // 26: warder.v1.HttpRequest
-	(*SignWithCredentialRequest)(nil),        // 27: warder.v1.SignWithCredentialRequest
-	(*SignWithCredentialResponse)(nil),       // 28: warder.v1.SignWithCredentialResponse
-	(*DestroyCredentialVersionRequest)(nil),  // 29: warder.v1.DestroyCredentialVersionRequest
-	(*DestroyCredentialVersionResponse)(nil), // 30: warder.v1.DestroyCredentialVersionResponse
-	(*DeleteCredentialRequest)(nil),          // 31: warder.v1.DeleteCredentialRequest
-	(*DeleteCredentialResponse)(nil),         // 32: warder.v1.DeleteCredentialResponse
-	(VersionState)(0),                        // 33: warder.v1.VersionState
-	(*timestamppb.Timestamp)(nil),            // 34: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),              // 35: google.protobuf.Duration
+	(*RevealCredentialsRequest)(nil),         // 18: warder.v1.RevealCredentialsRequest
+	(*RevealCredentialsResponse)(nil),        // 19: warder.v1.RevealCredentialsResponse
+	(*VaultVersion)(nil),                     // 20: warder.v1.VaultVersion
+	(*VaultLabel)(nil),                       // 21: warder.v1.VaultLabel
+	(*VaultCondition)(nil),                   // 22: warder.v1.VaultCondition
+	(*RotateCredentialRequest)(nil),          // 23: warder.v1.RotateCredentialRequest
+	(*RotateCredentialResponse)(nil),         // 24: warder.v1.RotateCredentialResponse
+	(*SetCredentialEnvironmentRequest)(nil),  // 25: warder.v1.SetCredentialEnvironmentRequest
+	(*SetCredentialEnvironmentResponse)(nil), // 26: warder.v1.SetCredentialEnvironmentResponse
+	(*HttpHeader)(nil),                       // 27: warder.v1.HttpHeader
+	(*HttpRequest)(nil),                      // 28: warder.v1.HttpRequest
+	(*SignWithCredentialRequest)(nil),        // 29: warder.v1.SignWithCredentialRequest
+	(*SignWithCredentialResponse)(nil),       // 30: warder.v1.SignWithCredentialResponse
+	(*DestroyCredentialVersionRequest)(nil),  // 31: warder.v1.DestroyCredentialVersionRequest
+	(*DestroyCredentialVersionResponse)(nil), // 32: warder.v1.DestroyCredentialVersionResponse
+	(*DeleteCredentialRequest)(nil),          // 33: warder.v1.DeleteCredentialRequest
+	(*DeleteCredentialResponse)(nil),         // 34: warder.v1.DeleteCredentialResponse
+	nil,                                      // 35: warder.v1.RevealCredentialsResponse.CredentialsEntry
+	(VersionState)(0),                        // 36: warder.v1.VersionState
+	(*timestamppb.Timestamp)(nil),            // 37: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),              // 38: google.protobuf.Duration
 }
 var file_warder_v1_credential_proto_depIdxs = []int32{
-	33, // 0: warder.v1.CredentialVersion.state:type_name -> warder.v1.VersionState
-	34, // 1: warder.v1.CredentialVersion.created_at:type_name -> google.protobuf.Timestamp
-	34, // 2: warder.v1.CredentialVersion.retired_at:type_name -> google.protobuf.Timestamp
-	34, // 3: warder.v1.CredentialVersion.destroy_at:type_name -> google.protobuf.Timestamp
-	34, // 4: warder.v1.CredentialVersion.expires_at:type_name -> google.protobuf.Timestamp
+	36, // 0: warder.v1.CredentialVersion.state:type_name -> warder.v1.VersionState
+	37, // 1: warder.v1.CredentialVersion.created_at:type_name -> google.protobuf.Timestamp
+	37, // 2: warder.v1.CredentialVersion.retired_at:type_name -> google.protobuf.Timestamp
+	37, // 3: warder.v1.CredentialVersion.destroy_at:type_name -> google.protobuf.Timestamp
+	37, // 4: warder.v1.CredentialVersion.expires_at:type_name -> google.protobuf.Timestamp
 	3,  // 5: warder.v1.Credential.versions:type_name -> warder.v1.CredentialVersion
-	34, // 6: warder.v1.Credential.created_at:type_name -> google.protobuf.Timestamp
-	34, // 7: warder.v1.Credential.expires_at:type_name -> google.protobuf.Timestamp
-	34, // 8: warder.v1.SecretMetadata.expires_at:type_name -> google.protobuf.Timestamp
+	37, // 6: warder.v1.Credential.created_at:type_name -> google.protobuf.Timestamp
+	37, // 7: warder.v1.Credential.expires_at:type_name -> google.protobuf.Timestamp
+	37, // 8: warder.v1.SecretMetadata.expires_at:type_name -> google.protobuf.Timestamp
 	2,  // 9: warder.v1.PutCredentialRequest.fields:type_name -> warder.v1.SecretField
 	5,  // 10: warder.v1.PutCredentialRequest.metadata:type_name -> warder.v1.SecretMetadata
 	6,  // 11: warder.v1.PutCredentialRequest.copied_from:type_name -> warder.v1.CopySource
-	20, // 12: warder.v1.PutCredentialRequest.if_vault:type_name -> warder.v1.VaultCondition
+	22, // 12: warder.v1.PutCredentialRequest.if_vault:type_name -> warder.v1.VaultCondition
 	4,  // 13: warder.v1.PutCredentialResponse.credential:type_name -> warder.v1.Credential
-	19, // 14: warder.v1.PutCredentialResponse.vault_labels:type_name -> warder.v1.VaultLabel
+	21, // 14: warder.v1.PutCredentialResponse.vault_labels:type_name -> warder.v1.VaultLabel
 	4,  // 15: warder.v1.ListCredentialsResponse.credentials:type_name -> warder.v1.Credential
 	4,  // 16: warder.v1.GetCredentialResponse.credential:type_name -> warder.v1.Credential
 	2,  // 17: warder.v1.RevealCredentialResponse.fields:type_name -> warder.v1.SecretField
-	33, // 18: warder.v1.RevealCredentialResponse.state:type_name -> warder.v1.VersionState
-	35, // 19: warder.v1.RevealCredentialResponse.ends_in:type_name -> google.protobuf.Duration
-	34, // 20: warder.v1.RevealCredentialResponse.created_at:type_name -> google.protobuf.Timestamp
-	18, // 21: warder.v1.RevealCredentialResponse.vault_version:type_name -> warder.v1.VaultVersion
-	19, // 22: warder.v1.RevealCredentialResponse.vault_labels:type_name -> warder.v1.VaultLabel
-	34, // 23: warder.v1.VaultVersion.created_at:type_name -> google.protobuf.Timestamp
-	34, // 24: warder.v1.VaultVersion.deleted_at:type_name -> google.protobuf.Timestamp
-	2,  // 25: warder.v1.RotateCredentialRequest.fields:type_name -> warder.v1.SecretField
-	35, // 26: warder.v1.RotateCredentialRequest.grace:type_name -> google.protobuf.Duration
-	5,  // 27: warder.v1.RotateCredentialRequest.metadata:type_name -> warder.v1.SecretMetadata
-	20, // 28: warder.v1.RotateCredentialRequest.if_vault:type_name -> warder.v1.VaultCondition
-	6,  // 29: warder.v1.RotateCredentialRequest.copied_from:type_name -> warder.v1.CopySource
-	4,  // 30: warder.v1.RotateCredentialResponse.credential:type_name -> warder.v1.Credential
-	34, // 31: warder.v1.RotateCredentialResponse.restorable_until:type_name -> google.protobuf.Timestamp
-	7,  // 32: warder.v1.RotateCredentialResponse.ending:type_name -> warder.v1.Ending
-	19, // 33: warder.v1.RotateCredentialResponse.vault_labels:type_name -> warder.v1.VaultLabel
-	4,  // 34: warder.v1.SetCredentialEnvironmentResponse.credential:type_name -> warder.v1.Credential
-	0,  // 35: warder.v1.HttpRequest.method:type_name -> warder.v1.HttpMethod
-	25, // 36: warder.v1.HttpRequest.headers:type_name -> warder.v1.HttpHeader
-	26, // 37: warder.v1.SignWithCredentialRequest.request:type_name -> warder.v1.HttpRequest
-	26, // 38: warder.v1.SignWithCredentialResponse.request:type_name -> warder.v1.HttpRequest
-	1,  // 39: warder.v1.SignWithCredentialResponse.endpoint_class:type_name -> warder.v1.EndpointClass
-	4,  // 40: warder.v1.DestroyCredentialVersionResponse.credential:type_name -> warder.v1.Credential
-	7,  // 41: warder.v1.DestroyCredentialVersionResponse.ending:type_name -> warder.v1.Ending
-	20, // 42: warder.v1.DeleteCredentialRequest.if_vault:type_name -> warder.v1.VaultCondition
-	34, // 43: warder.v1.DeleteCredentialResponse.restorable_until:type_name -> google.protobuf.Timestamp
-	7,  // 44: warder.v1.DeleteCredentialResponse.ending:type_name -> warder.v1.Ending
-	8,  // 45: warder.v1.CredentialService.PutCredential:input_type -> warder.v1.PutCredentialRequest
-	10, // 46: warder.v1.CredentialService.ListCredentials:input_type -> warder.v1.ListCredentialsRequest
-	12, // 47: warder.v1.CredentialService.ListVaultFolder:input_type -> warder.v1.ListVaultFolderRequest
-	14, // 48: warder.v1.CredentialService.GetCredential:input_type -> warder.v1.GetCredentialRequest
-	16, // 49: warder.v1.CredentialService.RevealCredential:input_type -> warder.v1.RevealCredentialRequest
-	21, // 50: warder.v1.CredentialService.RotateCredential:input_type -> warder.v1.RotateCredentialRequest
-	23, // 51: warder.v1.CredentialService.SetCredentialEnvironment:input_type -> warder.v1.SetCredentialEnvironmentRequest
-	27, // 52: warder.v1.CredentialService.SignWithCredential:input_type -> warder.v1.SignWithCredentialRequest
-	29, // 53: warder.v1.CredentialService.DestroyCredentialVersion:input_type -> warder.v1.DestroyCredentialVersionRequest
-	31, // 54: warder.v1.CredentialService.DeleteCredential:input_type -> warder.v1.DeleteCredentialRequest
-	9,  // 55: warder.v1.CredentialService.PutCredential:output_type -> warder.v1.PutCredentialResponse
-	11, // 56: warder.v1.CredentialService.ListCredentials:output_type -> warder.v1.ListCredentialsResponse
-	13, // 57: warder.v1.CredentialService.ListVaultFolder:output_type -> warder.v1.ListVaultFolderResponse
-	15, // 58: warder.v1.CredentialService.GetCredential:output_type -> warder.v1.GetCredentialResponse
-	17, // 59: warder.v1.CredentialService.RevealCredential:output_type -> warder.v1.RevealCredentialResponse
-	22, // 60: warder.v1.CredentialService.RotateCredential:output_type -> warder.v1.RotateCredentialResponse
-	24, // 61: warder.v1.CredentialService.SetCredentialEnvironment:output_type -> warder.v1.SetCredentialEnvironmentResponse
-	28, // 62: warder.v1.CredentialService.SignWithCredential:output_type -> warder.v1.SignWithCredentialResponse
-	30, // 63: warder.v1.CredentialService.DestroyCredentialVersion:output_type -> warder.v1.DestroyCredentialVersionResponse
-	32, // 64: warder.v1.CredentialService.DeleteCredential:output_type -> warder.v1.DeleteCredentialResponse
-	55, // [55:65] is the sub-list for method output_type
-	45, // [45:55] is the sub-list for method input_type
-	45, // [45:45] is the sub-list for extension type_name
-	45, // [45:45] is the sub-list for extension extendee
-	0,  // [0:45] is the sub-list for field type_name
+	36, // 18: warder.v1.RevealCredentialResponse.state:type_name -> warder.v1.VersionState
+	38, // 19: warder.v1.RevealCredentialResponse.ends_in:type_name -> google.protobuf.Duration
+	37, // 20: warder.v1.RevealCredentialResponse.created_at:type_name -> google.protobuf.Timestamp
+	20, // 21: warder.v1.RevealCredentialResponse.vault_version:type_name -> warder.v1.VaultVersion
+	21, // 22: warder.v1.RevealCredentialResponse.vault_labels:type_name -> warder.v1.VaultLabel
+	35, // 23: warder.v1.RevealCredentialsResponse.credentials:type_name -> warder.v1.RevealCredentialsResponse.CredentialsEntry
+	37, // 24: warder.v1.VaultVersion.created_at:type_name -> google.protobuf.Timestamp
+	37, // 25: warder.v1.VaultVersion.deleted_at:type_name -> google.protobuf.Timestamp
+	2,  // 26: warder.v1.RotateCredentialRequest.fields:type_name -> warder.v1.SecretField
+	38, // 27: warder.v1.RotateCredentialRequest.grace:type_name -> google.protobuf.Duration
+	5,  // 28: warder.v1.RotateCredentialRequest.metadata:type_name -> warder.v1.SecretMetadata
+	22, // 29: warder.v1.RotateCredentialRequest.if_vault:type_name -> warder.v1.VaultCondition
+	6,  // 30: warder.v1.RotateCredentialRequest.copied_from:type_name -> warder.v1.CopySource
+	4,  // 31: warder.v1.RotateCredentialResponse.credential:type_name -> warder.v1.Credential
+	37, // 32: warder.v1.RotateCredentialResponse.restorable_until:type_name -> google.protobuf.Timestamp
+	7,  // 33: warder.v1.RotateCredentialResponse.ending:type_name -> warder.v1.Ending
+	21, // 34: warder.v1.RotateCredentialResponse.vault_labels:type_name -> warder.v1.VaultLabel
+	4,  // 35: warder.v1.SetCredentialEnvironmentResponse.credential:type_name -> warder.v1.Credential
+	0,  // 36: warder.v1.HttpRequest.method:type_name -> warder.v1.HttpMethod
+	27, // 37: warder.v1.HttpRequest.headers:type_name -> warder.v1.HttpHeader
+	28, // 38: warder.v1.SignWithCredentialRequest.request:type_name -> warder.v1.HttpRequest
+	28, // 39: warder.v1.SignWithCredentialResponse.request:type_name -> warder.v1.HttpRequest
+	1,  // 40: warder.v1.SignWithCredentialResponse.endpoint_class:type_name -> warder.v1.EndpointClass
+	4,  // 41: warder.v1.DestroyCredentialVersionResponse.credential:type_name -> warder.v1.Credential
+	7,  // 42: warder.v1.DestroyCredentialVersionResponse.ending:type_name -> warder.v1.Ending
+	22, // 43: warder.v1.DeleteCredentialRequest.if_vault:type_name -> warder.v1.VaultCondition
+	37, // 44: warder.v1.DeleteCredentialResponse.restorable_until:type_name -> google.protobuf.Timestamp
+	7,  // 45: warder.v1.DeleteCredentialResponse.ending:type_name -> warder.v1.Ending
+	17, // 46: warder.v1.RevealCredentialsResponse.CredentialsEntry.value:type_name -> warder.v1.RevealCredentialResponse
+	8,  // 47: warder.v1.CredentialService.PutCredential:input_type -> warder.v1.PutCredentialRequest
+	10, // 48: warder.v1.CredentialService.ListCredentials:input_type -> warder.v1.ListCredentialsRequest
+	12, // 49: warder.v1.CredentialService.ListVaultFolder:input_type -> warder.v1.ListVaultFolderRequest
+	14, // 50: warder.v1.CredentialService.GetCredential:input_type -> warder.v1.GetCredentialRequest
+	16, // 51: warder.v1.CredentialService.RevealCredential:input_type -> warder.v1.RevealCredentialRequest
+	18, // 52: warder.v1.CredentialService.RevealCredentials:input_type -> warder.v1.RevealCredentialsRequest
+	23, // 53: warder.v1.CredentialService.RotateCredential:input_type -> warder.v1.RotateCredentialRequest
+	25, // 54: warder.v1.CredentialService.SetCredentialEnvironment:input_type -> warder.v1.SetCredentialEnvironmentRequest
+	29, // 55: warder.v1.CredentialService.SignWithCredential:input_type -> warder.v1.SignWithCredentialRequest
+	31, // 56: warder.v1.CredentialService.DestroyCredentialVersion:input_type -> warder.v1.DestroyCredentialVersionRequest
+	33, // 57: warder.v1.CredentialService.DeleteCredential:input_type -> warder.v1.DeleteCredentialRequest
+	9,  // 58: warder.v1.CredentialService.PutCredential:output_type -> warder.v1.PutCredentialResponse
+	11, // 59: warder.v1.CredentialService.ListCredentials:output_type -> warder.v1.ListCredentialsResponse
+	13, // 60: warder.v1.CredentialService.ListVaultFolder:output_type -> warder.v1.ListVaultFolderResponse
+	15, // 61: warder.v1.CredentialService.GetCredential:output_type -> warder.v1.GetCredentialResponse
+	17, // 62: warder.v1.CredentialService.RevealCredential:output_type -> warder.v1.RevealCredentialResponse
+	19, // 63: warder.v1.CredentialService.RevealCredentials:output_type -> warder.v1.RevealCredentialsResponse
+	24, // 64: warder.v1.CredentialService.RotateCredential:output_type -> warder.v1.RotateCredentialResponse
+	26, // 65: warder.v1.CredentialService.SetCredentialEnvironment:output_type -> warder.v1.SetCredentialEnvironmentResponse
+	30, // 66: warder.v1.CredentialService.SignWithCredential:output_type -> warder.v1.SignWithCredentialResponse
+	32, // 67: warder.v1.CredentialService.DestroyCredentialVersion:output_type -> warder.v1.DestroyCredentialVersionResponse
+	34, // 68: warder.v1.CredentialService.DeleteCredential:output_type -> warder.v1.DeleteCredentialResponse
+	58, // [58:69] is the sub-list for method output_type
+	47, // [47:58] is the sub-list for method input_type
+	47, // [47:47] is the sub-list for extension type_name
+	47, // [47:47] is the sub-list for extension extendee
+	0,  // [0:47] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_credential_proto_init() }
@@ -2928,15 +3042,15 @@ func file_warder_v1_credential_proto_init() {
 	}
 	file_warder_v1_credential_proto_msgTypes[14].OneofWrappers = []any{}
 	file_warder_v1_credential_proto_msgTypes[15].OneofWrappers = []any{}
-	file_warder_v1_credential_proto_msgTypes[19].OneofWrappers = []any{}
-	file_warder_v1_credential_proto_msgTypes[29].OneofWrappers = []any{}
+	file_warder_v1_credential_proto_msgTypes[21].OneofWrappers = []any{}
+	file_warder_v1_credential_proto_msgTypes[31].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_credential_proto_rawDesc), len(file_warder_v1_credential_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   31,
+			NumMessages:   34,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

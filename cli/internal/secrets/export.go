@@ -2,17 +2,11 @@ package secrets
 
 import (
 	"cmp"
-	"context"
-	"fmt"
 	"maps"
 	"slices"
-	"sync/atomic"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/sync/errgroup"
 
-	"warder/api/client"
-	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/certfile"
 	"warder/cli/internal/command"
 	"warder/cli/internal/failure"
@@ -153,39 +147,4 @@ func revealAll(c *session.Client, namespace string, names []string, isNested boo
 		}
 	}
 	return entries, nil
-}
-
-// concurrentReads share a sync of the node's audit log.
-const concurrentReads = 64
-
-// readAll reads the first secret alone, so that a policy which refuses all, or demands a factor or an approval, does so only once.
-func readAll(c *session.Client, namespace string, names []string) ([]client.Secret, error) {
-	secrets := make([]client.Secret, len(names))
-	return secrets, c.WithProgress(func(report output.ReportFunc) error {
-		var done atomic.Uint64
-		read := func(ctx context.Context, i int) (err error) {
-			name := output.FullName(namespace, names[i])
-			if secrets[i], err = c.ReadCredential(client.Linearizable(ctx), name); err != nil {
-				return fmt.Errorf("credential %s: %w", name, err)
-			}
-			report(&warderv1.Progress{Step: "reading", Done: done.Add(1), Total: uint64(len(names)), Unit: "credentials"})
-			return nil
-		}
-		if err := read(c.Context(), 0); err != nil {
-			return err
-		}
-		group, ctx := errgroup.WithContext(c.Context())
-		if c.Flags.WaitForApproval { // only a few requests of one identity may wait at once
-			group.SetLimit(1)
-		} else {
-			group.SetLimit(concurrentReads)
-		}
-		for i := 1; i < len(names) && ctx.Err() == nil; i++ {
-			group.Go(func() error { return read(ctx, i) })
-		}
-		if err := group.Wait(); err != nil {
-			return err
-		}
-		return c.Context().Err()
-	})
 }

@@ -68,6 +68,7 @@ func SampleRequests(t testing.TB, namespace string) map[string]string {
 		"CredentialService/ListVaultFolder":          fmt.Sprintf(`{"namespace":%q,"mount":"secret"}`, namespace),
 		"CredentialService/GetCredential":            fmt.Sprintf(`{%s}`, object),
 		"CredentialService/RevealCredential":         fmt.Sprintf(`{%s}`, object),
+		"CredentialService/RevealCredentials":        fmt.Sprintf(`{"namespace":%q}`, namespace),
 		"CredentialService/RotateCredential":         fmt.Sprintf(`{%s,%s}`, object, fields),
 		"CredentialService/SetCredentialEnvironment": fmt.Sprintf(`{%s,"environment":"production"}`, object),
 		"CredentialService/SignWithCredential":       fmt.Sprintf(`{%s,"request":{"method":"HTTP_METHOD_POST","url":"https://api.binance.com/api/v3/order?x=%s","body":%q}}`, object, CanarySecret, secret),

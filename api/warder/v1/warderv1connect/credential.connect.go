@@ -41,6 +41,9 @@ const (
 	// CredentialServiceRevealCredentialProcedure is the procedure name of the CredentialService's
 	// RevealCredential RPC.
 	CredentialServiceRevealCredentialProcedure = "/warder.v1.CredentialService/RevealCredential"
+	// CredentialServiceRevealCredentialsProcedure is the procedure name of the CredentialService's
+	// RevealCredentials RPC.
+	CredentialServiceRevealCredentialsProcedure = "/warder.v1.CredentialService/RevealCredentials"
 	// CredentialServiceRotateCredentialProcedure is the procedure name of the CredentialService's
 	// RotateCredential RPC.
 	CredentialServiceRotateCredentialProcedure = "/warder.v1.CredentialService/RotateCredential"
@@ -98,6 +101,14 @@ var (
 			IdempotencyLevel: connect.IdempotencyIdempotent,
 		}
 	})
+	credentialServiceRevealCredentialsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_warder_v1_credential_proto.Services().ByName("CredentialService").Methods().ByName("RevealCredentials"),
+			Procedure:        CredentialServiceRevealCredentialsProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
 	credentialServiceRotateCredentialSpec = sync.OnceValue(func() connect.Spec {
 		return connect.Spec{
 			StreamType: connect.StreamTypeUnary,
@@ -149,6 +160,9 @@ type CredentialServiceClient interface {
 	GetCredential(context.Context, *v1.GetCredentialRequest) (*v1.GetCredentialResponse, error)
 	// RevealCredential returns the secrets of one version.
 	RevealCredential(context.Context, *v1.RevealCredentialRequest) (*v1.RevealCredentialResponse, error)
+	// RevealCredentials saves an operator the round trips of many calls of RevealCredential. The node decides and records each read
+	// as such a call.
+	RevealCredentials(context.Context, *v1.RevealCredentialsRequest) (*v1.RevealCredentialsResponse, error)
 	// RotateCredential stores a new version and makes it active. The previous version is retired, and its secret is
 	// destroyed when its grace period ends. Later rotations do not change that time.
 	RotateCredential(context.Context, *v1.RotateCredentialRequest) (*v1.RotateCredentialResponse, error)
@@ -186,6 +200,9 @@ type CredentialServiceHandler interface {
 	GetCredential(context.Context, *v1.GetCredentialRequest) (*v1.GetCredentialResponse, error)
 	// RevealCredential returns the secrets of one version.
 	RevealCredential(context.Context, *v1.RevealCredentialRequest) (*v1.RevealCredentialResponse, error)
+	// RevealCredentials saves an operator the round trips of many calls of RevealCredential. The node decides and records each read
+	// as such a call.
+	RevealCredentials(context.Context, *v1.RevealCredentialsRequest) (*v1.RevealCredentialsResponse, error)
 	// RotateCredential stores a new version and makes it active. The previous version is retired, and its secret is
 	// destroyed when its grace period ends. Later rotations do not change that time.
 	RotateCredential(context.Context, *v1.RotateCredentialRequest) (*v1.RotateCredentialResponse, error)
@@ -214,6 +231,7 @@ func RegisterCredentialServiceHandler(server *connect.Server, svc CredentialServ
 		connect.Method{Spec: credentialServiceListVaultFolderSpec(), Handler: adapter.listVaultFolder},
 		connect.Method{Spec: credentialServiceGetCredentialSpec(), Handler: adapter.getCredential},
 		connect.Method{Spec: credentialServiceRevealCredentialSpec(), Handler: adapter.revealCredential},
+		connect.Method{Spec: credentialServiceRevealCredentialsSpec(), Handler: adapter.revealCredentials},
 		connect.Method{Spec: credentialServiceRotateCredentialSpec(), Handler: adapter.rotateCredential},
 		connect.Method{Spec: credentialServiceSetCredentialEnvironmentSpec(), Handler: adapter.setCredentialEnvironment},
 		connect.Method{Spec: credentialServiceSignWithCredentialSpec(), Handler: adapter.signWithCredential},
@@ -243,6 +261,10 @@ func (UnimplementedCredentialServiceHandler) GetCredential(context.Context, *v1.
 
 func (UnimplementedCredentialServiceHandler) RevealCredential(context.Context, *v1.RevealCredentialRequest) (*v1.RevealCredentialResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.CredentialService.RevealCredential is not implemented")
+}
+
+func (UnimplementedCredentialServiceHandler) RevealCredentials(context.Context, *v1.RevealCredentialsRequest) (*v1.RevealCredentialsResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "warder.v1.CredentialService.RevealCredentials is not implemented")
 }
 
 func (UnimplementedCredentialServiceHandler) RotateCredential(context.Context, *v1.RotateCredentialRequest) (*v1.RotateCredentialResponse, error) {
@@ -304,6 +326,14 @@ func (c *credentialServiceClient) GetCredential(ctx context.Context, req *v1.Get
 func (c *credentialServiceClient) RevealCredential(ctx context.Context, req *v1.RevealCredentialRequest) (*v1.RevealCredentialResponse, error) {
 	var res v1.RevealCredentialResponse
 	if err := c.client.CallUnary(ctx, credentialServiceRevealCredentialSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *credentialServiceClient) RevealCredentials(ctx context.Context, req *v1.RevealCredentialsRequest) (*v1.RevealCredentialsResponse, error) {
+	var res v1.RevealCredentialsResponse
+	if err := c.client.CallUnary(ctx, credentialServiceRevealCredentialsSpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -405,6 +435,18 @@ func (h credentialServiceHandler) revealCredential(ctx context.Context, _ connec
 		return err
 	}
 	res, err := h.svc.RevealCredential(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h credentialServiceHandler) revealCredentials(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.RevealCredentialsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.RevealCredentials(ctx, &req)
 	if err != nil {
 		return err
 	}
