@@ -88,7 +88,7 @@ func (s *Server) limitRequests(next http.Handler, memory *ratelimit.Pool) http.H
 //
 //go:noinline
 func growStack() {
-	var frame [10 << 10]byte
+	var frame [20 << 10]byte
 	runtime.KeepAlive(&frame)
 }
 
