@@ -27,6 +27,8 @@ const (
 	rereadEvery = 6 * time.Hour
 	// addPause lets the names that a program adds in a row share one new waiting request.
 	addPause = 200 * time.Millisecond
+	// shortRun delays the first waiting request of a store that watches nothing. Many such programs have ended by then.
+	shortRun = time.Second
 )
 
 // Run keeps the credentials up to date and reports their use, until ctx ends. It calls refreshed after each change, at least once in each
@@ -40,6 +42,10 @@ func (s *SecretStore) Run(ctx context.Context, refreshed func()) {
 		r := refresher{SecretStore: s, states: map[string]watchState{}, rereadAt: time.Now().Add(jitter(rereadEvery))}
 		r.answeredAt = time.Now()
 		r.schedulePoll(true)
+		if s.usage.KeepsFirstValues && len(r.updatedNames()) == 0 {
+			s.usage.report(ctx)
+			_ = wait.Sleep(ctx, shortRun) // the loop checks ctx
+		}
 		for ctx.Err() == nil {
 			failures := r.round(ctx)
 			select {

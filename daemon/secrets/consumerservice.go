@@ -101,6 +101,9 @@ func (s consumerService) ReportUse(ctx context.Context, request *warderv1.Report
 	if err := s.consumers.Report(ctx, report); err != nil {
 		return nil, err
 	}
+	if report.HasEnded && len(request.GetGone()) == 0 { // it will not look at its neighbours any more
+		return &warderv1.ReportUseResponse{}, nil
+	}
 	neighbours, err := s.consumers.Neighbours(ctx, report, request.GetGone())
 	return &warderv1.ReportUseResponse{Neighbours: neighbours}, err
 }
