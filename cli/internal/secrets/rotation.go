@@ -42,6 +42,7 @@ A program is in one of these states:
   silent   it has not reported for two minutes; its last reported version counts
   unknown  it was given an earlier version, and Warder cannot see whether that is still used
   failed   it has not worked with the active version, so its replicas keep the old one
+  down     it does not work, and nothing shows that the active version is the cause
 
 Bots with a lease always use the active version. The command covers all namespaces that you may read, unless you give --namespace.
 With SECRET, it shows only that secret's rotation and consumers.`,
