@@ -9,7 +9,7 @@ type guideSection struct {
 // explainedInGuides has, for each command, the paragraphs that docs/reference/commands.md replaces with a link.
 var explainedInGuides = map[string][]guideSection{
 	"agent": {
-		{"guides/bots.md#point-the-bot-to-the-agent", []string{`"warder agent run" starts`}},
+		{"guides/bots.md#point-the-bot-to-the-agent", []string{`"warder agent run" starts`, "Point the bot", "1. https://HOST"}},
 		{"guides/websockets.md#fix", []string{"A FIX engine"}},
 	},
 	"agent crl": {
@@ -17,6 +17,9 @@ var explainedInGuides = map[string][]guideSection{
 	},
 	"agent kubernetes": {
 		{"guides/kubernetes.md#how-a-rotation-reaches-the-readers-of-a-secret", []string{"With --watch-pods", "Programs that read"}},
+	},
+	"agent rotate": {
+		{"guides/rotation-programs.md", []string{"Keep running", `{"step"`, "Without a clear result"}},
 	},
 	"agent secrets": {
 		{"reference/rollouts.md#how-long-a-value-lasts", []string{"If access to a secret"}},
@@ -31,6 +34,7 @@ var explainedInGuides = map[string][]guideSection{
 	"database role put": {{"guides/databases.md#how-long-a-user-lasts", []string{"A user expires"}}},
 	"database rotate":   {{"guides/databases.md#how-long-a-user-lasts", []string{"Earlier backups have"}}},
 	"key destroy":       {{"guides/encryption.md#rotate-and-retire", []string{"If the key encrypts"}}},
+	"key import":        {{"guides/encryption.md#import-a-key-from-vault", []string{"With --purpose encryption"}}},
 	"rotation confirm": {
 		{"reference/rollouts.md#after-a-restore-from-a-backup", []string{"After a cluster's restore"}},
 	},
@@ -38,6 +42,7 @@ var explainedInGuides = map[string][]guideSection{
 	"secret allow":   {{"guides/secrets.md#what-is-final", []string{"The access belongs"}}},
 	"secret rotate":  {{"guides/secrets.md#what-is-final", []string{"The old version stays"}}},
 	"ssh":            {{"guides/federation.md#log-in-with-ssh", []string{"If your agent has"}}},
+	"apply":          {{"guides/apply.md", []string{"Show how the cluster", "operators/NAME.yaml"}}},
 	"approval": {
 		{"guides/changes.md#demand-approvals", []string{"A policy can require", `@approvals("2")`, "The command then fails"}},
 		{"guides/limits.md#approve-large-entries", []string{"A bot's order"}},
@@ -61,9 +66,21 @@ var explainedInGuides = map[string][]guideSection{
 	"device replace":   {{"guides/devices.md#suspend-revoke-and-replace", []string{"If the device has had"}}},
 	"device revoke":    {{"guides/devices.md#suspend-revoke-and-replace", []string{"All their readings"}}},
 	"firmware sign":    {{"guides/firmware.md#rotate-a-boot-key", []string{"A boot loader trusts"}}},
-	"notify add":       {{"guides/watching.md#get-a-message-on-your-phone", []string{"With --commands"}}},
-	"hsm policy":       {{"reference/helm.md#give-the-pods-a-role", []string{"Give each node its own"}}},
-	"operator remove":  {{"operate/hsm.md#share-a-token", []string{"If the node shares"}}},
+	"notify add": {
+		{"guides/watching.md#get-a-message-on-your-phone", []string{"Add or replace", "webhook url", "The field ca", "With --commands"}},
+	},
+	"alert decoy":        {{"guides/watching.md#set-a-decoy", []string{"Make a credential"}}},
+	"alert respond":      {{"guides/watching.md#choose-a-response", []string{"Set what the cluster", "record store", "Cancellations and exits"}}},
+	"console":            {{"guides/watching.md#the-console", []string{"The console calls"}}},
+	"audit acknowledge":  {{"operate/alerts.md#a-lost-audit-log", []string{"Record why", "From then on"}}},
+	"backup acknowledge": {{"guides/devices.md#after-a-restore", []string{"A restore or a quorum"}}},
+	"hsm keys":           {{"operate/hsm.md#destroy-a-nodes-keys", []string{"A restored cluster"}}},
+	"upgrade finish": {
+		{"operate/upgrade.md#upgrade-a-cluster-or-go-back", []string{"Each feature switches", "The feature of 0.10.0"}},
+	},
+	"operator exposure": {{"guides/offboarding.md#recover-from-a-break-in", []string{"List the keys and secrets"}}},
+	"hsm policy":        {{"reference/helm.md#give-the-pods-a-role", []string{"Give each node its own"}}},
+	"operator remove":   {{"operate/hsm.md#share-a-token", []string{"If the node shares"}}},
 	"operator rotate authority": {
 		{"operate/rotate.md#rotate-the-certificate-authority", []string{"If the authority's key"}},
 	},

@@ -85,7 +85,6 @@ const (
 var (
 	flagsTitle    = regexp.MustCompile(`^Flags( for .*)?:$`)
 	flagStart     = regexp.MustCompile(`^  (?:-\w, |    )(--[\w-]+)`)
-	wordStart     = regexp.MustCompile(`([a-z]{4})[a-z]*`)
 	booleanValue  = regexp.MustCompile(`\[=true\|false\]`)
 	repeatable    = regexp.MustCompile(`(?s)^( +(?:-\w, )?--[\w-]+ \S+) (.*?)[;,]\s+(?:may|can)\s+be\s+repeated`)
 	durationUnits = regexp.MustCompile(`;\s+units:\s+d,\s+h,\s+m,\s+s`)
@@ -110,10 +109,12 @@ func (w *sectionWriter) section(cmd *cobra.Command) string {
 		w.sharedParagraphs = append(w.sharedParagraphs, fmt.Sprintf("[%s](../%s)", page, guide.link))
 	}
 	isTop := !cmd.Parent().HasParent()
-	if !isTop && summaryAddsFacts(cmd.Short, helpOf(w.t, cmd)) {
+	paragraphs := strings.Split(strings.TrimSpace(helpOf(w.t, cmd)), "\n\n")
+	lacksOpening := slices.ContainsFunc(omitted, func(start string) bool { return strings.HasPrefix(oneLine(paragraphs[0]), start) })
+	if lacksOpening && !cmd.HasSubCommands() || slices.Contains(summaryAddsFacts, shortPath(cmd)) {
 		kept = append(kept, cmd.Short+".")
 	}
-	for paragraph := range strings.SplitSeq(strings.TrimSpace(helpOf(w.t, cmd)), "\n\n") {
+	for _, paragraph := range paragraphs {
 		isInIndex := isTop && cmd.HasSubCommands() && oneLine(paragraph) == cmd.Short+"."
 		if i := slices.IndexFunc(omitted, func(start string) bool { return strings.HasPrefix(oneLine(paragraph), start) }); i >= 0 {
 			omitted = slices.Delete(omitted, i, i+1)
@@ -136,16 +137,11 @@ func (w *sectionWriter) section(cmd *cobra.Command) string {
 	return text + listLine("See also", w.sharedParagraphs) + listLine("Shared flags", w.sharedFlags) + listLine("Commands", children)
 }
 
-// summaryAddsFacts reports whether a command's summary quotes another command, or has at least two words that its help lacks.
-// It compares the first four letters of words.
-func summaryAddsFacts(summary, help string) bool {
-	missing := 0
-	for _, match := range wordStart.FindAllStringSubmatch(strings.ToLower(summary), -1) {
-		if !strings.Contains(strings.ToLower(help), match[1]) {
-			missing++
-		}
-	}
-	return missing >= 2 || strings.Contains(summary, `"`) && !strings.HasPrefix(help, summary)
+// summaryAddsFacts has the commands whose summary says something that their help does not. Any other summary would repeat the help.
+var summaryAddsFacts = []string{
+	"key rewrap", "key sign", "secret history", "secret disallow", "signer activate", "device acme key", "device delete", "device time",
+	"feed sign", "feed verify", "hsm policy", "operator product", "upgrade hold", "upgrade pods",
+	"backup audit", "backup create", "backup verify",
 }
 
 func listLine(title string, links []string) string {
@@ -173,10 +169,11 @@ func (w *sectionWriter) shorten(paragraph string) string {
 		}
 		return "Arguments:" + arguments
 	case flagsTitle.MatchString(title):
-		if flags := w.ownFlags(body); flags != "" {
-			return title + flags
+		flags := w.ownFlags(body)
+		if flags == "" || title == "Flags:" { // only a title that names a topic says more than the flags do
+			return strings.TrimPrefix(flags, "\n")
 		}
-		return ""
+		return title + flags
 	case len(strings.Fields(paragraph)) > 3*quotedWords:
 		if source := w.explainedBy(paragraph); source != w.cmd {
 			start := strings.TrimRight(strings.Join(strings.Fields(paragraph)[:quotedWords], " "), ",:")
