@@ -92,15 +92,31 @@ func TestPageOfExchanges(t *testing.T) {
 	}
 }
 
+// describeControls names the controls that work, or those that do not if they are fewer.
+func describeControls(works []bool) string {
+	var working, missing []string
+	for i, name := range []string{"prices", "open exposure", "cancel", "position", "daily loss", "leverage", "markets", "no borrowing"} {
+		if works[i] {
+			working = append(working, name)
+		} else {
+			missing = append(missing, name)
+		}
+	}
+	switch {
+	case len(missing) == 0:
+		return "all"
+	case len(missing) < len(working):
+		return "all except: " + strings.Join(missing, ", ")
+	}
+	return "only: " + strings.Join(working, ", ")
+}
+
 func controlsTable(profiles []*broker.Profile) string {
-	table := "| exchange | market | prices | open exposure | cancel | position | daily loss | leverage | markets | no borrowing |\n" + strings.Repeat("| --- ", 10) + "|\n"
+	table := "| exchange | market | controls |\n| --- | --- | --- |\n"
 	rows := map[string][]tableRow{} // by exchange
 	addRow := func(p *broker.Profile, market string, works ...bool) {
-		facts := ""
-		for _, yes := range append(works, p.Supports(broker.ControlMaxLeverage), p.Supports(broker.ControlMarkets), p.Supports(broker.ControlNoBorrowing)) {
-			facts += map[bool]string{true: " yes |", false: " no |"}[yes]
-		}
-		rows[p.Name] = addToRows(rows[p.Name], market, facts)
+		works = append(works, p.Supports(broker.ControlMaxLeverage), p.Supports(broker.ControlMarkets), p.Supports(broker.ControlNoBorrowing))
+		rows[p.Name] = addToRows(rows[p.Name], market, describeControls(works))
 	}
 	others := map[string][]string{} // the exchanges without prices and lists, by what they support
 	for _, p := range profiles {
@@ -130,7 +146,7 @@ func controlsTable(profiles []*broker.Profile) string {
 			others[supported] = append(others[supported], "`"+p.Name+"`"+map[bool]string{true: " (experimental)"}[p.Experimental])
 		}
 		for _, row := range rows[p.Name] {
-			table += fmt.Sprintf("| `%s` | %s |%s\n", p.Name, row.names, row.facts)
+			table += fmt.Sprintf("| `%s` | %s | %s |\n", p.Name, row.names, row.facts)
 		}
 	}
 	table += "\nAt the other exchanges, Warder reads neither prices nor orders. They support:\n\n"
@@ -157,7 +173,7 @@ func timersTable(profiles []*broker.Profile) string {
 
 func notCountedTable(t *testing.T, profiles []*broker.Profile) string {
 	t.Helper()
-	table := "| exchange | not counted |\n| --- | --- |\n"
+	table := ""
 	for _, p := range profiles {
 		if !p.Account.ListsOpenOrders() {
 			continue
@@ -170,7 +186,7 @@ func notCountedTable(t *testing.T, profiles []*broker.Profile) string {
 		// The page links to the list of what is not cancelled.
 		kinds := slices.DeleteFunc(p.Account.NotCounted(), func(kind string) bool { return slices.Contains(p.Account.NotCovered, kind) })
 		if len(kinds) > 0 {
-			table += fmt.Sprintf("| `%s` | %s |\n", p.Name, strings.Join(kinds, "; "))
+			table += fmt.Sprintf("- `%s`: %s\n", p.Name, strings.Join(kinds, "; "))
 		}
 	}
 	return table
@@ -186,10 +202,10 @@ func notCoveredList(profiles []*broker.Profile) (list string) {
 }
 
 func environmentsTable(profiles []*broker.Profile) string {
-	table := "| exchange | environments |\n| --- | --- |\n"
+	table := ""
 	for _, p := range profiles {
 		if len(p.Environments) > 1 {
-			table += fmt.Sprintf("| `%s` | `%s` |\n", p.Name, strings.Join(p.EnvironmentNames(), "`, `"))
+			table += fmt.Sprintf("- `%s`: `%s`\n", p.Name, strings.Join(p.EnvironmentNames(), "`, `"))
 		}
 	}
 	return table
