@@ -173,6 +173,7 @@ func (s *Signer) hasKey(k Key) bool {
 	return slices.ContainsFunc(s.Keys, func(own Key) bool { return own.ID == k.ID })
 }
 
+// droppedKey marks a key that a restore must not bring back.
 func droppedKey(k Key) kv.Key { return kv.K("signer-dropped", k.ID) }
 
 // noteDropped remembers keys that must not return. Their absence would prove nothing, because a restore also loses newer keys.

@@ -39,7 +39,7 @@ const (
 	reusable rotation = "reusable"
 )
 
-// record is a stored login. docs/develop/formats.md describes it.
+// record is a stored login.
 type record struct {
 	loginID
 	Environment string `json:"environment"`
