@@ -164,8 +164,6 @@ func decodePosition(body []byte) (position logPosition, rest []byte, err error) 
 // memberState is a member's report to the leader. The first three fields are copied from the member's [eligibility]. Its encoding is:
 //
 //	incarnation 16 | flags u8 | demoted at u64 | last index u64 | up to 16 × (index u64 | state hash 32)
-//
-// The flags are: 1 ineligible, 2 never votes, 4 knows a leader, 8 lacks its HSM's proof.
 type memberState struct {
 	incarnation [16]byte
 	ineligible  bool
