@@ -56,9 +56,7 @@ func newPolicyPutCmd(sess *session.Session) *cobra.Command {
 A request is denied unless a policy permits it. The command prints the identities and resources that each rule matches. If you may run
 "warder policy replay", it first names on stderr a recent request that the new text would refuse.
 
-The command refuses to compare an attribute with an impossible value, such as context.side == "SELL". In a forbid, it also refuses an
-unknown identity or resource, or one in a namespace that the forbid does not reach; the error shows how to say that you mean it.
-It refuses a permit for workloads to which no permit gives a token.
+The command refuses a statement that cannot work, such as one with context.side == "SELL" or a forbid for an unknown identity.
 A statement that is stored already gets only a warning, as do empty groups, misspelled symbols, and very small amounts.
 The command refuses a text that would take a secret from a running program, except by a forbid without "unless", "!=" and "!".
 The same holds for a text that could stop a bot's exit. Any change to the conditions of a bot's permit counts, even a wider one.`,

@@ -46,7 +46,7 @@ func NewExportCmd(sess *session.Session) *cobra.Command {
 They spell out what the cluster has accepted, such as an issuer for all branches, so that a new cluster accepts it too.
 
 A cluster has no list of its namespaces, so name each one. The default is those that the folder has. For a new folder, it is your
-context's namespace and that of your identity. If neither the cluster nor the folder has a namespace that you name, the command fails and writes nothing.
+context's namespace and that of your identity.
 
 A file that already matches the cluster stays as it is, with its comments. The command asks before it replaces other files, and before it
 deletes those whose objects are gone. Devices that enrol get no file, and neither does access that was given with --for,

@@ -56,9 +56,7 @@ If your key is on another machine, for example because the node runs in a contai
 files. It prints your certificate, and then the CA certificate.
 
 The context file lists the address that the node advertises (api.advertise in its configuration). To list other addresses
-instead, for example those of all future nodes, repeat --endpoint.
-
-At a terminal, the command then offers to set up recovery: see "warder recovery setup --help".`,
+instead, for example those of all future nodes, repeat --endpoint.`,
 		Example: "  warder operator init --cluster-name prod --operator alice",
 		PreRun:  func(*cobra.Command, []string) { extendTimeoutForKeygen(sess) },
 		RunE:    session.Run(sess.DialSocket, func(c *session.Client) error { return initCluster(c, csrFile, request) }),

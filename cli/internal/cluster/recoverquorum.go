@@ -27,7 +27,6 @@ had received are lost. You cannot undo this. If a voter has survived, choose it:
 
 Run the command on one node only, as root or as the daemon's user. The node must be unsealed. It refuses while it knows a
 leader, or while a majority of the voters responds. A voter that has restarted without its HSM does not count.
-It also refuses if a node with a longer log responds, unless you add --lose-changes.
 Once it has begun, the node completes the recovery even after a crash.`,
 		Example: "  sudo warder operator recover-quorum --dry-run\n  sudo warder operator recover-quorum",
 		RunE: session.Run(sess.DialLocalNodeOnly, func(c *session.Client) error {

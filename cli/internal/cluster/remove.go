@@ -20,9 +20,7 @@ func newOperatorRemoveCmd(sess *session.Session) *cobra.Command {
 		Long: `Remove a node from the cluster, and rotate the data keys.
 
 If the node shares an HSM token with a member, it knows the PIN, and can open the new keyring too. The command then removes it, but exits
-with 2. Change the PIN, and run "warder operator rotate data --pin-changed-for NODE".
-
-The command refuses to remove the last node whose HSM holds the key for custody hsm, unless you add --lose-custody-key.`,
+with 2. Change the PIN, and run "warder operator rotate data --pin-changed-for NODE".`,
 		Example: "  warder operator remove n3",
 		RunE: sess.Call(func(c *session.Client) error {
 			if !losesCustodyKey {

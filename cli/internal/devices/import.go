@@ -61,8 +61,7 @@ func newDeviceImportCmd(sess *session.Session) *cobra.Command {
 If the file has other columns, name those to keep with --keep-column, or give --keep-column none. "Install date" becomes the
 label install-date. Labels are not secret. The cells of all other columns stay on this machine, even if they are keys or passwords.
 
-Commas, semicolons or tabs can separate the columns. The file can be in UTF-8, UTF-16 or Windows-1252. Titles above the headings, repeated
-headings and totals are skipped with a notice. An ID that a spreadsheet has rounded, such as 1.23E+11, is refused.
+Commas, semicolons or tabs can separate the columns. The file can be in UTF-8, UTF-16 or Windows-1252.
 
 An empty cell changes nothing. The command applies the valid lines and lists the others.
 You can repeat it. With --format json, it reports every line.`,

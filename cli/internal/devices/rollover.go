@@ -29,7 +29,8 @@ Create the other CA first. Delete the old one when its certificates have expired
 
 Servers move last, because a device trusts the new CA only after its renewal. Unless both CAs have the same root, the old one signs
 for profiles with --server until the longest lifetime of its profiles has passed. If the old CA is not safe, add --servers-now.
-A profile for services needs that flag for another root, which you must first give to the services' peers.
+
+A profile for services needs --servers-now for another root, which you must first give to the services' peers.
 
 "warder agent crl" picks up the new CA automatically. With --ca-out, it also gives a server the new CA's certificates.`,
 		Example: "  warder device ca rotate plant/devices --to second",

@@ -231,7 +231,6 @@ func newRotationForgetCmd(sess *session.Session) *cobra.Command {
   down         all programs that are down, with the active version and without it
 
 A program that is still running reports again, and returns to the list. This needs the action credential.rotate.
-If a consumer is a Kubernetes Secret that may have an old value, the command names it, and asks first.
 
 --node accepts that the last reads of a lost node are unknown, and --restore does so for the reads after the restored backup.
 Both apply to all secrets, and need the action cluster.remove.`,

@@ -41,7 +41,7 @@ List each PostgreSQL standby: Warder ends sessions there, and follows a failover
 
 For an existing NAME, repeat each setting, or remove it with "none". Without --password, the stored one stays, except for a new
 address of MySQL. If the server at a new address lacks some users, Warder ends them at the former one, and their programs get new
-users. If it cannot end them, the command stores the settings and then fails.
+users.
 
 A private address must be in databases.private_networks in every node's configuration. Only such an address may go without TLS.`,
 		Example: `  warder database put shop/main --address db.example.com --dbname shop --admin warder --password -

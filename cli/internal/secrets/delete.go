@@ -18,8 +18,7 @@ func newCredentialDeleteCmd(sess *session.Session, of noun) *cobra.Command {
 		Long: `Delete a ` + string(of) + `. Reads fail at once, and its name is free. If running programs use it, you need --stop-programs.
 
 The cluster keeps a secret for its recovery window, and "warder secret restore" brings it back. API keys of exchanges are not kept.
---destroy permanently removes every version with this name, even of a deleted secret. It refuses if a copy in another secret
-has one of the values, unless you add --keep-copies.
+--destroy permanently removes every version with this name, even of a deleted secret.
 
 ` + knownCopiesHelp,
 		Example: "  warder " + string(of) + " delete shop/db",

@@ -28,8 +28,8 @@ func newSecretEditCmd(sess *session.Session) *cobra.Command {
 fields, and prints no value. It needs credential.read, credential.reveal and credential.rotate. The editor must wait until you close
 the file, as "code --wait" does. To cancel, empty the file.
 
-After a mistake, the editor opens again with your text. If somebody else has changed the secret meanwhile, it opens with the changes of
-you both, and marks a field that both have changed as Git does. The command gives up when the same text fails twice.
+If somebody else has changed the secret meanwhile, the editor opens again with the changes of
+you both, and marks a field that both have changed as Git does.
 
 The file is in a private folder, in memory where the system has one, and the command removes it. But editors keep histories of their own,
 such as Vim's viminfo and undo files, or the local history of VS Code. For Vim, set EDITOR='vim -n -i NONE -c "set noundofile"'.`,

@@ -65,7 +65,7 @@ prod-db. A value at the top becomes the field "value" of its own credential: DAT
 
 The command checks the whole file first, and stores nothing if two keys would get the same name. An empty value leaves an existing
 field as it is, unless you add --allow-empty. Of a Kubernetes Secret, or of the output of "vault kv get -format=json" or
-"aws secretsmanager get-secret-value", it takes only the values. It refuses encrypted values, and references such as op://.
+"aws secretsmanager get-secret-value", it takes only the values.
 
 With --from-vault, the command copies the current version of each secret below a path of Vault or OpenBao, and then compares both sides. It
 reads VAULT_ADDR, VAULT_TOKEN or ~/.vault-token, VAULT_NAMESPACE, VAULT_CACERT, VAULT_CLIENT_CERT and VAULT_CLIENT_KEY, or their BAO_ forms.

@@ -188,8 +188,8 @@ func newKeyDestroyCmd(sess *session.Session) *cobra.Command {
 	var yes, stopsPrograms bool
 	cmd := &cobra.Command{
 		Use: "destroy NAME VERSION", Short: "Permanently destroy the private key of one version",
-		Long: `Permanently destroy the private key of one version. For a firmware key, the command first says what the version has signed.
-Devices that trust only this version can never take another update.
+		Long: `Permanently destroy the private key of one version.
+Devices that trust only this version of a firmware key can never take another update.
 
 If the key encrypts, all data that the version has encrypted is lost, even in old files and backups. Warder cannot see such data.
 So first raise the minimum above the version with "warder key min-version", which you can undo, and wait until no program has failed.`,

@@ -29,7 +29,7 @@ func newCredentialProfileCmd(sess *session.Session) *cobra.Command {
 or @builtin. "warder exchange versions" lists the versions.
 
 The key, leases and limits stay. The credential's open connections close, and bots connect again. If the version has new hosts,
-restart the agents of its bots. The command refuses a version that lacks something which a limit needs.
+restart the agents of its bots.
 
 A profile decides where the secret is sent, so the command needs the actions credential.reveal and credential.rotate.`,
 		Example: "  warder credential set-profile main EXCHANGE@2\n  warder credential set-profile main EXCHANGE@builtin",

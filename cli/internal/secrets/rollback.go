@@ -21,7 +21,7 @@ func newCredentialRollbackCmd(sess *session.Session) *cobra.Command {
 lists the numbers.
 
 A version is kept for its grace period: by default an hour, or 30 days if the credential was imported from Vault. An exchange's key is tried
-first, as with "warder credential rotate". The command refuses a version with a database login that Warder has revoked.`,
+first, as with "warder credential rotate".`,
 		Example: "  warder credential rollback shop/db\n  warder credential rollback shop/db 3",
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) (err error) {
 			request := &warderv1.RotateCredentialRequest{Namespace: namespace, Name: name, KeepOtherFields: true, CheckKey: !skipsCheck}

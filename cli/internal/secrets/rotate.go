@@ -23,7 +23,7 @@ func newCredentialRotateCmd(sess *session.Session, of noun) *cobra.Command {
 		Use:   "rotate NAME",
 		Short: "Store a new version; the old one is kept for a grace period",
 		Long: `Store a new version of a credential and make it active. Give all fields of an exchange's new key: the command asks before it drops
-one. To keep the others, use "warder credential update". At a terminal and without --field, it asks for each field of the active version.
+one. To keep the others, use "warder credential update".
 
 A node first tries an exchange's new key with a harmless request. Unless the exchange accepts it, the command fails, and the old key
 stays active. If the old key has leaked and the exchange does not answer, add --no-check.

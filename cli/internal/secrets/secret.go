@@ -94,7 +94,6 @@ The node copies the other fields, so you need no right to read them. The old ver
 		`Destroy one earlier version, even if it is kept, and end its values that the active version lacks. That cannot be undone.
 Other versions with such a value go too, if they lose nothing else. If one also has a value of its own, or another secret has a copy, the
 command names them and changes nothing. --keep-copies leaves them; --with-sharing-versions destroys those versions.
-It also refuses if the active version has all values of this one, unless you add --keep-copies.
 The active version goes only with "warder secret delete --destroy".
 
 ` + knownCopiesHelp + `

@@ -29,12 +29,10 @@ func newRotationSourceCmd(sess *session.Session) *cobra.Command {
 		Long: `Set the system that accepts a secret, so that "warder rotation start" can create a new value there and revoke the old one.
 
 With --database, Warder alternates between two logins of its own. Vault calls this a static role. A rotation sets username and
-password, and the other fields that clearly have the login, such as DATABASE_URL. If that is unclear, the command asks for --field.
+password, and the other fields that clearly have the login, such as DATABASE_URL.
 It first tries a temporary user, and stores nothing if that fails, or if programs would lose a right with a new login.
 To repeat that trial, run the command without flags; a change of a stored source's settings needs no trial.
 With --program, "warder agent rotate" runs your program for each step. Settings that you leave out keep their values.
-
---off revokes nothing. If a program's unfinished rotation has left a second value, the command removes the source and then fails.
 
 It needs the actions rotation.configure and credential.read, and database.write for the database role.`,
 		Example: `  warder rotation source shop/db --database shop/app

@@ -44,8 +44,7 @@ func newBotAddCmd(sess *session.Session) *cobra.Command {
 		Short: "Store an API key, and create a bot that trades with it within a budget",
 		Long: `Store an API key, and create a bot that trades with it. The command checks the symbols, the key's rights and the account at the
 exchange, and refuses a set-up that cannot trade. Then it creates a credential, an identity, a limit, a policy and a lease, and prints the
-lines for the bot's library. At a terminal, it asks for what is missing. It asks only for the exchange, the symbols, the budget and the
-key if you have pasted further commands, or if the node is for development and you do not redirect the output.
+lines for the bot's library. At a terminal, it asks for what is missing.
 
 The bot may read, trade and cancel, but neither transfer nor withdraw. With a budget B, its limit is:
 
@@ -57,8 +56,7 @@ The bot may read, trade and cancel, but neither transfer nor withdraw. With a bu
 
 The result begins with the most that the bot can lose if it is stolen.
 
-In futures and margin, a bot can lose all that the account holds. At a terminal, the command shows that amount, and proposes --max-equity
-and --close-on-loss.
+In futures and margin, a bot can lose all that the account holds.
 
 The bot can sell what it has bought. If Warder cannot find out what that is, the bot may oversell by up to B in total. If the account
 holds nothing of yours, add --dedicated-account: then the bot may sell all coins of its symbols. At a terminal, the command shows these

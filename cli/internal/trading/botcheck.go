@@ -54,8 +54,9 @@ func newBotCheckCmd(sess *session.Session) *cobra.Command {
 The bot may be running. The exit code is 2 if an item has failed, as for a bot that cannot buy or cannot sell.
 
 Only --test-order changes something: it bids for the smallest quantity, 5 % below the market, and cancels the bid. This is a real order,
-which a sudden fall could fill. It uses your permissions, and obeys halts but not risk limits. After Ctrl-C, the command waits for the
-cancellation.`,
+which a sudden fall could fill.
+
+The test order uses your permissions, and obeys halts but not risk limits.`,
 		Example: `  warder bot check trading/grid
   warder bot check trading/grid --test-order --report report.json`,
 		RunE: sess.Call(o.run),

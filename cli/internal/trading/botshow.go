@@ -95,7 +95,7 @@ func newBotListCmd(sess *session.Session) *cobra.Command {
 		Short: "List the bots",
 		Long: `List the bots that "warder bot add" has created, in all namespaces that you may read, or in that of --namespace.
 
-A bot is trading, idle, offline, failing at the exchange, blocked by Warder, or halted. The reason and the next step follow the table.
+A bot is trading, idle, offline, failing at the exchange, blocked by Warder, or halted.
 
 In JSON, "bots" has those of your namespace, and "otherBots" the rest. "status" has a bot's state. The older "state" says only whether its
 set-up and the halts let it trade.`,

@@ -97,8 +97,7 @@ may sell no others.
 
 Warder counts the coins that a bot buys and sells through it. Use this command for coins that the bot has bought in another way, or
 that you have sold or withdrawn yourself. The quantity replaces the present one, which "warder limit show" prints. The command also
-clears the symbol's unconfirmed value. It moves no coins. It refuses more coins than the account has, or than a bot on credit can have
-bought, and fewer than the bot's open sales need. Otherwise Warder cannot check the quantity: a bot can sell your coins if it is too
+clears the symbol's unconfirmed value. It moves no coins. Warder cannot check the exact quantity: a bot can sell your coins if it is too
 high, and loses its exit if it is too low.
 
 With --orders, the bot gets open spot orders that Warder does not follow yet. Their further fills change its coins. It must have the coins

@@ -30,15 +30,14 @@ func newLimitSetCmd(sess *session.Session) *cobra.Command {
 		Short: "Set trading limits for a credential",
 		Long: `Set limits for the orders that are sent with a credential. The command changes only the limits that you name, and for flags with
 SYMBOL=VALUE only those symbols. To remove a limit, set it to none, as in --max-order-value none or --price-range BTCUSDT=none.
-An empty value is refused, and so is an amount of 0. --symbols, --markets and --margin-modes replace their whole list.
+--symbols, --markets and --margin-modes replace their whole list.
 
 Every limit applies to all nodes of the cluster together. If a node cannot find out what a limit needs to know about an order, it refuses
 the order. Orders that only reduce a position must meet only the symbols, the markets and the bounds on prices.
 
 Amounts of money are in the quote currency of the symbols. So a limit in money needs --symbols, all with the same quote currency.
 A new limit in money gets --without-quorum 1h, --sell-in-doubt, --allow-slippage and --bound-market-entries, where they apply.
-The command refuses a limit that Warder cannot enforce at the credential's exchange. It asks before it stores a limit
-that lacks the symbol or the market of an open trade.`,
+The command refuses a limit that Warder cannot enforce at the credential's exchange.`,
 		Example: `  warder limit set trading/main --symbols BTCUSDT,ETHUSDT --markets spot --no-borrowing \
       --max-price-deviation 5 --max-position 5000 --max-daily-loss 500 --max-order-value 1000 \
       --value-per-day 50000

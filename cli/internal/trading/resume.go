@@ -27,7 +27,7 @@ func newResumeCmd(sess *session.Session) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "resume [BOT]",
 		Short: "End a halt of trading",
-		Long: `End the halt that has exactly these flags. With lists, the command ends the halt of each combination. It refuses empty values.
+		Long: `End the halt that has exactly these flags. With lists, the command ends the halt of each combination.
 With BOT, it ends the halts of "warder halt BOT" and "warder close BOT".
 With --namespace alone, it ends the halt of that namespace.
 
