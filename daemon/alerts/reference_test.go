@@ -12,7 +12,7 @@ import (
 	"warder/daemon/core/base/attention"
 )
 
-var updateReference = flag.Bool("update", false, "rewrite the generated tables in docs/reference/alerts.md")
+var updateReference = flag.Bool("update", false, "rewrite the generated lists in docs/reference/alerts.md")
 
 func TestReferenceOfAlerts(t *testing.T) {
 	const file = "../../docs/reference/alerts.md"
@@ -20,9 +20,9 @@ func TestReferenceOfAlerts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := withTable(t, string(page), "alerts", alertTable(t, false))
-	want = withTable(t, want, "learned alerts", alertTable(t, true))
-	want = withTable(t, want, "messages", messageTable(t))
+	want := withPart(t, string(page), "alerts", alertList(t, false))
+	want = withPart(t, want, "learned alerts", alertList(t, true))
+	want = withPart(t, want, "messages", messageLists(t))
 	if *updateReference {
 		if err := os.WriteFile(file, []byte(want), 0o600); err != nil {
 			t.Fatal(err)
@@ -32,19 +32,19 @@ func TestReferenceOfAlerts(t *testing.T) {
 	}
 }
 
-func alertTable(t *testing.T, needsLearning bool) string {
-	table := "| kind | raised when |\n| --- | --- |\n"
+func alertList(t *testing.T, needsLearning bool) string {
+	list := ""
 	for _, kind := range detect.Kinds() {
 		if kind.NeedsLearning == needsLearning {
-			table += tableRow(t, string(kind.Kind), kind.Rule)
+			list += listItem(t, string(kind.Kind), kind.Rule)
 		}
 	}
-	return table
+	return list
 }
 
-// messageTable returns one table for each set of receivers.
-func messageTable(t *testing.T) string {
-	var tables, done []string
+// messageLists returns one list for each set of receivers.
+func messageLists(t *testing.T) string {
+	var lists, done []string
 	for _, first := range attention.Kinds() {
 		if slices.Contains(done, first.Receivers) {
 			continue
@@ -53,31 +53,31 @@ func messageTable(t *testing.T) string {
 			t.Errorf("the kind %q names no receivers", first.Name)
 		}
 		receivers := strings.Replace(first.Receivers, "its namespace", "the namespace concerned", 1)
-		table := "For receivers in " + receivers + ":\n\n| kind | when |\n| --- | --- |\n"
+		list := "For receivers in " + receivers + ":\n\n"
 		for _, kind := range attention.Kinds() {
 			if kind.Receivers == first.Receivers {
-				table += tableRow(t, kind.Name, kind.When)
+				list += listItem(t, kind.Name, kind.When)
 			}
 		}
-		tables, done = append(tables, table), append(done, first.Receivers)
+		lists, done = append(lists, list), append(done, first.Receivers)
 	}
-	return strings.Join(tables, "\n")
+	return strings.Join(lists, "\n")
 }
 
-func tableRow(t *testing.T, kind string, cells ...string) string {
-	if slices.Contains(cells, "") {
-		t.Errorf("the kind %q lacks a part of its description", kind)
+func listItem(t *testing.T, kind, description string) string {
+	if description == "" {
+		t.Errorf("the kind %q lacks its description", kind)
 	}
-	return fmt.Sprintf("| `%s` | %s |\n", kind, strings.Join(cells, " | "))
+	return fmt.Sprintf("- `%s`: %s\n", kind, description)
 }
 
-// withTable replaces the generated part of a page that has this name.
-func withTable(t *testing.T, page, name, table string) string {
+// withPart replaces the generated part of a page that has this name.
+func withPart(t *testing.T, page, name, list string) string {
 	start, end := "<!-- generated: "+name+" -->\n", "<!-- end -->"
 	before, rest, _ := strings.Cut(page, start)
 	_, after, found := strings.Cut(rest, end)
 	if !found {
 		t.Fatalf("the page has no part between %s and %s", start, end)
 	}
-	return before + start + "\n" + table + "\n" + end + after
+	return before + start + "\n" + list + "\n" + end + after
 }

@@ -208,6 +208,12 @@ func withNotedTables(t *testing.T, tables map[string]string) map[string]string {
 		}
 	}
 	for _, table := range tablesWithNotes {
+		if !strings.Contains(table.columns, "|") { // a list is easier to read than a table of two columns
+			for _, row := range rows[table.name] {
+				tables[table.name] += "- " + row.names + ": " + row.facts + "\n"
+			}
+			continue
+		}
 		tables[table.name] = "| exchange | " + table.columns + " |\n" + strings.Repeat("| --- ", 2+strings.Count(table.columns, "|")) + "|\n"
 		for _, row := range rows[table.name] {
 			tables[table.name] += strings.ReplaceAll("| "+row.names+" | "+row.facts+" |\n", "|  |", "| |")
