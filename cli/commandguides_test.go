@@ -27,7 +27,8 @@ var explainedInGuides = map[string][]guideSection{
 	},
 	"exec": {
 		{"guides/secrets.md", []string{"--env-defaults is like", "With --copy"}},
-		{"reference/rollouts.md", []string{"Each replica tests"}},
+		{"reference/rollouts.md", []string{"Without --restart", "Each replica tests"}},
+		{"guides/federation.md#give-a-program-a-token", []string{"With --federate"}},
 		{"guides/databases.md#give-a-program-a-user", []string{"The name database/"}},
 	},
 	"database put":      {{"guides/databases.md", []string{"Use a dedicated administrator"}}},
@@ -38,15 +39,18 @@ var explainedInGuides = map[string][]guideSection{
 	"rotation confirm": {
 		{"reference/rollouts.md#after-a-restore-from-a-backup", []string{"After a cluster's restore"}},
 	},
-	"rotation start": {{"guides/rotation.md", []string{"A single replica"}}},
-	"secret allow":   {{"guides/secrets.md#what-is-final", []string{"The access belongs"}}},
-	"secret rotate":  {{"guides/secrets.md#what-is-final", []string{"The old version stays"}}},
-	"ssh":            {{"guides/federation.md#log-in-with-ssh", []string{"If your agent has"}}},
-	"apply":          {{"guides/apply.md", []string{"Show how the cluster", "operators/NAME.yaml"}}},
+	"rotation wait":     {{"guides/rotation.md#rotate-by-hand", []string{"Wait until every"}}},
+	"rotation schedule": {{"guides/rotation.md#rotate-on-a-schedule", []string{"With --window"}}},
+	"rotation start":    {{"guides/rotation.md", []string{"A single replica"}}},
+	"secret allow":      {{"guides/secrets.md#what-is-final", []string{"The access belongs"}}},
+	"secret rotate":     {{"guides/secrets.md#what-is-final", []string{"The old version stays"}}},
+	"ssh":               {{"guides/federation.md#log-in-with-ssh", []string{"If your agent has"}}},
+	"apply":             {{"guides/apply.md", []string{"Show how the cluster", "operators/NAME.yaml"}}},
 	"approval": {
 		{"guides/changes.md#demand-approvals", []string{"A policy can require", `@approvals("2")`, "The command then fails"}},
 		{"guides/limits.md#approve-large-entries", []string{"A bot's order"}},
 	},
+	"factor invite":  {{"guides/sign-in.md#second-factors", []string{"You confirm the invitation"}}},
 	"factor remove":  {{"guides/sign-in.md#replace-a-lost-factor", []string{"Sessions that began"}}},
 	"factor reset":   {{"guides/sign-in.md#replace-a-lost-factor", []string{"Sessions that began"}}},
 	"login":          {{"guides/sign-in.md", []string{"The first time", "Without an identity provider"}}},
@@ -60,12 +64,15 @@ var explainedInGuides = map[string][]guideSection{
 		{"guides/limits.md#a-bots-own-coins", []string{"The bot can sell"}},
 		{"reference/brokers.md#binary-options", []string{"At an exchange of binary"}},
 	},
+	"bot check":        {{"guides/bots.md#check-a-bot-at-its-exchange", []string{"Only --test-order"}}},
+	"halt":             {{"guides/limits.md#stop-trading", []string{"Bots can still read", "Orders that are already"}}},
+	"device token":     {{"guides/devices.md#suspend-revoke-and-replace", []string{"With --re-enrol"}}},
 	"bot remove":       {{"guides/bots.md#remove-a-bot", []string{"Open orders and positions"}}},
 	"close":            {{"guides/closing.md", []string{"A position in futures", "A stop stays"}}},
-	"device ca rotate": {{"guides/devices.md#rotate-cas-and-keys", []string{`"warder agent crl" picks`}}},
+	"device ca rotate": {{"guides/devices.md#rotate-cas-and-keys", []string{"Servers move last", `"warder agent crl" picks`}}},
 	"device replace":   {{"guides/devices.md#suspend-revoke-and-replace", []string{"If the device has had"}}},
 	"device revoke":    {{"guides/devices.md#suspend-revoke-and-replace", []string{"All their readings"}}},
-	"firmware sign":    {{"guides/firmware.md#rotate-a-boot-key", []string{"A boot loader trusts"}}},
+	"firmware sign":    {{"guides/firmware.md#sign-an-mcuboot-image", []string{"Sign an image that", "A boot loader trusts"}}},
 	"notify add": {
 		{"guides/watching.md#get-a-message-on-your-phone", []string{"Add or replace", "webhook url", "The field ca", "With --commands"}},
 	},
@@ -82,7 +89,11 @@ var explainedInGuides = map[string][]guideSection{
 	"hsm policy":        {{"reference/helm.md#give-the-pods-a-role", []string{"Give each node its own"}}},
 	"operator remove":   {{"operate/hsm.md#share-a-token", []string{"If the node shares"}}},
 	"operator rotate authority": {
-		{"operate/rotate.md#rotate-the-certificate-authority", []string{"If the authority's key"}},
+		{"operate/rotate.md#rotate-the-certificate-authority", []string{"Replace the key and", "The command renews", "If the authority's key"}},
+	},
+	"operator recover-quorum": {{"operate/backup-and-recovery.md#the-quorum-is-lost", []string{"Make the node", "The node keeps"}}},
+	"audit verify": {
+		{"operate/audit.md#check-the-audit-log", []string{"Check the audit log of", "- The node's", "- The anchors", "- The checkpoint", "- With --witness"}},
 	},
 	"operator rotate data": {
 		{"operate/rotate.md#erase-earlier-keyrings", []string{"The nodes' files"}},
@@ -93,10 +104,10 @@ var explainedInGuides = map[string][]guideSection{
 		{"operate/hsm.md#a-tpm", []string{"Many TPMs"}},
 	},
 	"backup restore": {
-		{"operate/backup-and-recovery.md#restore-a-backup", []string{"The command asks whether", "People, workloads"}},
+		{"operate/backup-and-recovery.md#restore-a-backup", []string{"Bring a cluster back", "The command asks whether", "People, workloads"}},
 	},
 	"recovery run": {
 		{"operate/backup-and-recovery.md#restore-a-backup", []string{"The command asks whether", "People, workloads"}},
 	},
-	"recovery setup": {{"operate/backup-and-recovery.md#set-up-recovery", []string{"If recovery is already"}}},
+	"recovery setup": {{"operate/backup-and-recovery.md#set-up-recovery", []string{"Create a recovery key", "If recovery is already"}}},
 }
