@@ -139,7 +139,7 @@ func (w *sectionWriter) section(cmd *cobra.Command) string {
 
 // summaryAddsFacts has the commands whose summary says something that their help does not. Any other summary would repeat the help.
 var summaryAddsFacts = []string{
-	"key rewrap", "key sign", "secret history", "secret disallow", "signer activate", "device acme key", "device delete", "device time",
+	"key rewrap", "key sign", "secret history", "secret disallow", "signer activate", "device delete", "device time",
 	"feed sign", "feed verify", "hsm policy", "operator product", "upgrade hold", "upgrade pods",
 	"backup audit", "backup create", "backup verify",
 }

@@ -78,7 +78,8 @@ owner.
   planner   checks a folder with "warder apply --dry-run" as the deployer, and changes nothing
   deployer  applies a folder; what widens access waits for an operator's approval
 
-The first four roles never cover an exchange's key, and only a person restores a secret. The last two are only for workloads, such as
+The roles viewer, reader, editor and owner never cover an exchange's key, and only a person restores a secret.
+The roles planner and deployer are only for workloads, such as
 CI jobs, and are stored in the namespace system.
 
 With --for, the role ends by itself, and programs that need it then stop. A permanent grant of the same role stays as it is.`,
