@@ -21,6 +21,7 @@ const referenceIntroduction = `# Keys and functions of profiles
 
 This page lists everything that a profile can contain. [Profiles of your own](../guides/own-profiles.md) shows how to write and store one.
 The parentheses after a key have its type, and those after a function the type of its result. Without parentheses, the type is text.
+Lists and maps contain texts too, unless another type is named.
 
 - An **expression** is a function, an input such as ~path~, or a text in single quotes, with the escapes ~\n~, ~\1~, ~\\~ and ~\'~. Warder checks
   its types when it loads the profile. A text can be used as bytes, but bytes cannot be used as a text. An argument that this page shows in
@@ -143,6 +144,9 @@ func (l *language) addFunctions() {
 func typeNote(name string) string {
 	if name == "text" {
 		return ""
+	}
+	if name == "list of text" || name == "map of text" {
+		name = strings.TrimSuffix(name, " of text")
 	}
 	return " (" + name + ")"
 }
