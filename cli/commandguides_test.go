@@ -9,7 +9,7 @@ type guideSection struct {
 // explainedInGuides has, for each command, the paragraphs that docs/reference/commands.md replaces with a link.
 var explainedInGuides = map[string][]guideSection{
 	"agent": {
-		{"guides/bots.md#point-the-bot-to-the-agent", []string{`"warder agent run" starts`, "Point the bot", "1. https://HOST"}},
+		{"guides/bots.md#point-the-bot-to-the-agent", []string{"Run the agent beside", `"warder agent run" starts`, "Point the bot", "1. https://HOST"}},
 		{"guides/websockets.md#fix", []string{"A FIX engine"}},
 	},
 	"agent crl": {
@@ -43,6 +43,7 @@ var explainedInGuides = map[string][]guideSection{
 	"rotation confirm": {
 		{"reference/rollouts.md#after-a-restore-from-a-backup", []string{"After a cluster's restore"}},
 	},
+	"rotation status":   {{"reference/rollouts.md#see-who-uses-which-version", []string{"A program is in", "current it uses"}}},
 	"rotation wait":     {{"guides/rotation.md#rotate-by-hand", []string{"Wait until every"}}},
 	"rotation schedule": {{"guides/rotation.md#rotate-on-a-schedule", []string{"With --window"}}},
 	"rotation start":    {{"guides/rotation.md", []string{"A single replica"}}},
@@ -60,6 +61,7 @@ var explainedInGuides = map[string][]guideSection{
 	"login":         {{"guides/sign-in.md", []string{"Sign in at your", "The first time", "Without an identity provider"}}},
 	"issuer add": {
 		{"guides/people.md", []string{"The preset oidc"}},
+		{"guides/sign-in.md#share-one-issuer", []string{"Without --identity"}},
 		{"guides/serve-vault.md#log-in-with-an-approle", []string{"The preset approle"}},
 	},
 	"policy protect": {{"guides/changes.md#demand-a-factor-for-each-change", []string{"Turn on step-up", "If you have no factor"}}},
@@ -72,22 +74,24 @@ var explainedInGuides = map[string][]guideSection{
 		{"guides/limits.md#a-bots-own-coins", []string{"The bot can sell"}},
 		{"reference/brokers.md#binary-options", []string{"At an exchange of binary"}},
 	},
-	"bot check":           {{"guides/bots.md#check-a-bot-at-its-exchange", []string{"Only --test-order"}}},
-	"halt":                {{"guides/limits.md#stop-trading", []string{"Bots can still read", "Orders that are already"}}},
-	"device token":        {{"guides/devices.md#suspend-revoke-and-replace", []string{"With --re-enrol"}}},
-	"bot remove":          {{"guides/bots.md#remove-a-bot", []string{"Open orders and positions"}}},
-	"close":               {{"guides/closing.md", []string{"Halt entries", "A position in futures", "A stop stays"}}},
-	"cert issue":          {{"guides/mtls.md#mtls-between-two-services", []string{"The directory gets"}}},
-	"device acme key":     {{"guides/mtls.md#allow-a-server", []string{"Create a key for", `"warder identity revoke" ends`}}},
-	"device ca create":    {{"guides/devices.md#use-your-own-root", []string{"Create a CA that"}}},
-	"device enrol":        {{"guides/devices.md#enrol-a-device", []string{"Get this device", "With a profile"}}},
-	"feed trust":          {{"guides/devices.md#sign-readings", []string{"Write the file that"}}},
-	"alert":               {{"reference/alerts.md#kinds-of-alerts", []string{"The cluster learns"}}},
-	"operator join-token": {{"operate/set-up.md#add-a-node", []string{"Create a token with"}}},
-	"device ca rotate":    {{"guides/devices.md#rotate-cas-and-keys", []string{"Servers move last", `"warder agent crl" picks`}}},
-	"device replace":      {{"guides/devices.md#suspend-revoke-and-replace", []string{"If the device has had"}}},
-	"device revoke":       {{"guides/devices.md#suspend-revoke-and-replace", []string{"All their readings"}}},
-	"firmware sign":       {{"guides/firmware.md#sign-an-mcuboot-image", []string{"Sign an image that", "A boot loader trusts"}}},
+	"bot check":            {{"guides/bots.md#check-a-bot-at-its-exchange", []string{"Only --test-order"}}},
+	"halt":                 {{"guides/limits.md#stop-trading", []string{"Bots can still read", "Orders that are already"}}},
+	"limit assign":         {{"guides/limits.md#correct-a-bots-coins", []string{"Warder counts the coins"}}},
+	"operator certificate": {{"operate/alerts.md#an-operators-certificate-has-expired", []string{"Run the command on"}}},
+	"device token":         {{"guides/devices.md#suspend-revoke-and-replace", []string{"With --re-enrol"}}},
+	"bot remove":           {{"guides/bots.md#remove-a-bot", []string{"Open orders and positions"}}},
+	"close":                {{"guides/closing.md", []string{"Halt entries", "A position in futures", "A stop stays"}}},
+	"cert issue":           {{"guides/mtls.md#mtls-between-two-services", []string{"The directory gets"}}},
+	"device acme key":      {{"guides/mtls.md#allow-a-server", []string{"Create a key for", `"warder identity revoke" ends`}}},
+	"device ca create":     {{"guides/devices.md#use-your-own-root", []string{"Create a CA that"}}},
+	"device enrol":         {{"guides/devices.md#enrol-a-device", []string{"Get this device", "With a profile"}}},
+	"feed trust":           {{"guides/devices.md#sign-readings", []string{"Write the file that"}}},
+	"alert":                {{"reference/alerts.md#kinds-of-alerts", []string{"The cluster learns"}}},
+	"operator join-token":  {{"operate/set-up.md#add-a-node", []string{"Create a token with"}}},
+	"device ca rotate":     {{"guides/devices.md#rotate-cas-and-keys", []string{"Let another CA", "Servers move last", `"warder agent crl" picks`}}},
+	"device replace":       {{"guides/devices.md#suspend-revoke-and-replace", []string{"If the device has had"}}},
+	"device revoke":        {{"guides/devices.md#suspend-revoke-and-replace", []string{"All their readings"}}},
+	"firmware sign":        {{"guides/firmware.md#sign-an-mcuboot-image", []string{"Sign an image that", "A boot loader trusts"}}},
 	"notify add": {
 		{"guides/watching.md#get-a-message-on-your-phone", []string{"Add or replace", "webhook url", "The field ca", "With --commands"}},
 	},
@@ -124,5 +128,6 @@ var explainedInGuides = map[string][]guideSection{
 	"recovery run": {
 		{"operate/backup-and-recovery.md#restore-a-backup", []string{"The command asks whether", "People, workloads"}},
 	},
+	"recovery drill": {{"operate/backup-and-recovery.md#set-up-recovery", []string{"The shares are combined"}}},
 	"recovery setup": {{"operate/backup-and-recovery.md#set-up-recovery", []string{"Create a recovery key", "If recovery is already"}}},
 }

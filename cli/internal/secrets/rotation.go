@@ -35,6 +35,7 @@ func newRotationStatusCmd(sess *session.Session) *cobra.Command {
 		Use:   "status [SECRET]",
 		Short: "Show what is due, what has failed, and which program uses which version",
 		Long: `Show the keys of exchanges, secrets that expire within 14 days, rotations, schedules, and the programs that use each secret.
+
 A program is in one of these states:
 
   current  it uses the active version
