@@ -85,6 +85,7 @@ const (
 var (
 	flagsTitle    = regexp.MustCompile(`^Flags( for .*)?:$`)
 	flagStart     = regexp.MustCompile(`^  (?:-\w, |    )(--[\w-]+)`)
+	lineWithText  = regexp.MustCompile(`(?m)^.+`)
 	booleanValue  = regexp.MustCompile(`\[=true\|false\]`)
 	repeatable    = regexp.MustCompile(`(?s)^( +(?:-\w, )?--[\w-]+ \S+) (.*?)[;,]\s+(?:may|can)\s+be\s+repeated`)
 	durationUnits = regexp.MustCompile(`;\s+units:\s+d,\s+h,\s+m,\s+s`)
@@ -127,7 +128,7 @@ func (w *sectionWriter) section(cmd *cobra.Command) string {
 	}
 	text := "\n### " + cmd.CommandPath() + "\n"
 	if len(kept) > 0 {
-		text += "\n```text\n" + strings.Join(kept, "\n\n") + "\n```\n"
+		text += "\n" + lineWithText.ReplaceAllString(strings.Join(kept, "\n\n"), "    $0") + "\n" // a code block in Markdown
 	}
 	for _, child := range cmd.Commands() {
 		if child.IsAvailableCommand() {

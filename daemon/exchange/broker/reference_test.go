@@ -158,13 +158,13 @@ func TestReferencePage(t *testing.T) {
 	l.addFunctions()
 	page := strings.ReplaceAll(referenceIntroduction, "~", "`")
 	for _, s := range l.sections {
-		page += fmt.Sprintf("\n## %s\n\n%s%s", s.title, s.introduction, l.includes[s.name])
+		page += strings.TrimSuffix(fmt.Sprintf("\n## %s\n\n%s%s", s.title, s.introduction, l.includes[s.name]), "\n")
 		for _, entry := range s.entries {
 			name, _, _ := strings.Cut(entry[0], "(")
 			if l.types[s.name][name] == "" {
 				t.Errorf("testdata/reference.txt describes %s in %s, which does not exist", name, s.name)
 			}
-			page += fmt.Sprintf("- `%s`%s: %s\n", entry[0], typeNote(l.types[s.name][name]), entry[1])
+			page += fmt.Sprintf("\n`%s`%s: %s\n", entry[0], typeNote(l.types[s.name][name]), entry[1])
 			delete(l.types[s.name], name)
 		}
 	}
