@@ -48,7 +48,7 @@ var storedSizes = []storedSize{
 	{"A name has at most 63 characters", 63, func(size int) (string, string) {
 		return "secret put " + strings.Repeat("n", size) + " --field " + strings.Repeat("f", size) + "=@$DIR/input", "a"
 	}, "secret export " + strings.Repeat("n", 63)},
-	{"a policy | 64 KiB", 64 << 10, func(size int) (string, string) {
+	{"a policy: 64 KiB", 64 << 10, func(size int) (string, string) {
 		statement := fmt.Sprintf(sizedStatement, 0) + "\n"
 		return "policy put NAME $DIR/input", "//" + strings.Repeat("<", size-len(statement)-3) + "\n" + statement
 	}, "policy show NAME"},
