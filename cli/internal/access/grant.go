@@ -158,7 +158,7 @@ func newPolicyRevokeCmd(sess *session.Session) *cobra.Command {
 		Long: `Take away a role, with and without --for. Give its --path or --prefix too. Programs that need the role stop. Change the secrets
 too, because their readers may remember them. The grants that an owner has made stay.
 
-If another policy still gives an identity the same access, the command names it and fails. It also names the other grants that stay.
+If another policy still gives an identity the same access, the command names it and fails.
 For the members of a group, see "warder secret readers".`,
 		Example:           "  warder policy revoke group:shop/developers editor",
 		ValidArgsFunction: completeRole,

@@ -53,8 +53,7 @@ func newPolicyPutCmd(sess *session.Session) *cobra.Command {
 		Short: "Store a Cedar policy from a file, or - for stdin",
 		Long: `Store a Cedar policy (https://docs.cedarpolicy.com) under NAME. An existing policy with this name is replaced.
 
-A request is denied unless a policy permits it. The command prints the identities and resources that each rule matches. If you may run
-"warder policy replay", it first names on stderr a recent request that the new text would refuse.
+A request is denied unless a policy permits it. The command prints the identities and resources that each rule matches.
 
 The command refuses a statement that cannot work, such as one with context.side == "SELL" or a forbid for an unknown identity.
 A statement that is stored already gets only a warning, as do empty groups, misspelled symbols, and very small amounts.

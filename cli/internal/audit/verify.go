@@ -36,8 +36,7 @@ this machine, and compares the result with these things.
 - With --witness, a new cosignature of that witness.
 
 Entries deleted after the retention period are skipped, if every node has the record of their deletion.
-A log fails if it is shorter than its last anchor or was started again, or if a log that the command has seen is gone. If you know why the earlier log is gone, record the
-reason with "warder audit acknowledge".
+A log fails if it is shorter than its last anchor or was started again, or if a log that the command has seen is gone.
 
 Exit codes: 0 if all logs are proved; 1 if a log is not proved; 2 if the only problem is that a node or a witness did not answer.`,
 		Example: "  warder audit verify",

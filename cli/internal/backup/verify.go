@@ -23,7 +23,7 @@ func newBackupVerifyCmd(sess *session.Session) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "verify [BACKUP]",
 		Short: "Check that a backup can be restored; the default is the newest one",
-		Long: `Check a backup, and the earlier backups that it needs. The command names the first damaged or missing file.
+		Long: `Check a backup, and the earlier backups that it needs.
 
   without flags        a node restores the backup from its destination into a sandbox, and decrypts
                        every record

@@ -30,7 +30,7 @@ the SQL role --rights-of. Callers need the action database.connect. As a test, t
 
 Programs get the primary's address, or --address, such as a pooler's. PostgreSQL can have several, of which libpq picks the writable one.
 They also get the database's TLS mode and CA. --tls sets another mode; "unset" leaves it to them. The node logs in at each address, now
-and before each rotation. If only programs can reach one, add --no-check.
+and before each rotation.
 
 The users of an SQL role that can log in could set its password, and so outlast their end. Such a role needs --allow-login.
 

@@ -153,8 +153,8 @@ func newKeyRotateCmd(sess *session.Session) *cobra.Command {
 		Use: "rotate NAME", Short: "Create a new version of a key; new signatures and encryptions use it",
 		Long: `Create a new version of a key, and make it the active one.
 
-Devices that trust an earlier version of a firmware key refuse what the new one signs. The command says what the earlier versions have
-signed, and asks for confirmation. Those versions still sign with "warder firmware sign --key-version".`,
+Devices that trust an earlier version of a firmware key refuse what the new one signs.
+The earlier versions still sign with "warder firmware sign --key-version".`,
 		Example: "  warder key rotate plant/meter-7",
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
 			explain := func(key *warderv1.Key, earlier []uint32) {

@@ -26,7 +26,7 @@ func newCredentialRotateCmd(sess *session.Session, of noun) *cobra.Command {
 one. To keep the others, use "warder credential update".
 
 A node first tries an exchange's new key with a harmless request. Unless the exchange accepts it, the command fails, and the old key
-stays active. If the old key has leaked and the exchange does not answer, add --no-check.
+stays active.
 
 The old version is destroyed when its grace period ends. Later rotations do not change that time. With --grace 0s, the old
 version is destroyed immediately, and the command fails if it replaces no value. To destroy a version before its grace period ends,
