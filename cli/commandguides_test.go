@@ -9,7 +9,9 @@ type guideSection struct {
 // explainedInGuides has, for each command, the paragraphs that docs/reference/commands.md replaces with a link.
 var explainedInGuides = map[string][]guideSection{
 	"agent": {
-		{"guides/bots.md#point-the-bot-to-the-agent", []string{"Run the agent beside", `"warder agent run" starts`, "Point the bot", "1. https://HOST"}},
+		{"guides/bots.md#point-the-bot-to-the-agent", []string{
+			"Run the agent beside", `"warder agent run" starts`, "Point the bot", "1. https://HOST",
+		}},
 		{"guides/websockets.md#fix", []string{"A FIX engine"}},
 	},
 	"agent crl": {
@@ -88,15 +90,19 @@ var explainedInGuides = map[string][]guideSection{
 	"feed trust":           {{"guides/devices.md#sign-readings", []string{"Write the file that"}}},
 	"alert":                {{"reference/alerts.md#kinds-of-alerts", []string{"The cluster learns"}}},
 	"operator join-token":  {{"operate/set-up.md#add-a-node", []string{"Create a token with"}}},
-	"device ca rotate":     {{"guides/devices.md#rotate-cas-and-keys", []string{"Let another CA", "Servers move last", `"warder agent crl" picks`}}},
-	"device replace":       {{"guides/devices.md#suspend-revoke-and-replace", []string{"If the device has had"}}},
-	"device revoke":        {{"guides/devices.md#suspend-revoke-and-replace", []string{"All their readings"}}},
-	"firmware sign":        {{"guides/firmware.md#sign-an-mcuboot-image", []string{"Sign an image that", "A boot loader trusts"}}},
+	"device ca rotate": {
+		{"guides/devices.md#rotate-cas-and-keys", []string{"Let another CA", "Servers move last", `"warder agent crl" picks`}},
+	},
+	"device replace": {{"guides/devices.md#suspend-revoke-and-replace", []string{"If the device has had"}}},
+	"device revoke":  {{"guides/devices.md#suspend-revoke-and-replace", []string{"All their readings"}}},
+	"firmware sign":  {{"guides/firmware.md#sign-an-mcuboot-image", []string{"Sign an image that", "A boot loader trusts"}}},
 	"notify add": {
 		{"guides/watching.md#get-a-message-on-your-phone", []string{"Add or replace", "webhook url", "The field ca", "With --commands"}},
 	},
-	"alert decoy":        {{"guides/watching.md#set-a-decoy", []string{"Make a credential"}}},
-	"alert respond":      {{"guides/watching.md#choose-a-response", []string{"Set what the cluster", "record store", "Cancellations and exits"}}},
+	"alert decoy": {{"guides/watching.md#set-a-decoy", []string{"Make a credential"}}},
+	"alert respond": {
+		{"guides/watching.md#choose-a-response", []string{"Set what the cluster", "record store", "Cancellations and exits"}},
+	},
 	"console":            {{"guides/watching.md#the-console", []string{"The console calls"}}},
 	"audit acknowledge":  {{"operate/alerts.md#a-lost-audit-log", []string{"Record why", "From then on"}}},
 	"backup acknowledge": {{"guides/devices.md#after-a-restore", []string{"A restore or a quorum"}}},
@@ -112,7 +118,9 @@ var explainedInGuides = map[string][]guideSection{
 	},
 	"operator recover-quorum": {{"operate/backup-and-recovery.md#the-quorum-is-lost", []string{"Make the node", "The node keeps"}}},
 	"audit verify": {
-		{"operate/audit.md#check-the-audit-log", []string{"Check the audit log of", "- The node's", "- The anchors", "- The checkpoint", "- With --witness"}},
+		{"operate/audit.md#check-the-audit-log", []string{
+			"Check the audit log of", "- The node's", "- The anchors", "- The checkpoint", "- With --witness",
+		}},
 	},
 	"operator rotate data": {
 		{"operate/rotate.md#erase-earlier-keyrings", []string{"The nodes' files"}},
