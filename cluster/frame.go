@@ -161,7 +161,9 @@ func decodePosition(body []byte) (position logPosition, rest []byte, err error) 
 	return logPosition{index, term}, rest, err
 }
 
-// memberState is a member's report to the leader. The first three fields are copied from the member's [eligibility].
+// memberState is a member's report to the leader. The first three fields are copied from the member's [eligibility]. Its encoding is:
+//
+//	incarnation 16 | flags u8 | demoted at u64 | last index u64 | up to 16 × (index u64 | state hash 32)
 type memberState struct {
 	incarnation [16]byte
 	ineligible  bool

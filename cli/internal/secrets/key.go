@@ -153,8 +153,8 @@ func newKeyRotateCmd(sess *session.Session) *cobra.Command {
 		Use: "rotate NAME", Short: "Create a new version of a key; new signatures and encryptions use it",
 		Long: `Create a new version of a key, and make it the active one.
 
-Devices that trust an earlier version of a firmware key refuse what the new one signs. The command says what the earlier versions have
-signed, and asks for confirmation. Those versions still sign with "warder firmware sign --key-version".`,
+Devices that trust an earlier version of a firmware key refuse what the new one signs.
+The earlier versions still sign with "warder firmware sign --key-version".`,
 		Example: "  warder key rotate plant/meter-7",
 		RunE: sess.CallWithName(func(c *session.Client, namespace, name string) error {
 			explain := func(key *warderv1.Key, earlier []uint32) {
@@ -188,8 +188,8 @@ func newKeyDestroyCmd(sess *session.Session) *cobra.Command {
 	var yes, stopsPrograms bool
 	cmd := &cobra.Command{
 		Use: "destroy NAME VERSION", Short: "Permanently destroy the private key of one version",
-		Long: `Permanently destroy the private key of one version. For a firmware key, the command first says what the version has signed.
-Devices that trust only this version can never take another update.
+		Long: `Permanently destroy the private key of one version.
+Devices that trust only this version of a firmware key can never take another update.
 
 If the key encrypts, all data that the version has encrypted is lost, even in old files and backups. Warder cannot see such data.
 So first raise the minimum above the version with "warder key min-version", which you can undo, and wait until no program has failed.`,

@@ -35,6 +35,7 @@ func newRotationStatusCmd(sess *session.Session) *cobra.Command {
 		Use:   "status [SECRET]",
 		Short: "Show what is due, what has failed, and which program uses which version",
 		Long: `Show the keys of exchanges, secrets that expire within 14 days, rotations, schedules, and the programs that use each secret.
+
 A program is in one of these states:
 
   current  it uses the active version
@@ -42,6 +43,7 @@ A program is in one of these states:
   silent   it has not reported for two minutes; its last reported version counts
   unknown  it was given an earlier version, and Warder cannot see whether that is still used
   failed   it has not worked with the active version, so its replicas keep the old one
+  down     it does not work, and nothing shows that the active version is the cause
 
 Bots with a lease always use the active version. The command covers all namespaces that you may read, unless you give --namespace.
 With SECRET, it shows only that secret's rotation and consumers.`,
