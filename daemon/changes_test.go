@@ -152,6 +152,7 @@ func TestNoRPCLoosensWithoutTheFactor(t *testing.T) {
 				"FinishDrill PutCredential CreateKey CreateEncryptionKey TakeTurn PrepareSignerKey"), // they give nobody a right
 			strings.Fields("IssueServiceCertificate"),                                                // it uses a right
 			strings.Fields("RevokeEnrolmentTokens RevokeSecretID EndGrant RevokeServiceCertificate"), // they stop something
+			strings.Fields("RevealCredentials"),                                                      // each of its reads needs the factor
 			// These only check a session or a proof, as its issuer says.
 			strings.Fields("CheckSession SignInThroughEndpoint RenewSession"),
 			// These only say who uses which version.

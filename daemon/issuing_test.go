@@ -214,6 +214,7 @@ func otherMethods() []string {
 		"IdentityService/EnableIdentity", "IdentityService/RevokeIdentity", "IdentityService/EndSession",
 		"PolicyService/PutPolicy", "PolicyService/GetPolicy", "PolicyService/ListPolicies", "PolicyService/DeletePolicy", "PolicyService/TestPolicy", "PolicyService/GetPolicySchema",
 		"CredentialService/ListCredentials", "CredentialService/ListVaultFolder", "CredentialService/GetCredential", "CredentialService/RevealCredential",
+		"CredentialService/RevealCredentials",
 		"CredentialService/SignWithCredential", "CredentialService/DestroyCredentialVersion", "CredentialService/DeleteCredential",
 		"CredentialService/SetCredentialEnvironment",
 		"ApprovalService/ListApprovals", "ApprovalService/GetApproval", "ApprovalService/Approve", "ApprovalService/Reject", "ApprovalService/BreakGlass",

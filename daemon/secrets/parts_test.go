@@ -418,6 +418,7 @@ func TestRolesForAPathStayWithinIt(t *testing.T) {
 				{"CredentialService/RotateCredential", secretAt(name, path, "next") + pick("", `,"keepOtherFields":true`, `,"grace":"0s"`)},
 				{"CredentialService/DeleteCredential", object},
 				{"CredentialService/RevealCredential", object + pick("", `,"version":1`, `,"vaultPath":"secret/shop/db"`)},
+				{"CredentialService/RevealCredentials", `"namespace":"teams","names":["shop-db","` + name + `"]`},
 				{"SecretService/RestoreSecret", object + pick("", `,"version":1`)},
 				{"GrantService/PutGrant", grant + `,"secretMayBeMissing":true`}, {"GrantService/PutGrant", grant}, {"GrantService/EndGrant", grant},
 			}

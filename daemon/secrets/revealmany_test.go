@@ -13,6 +13,7 @@ import (
 	"warder/internal/testkit/testnode"
 )
 
+//suite:slow
 func TestEachReadOfABatchIsDecidedAndRecorded(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newProgramFixture(t)
@@ -44,6 +45,21 @@ func TestEachReadOfABatchIsDecidedAndRecorded(t *testing.T) {
 		request := &warderv1.RevealCredentialsRequest{Namespace: "shop", Names: []string{"app"}}
 		if _, err := testnode.Dial(t, f.configOf("web")).Credentials.RevealCredentials(t.Context(), request); err == nil {
 			t.Error("a workload has read without a token")
+		}
+
+		countRead := func() int {
+			response, err := f.Node.Client.Credentials.RevealCredentials(t.Context(), request)
+			f.Check(err)
+			return len(response.GetCredentials())
+		}
+		if countRead() != 1 {
+			t.Error("the administrator has not got the secret")
+		}
+		f.Warder("identity create operator:system/ann --group admins --out $DIR/ann")
+		f.Pipe(`@approvals("1") forbid (principal == Operator::"system/admin", action, resource) when { context.reveals || context.loosens };`,
+			"policy put system/review -")
+		if countRead() != 0 {
+			t.Error("a batch has read without an approval")
 		}
 	})
 }

@@ -79,8 +79,7 @@ owner.
   deployer  applies a folder; what widens access waits for an operator's approval
 
 The roles viewer, reader, editor and owner never cover an exchange's key, and only a person restores a secret.
-The roles planner and deployer are only for workloads, such as
-CI jobs, and are stored in the namespace system.
+The roles planner and deployer are only for workloads, such as CI jobs, and are stored in the namespace system.
 
 With --for, the role ends by itself, and programs that need it then stop. A permanent grant of the same role stays as it is.`,
 		Example: `  warder policy grant group:shop/developers editor

@@ -21,8 +21,7 @@ agent uses the address that "warder bot add" has printed for this bot. If there 
 
 The bot's environment names the agent as HTTPS proxy, and a file with the CA certificates of the agent and of the system. Some
 libraries ignore these variables: docs/reference/libraries.md lists what to configure instead.
-WARDER_AGENT contains the agent's address, for use in
-the bot's configuration. All other variables that begin with WARDER_ are removed.
+WARDER_AGENT contains the agent's address, for use in the bot's configuration. All other variables that begin with WARDER_ are removed.
 
 --env sets further variables. In their texts, {agent} stands for the agent's address. {api_key}, {secret} and the other fields of the
 exchange's key stand for a lease that the command creates at each start. So the bot's configuration has no lease that could expire.`,
