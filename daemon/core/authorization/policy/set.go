@@ -61,6 +61,7 @@ type statement struct {
 	isOnlyForSecret  bool         // it is a permit with @only or @share
 	end              time.Time    // of a permit with @until
 	isForWorkloads   bool         // see [Stored.IsForWorkloads]; only set in a partition
+	isOfGrant        bool         // likewise for [Stored.Grant]
 	hasSecretChanges bool         // likewise for [Stored.HasSecretChanges]
 }
 
@@ -147,7 +148,7 @@ func compileAt(old *Set, stored []Stored, now time.Time) *Set {
 		}
 		set.documents[key] = document
 		for _, s := range document.statements {
-			s.isForWorkloads, s.hasSecretChanges = one.IsForWorkloads, one.HasSecretChanges
+			s.isForWorkloads, s.hasSecretChanges, s.isOfGrant = one.IsForWorkloads, one.HasSecretChanges, one.Grant != nil
 			p.namesRenewal = p.namesRenewal || s.namesAction(DeviceRenew) // the end of a permit must not open renewal to all
 			if hasEnded := set.period.note(s.end); hasEnded {
 				continue

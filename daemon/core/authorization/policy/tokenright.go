@@ -72,6 +72,9 @@ func (s *Set) permitsWithoutToken(among iter.Seq[Subject]) map[cedar.PolicyID]id
 		}
 		for _, use.Action = range usesWithToken {
 			for _, permit := range s.permitsOnAnyResource(use) {
+				if permit.isOfGrant { // it gives its own token
+					continue
+				}
 				use.Resource = permit.someResource()
 				first, isKnown := found[permit.id]
 				isFirst := !isKnown || who.Principal.String() < first.String()
