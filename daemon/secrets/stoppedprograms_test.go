@@ -77,3 +77,21 @@ func TestEachCommandKeepsWhatProgramsAndReceiversUse(t *testing.T) {
 		f.Warder("secret delete shop/team --yes") // it gets nothing anyway
 	})
 }
+
+//suite:slow
+func TestARestartedProgramUsesTheFieldsThatItHasGot(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newProgramFixture(t)
+		f.WriteFile("running", nil)
+		defer os.Remove(f.Dir + "/running")
+		p := f.start("exec --env-from app --restart -- sh -c", `echo "up$NEW"; while [ -e "$0" ]; do sleep 0.02; done`, f.Dir+"/running")
+		p.await(&p.stdout, "up\n")
+		f.set("update shop/app", "NEW", "-with-new")
+		p.await(&p.stdout, "up-with-new\n")
+		time.Sleep(5 * time.Second)
+		f.WantExit(2, "secret update shop/app --remove NEW", "takes the field NEW", "--stop-programs")
+		f.WantExit(2, "secret restore shop/app --version 1", "takes the field NEW")
+		f.Check(os.Remove(f.Dir + "/running"))
+		p.expectEnd(0, "")
+	})
+}

@@ -79,9 +79,14 @@ func Run(ctx context.Context, config Config) (exitCode int, err error) {
 		return 0, err
 	}
 	defer a.source.Close(ctx)
-	a.source.Store.DeclareFields(config.Environment.neededFields(a.source.Latest(config.Environment.Credentials())))
+	a.declareFields(a.source.Latest(config.Environment.Credentials()))
 	exitCode, err = a.run(ctx)
 	return exitCode, withShellExitCode(err)
+}
+
+// declareFields tells the cluster which fields a start with these values uses.
+func (a *agent) declareFields(values delivery.Values) {
+	a.source.Store.DeclareFields(a.Environment.neededFields(values))
 }
 
 func (a *agent) run(ctx context.Context) (exitCode int, err error) {
@@ -170,7 +175,7 @@ func (a *agent) runPlain(ctx context.Context, variables []string, users *databas
 func (a *agent) runWithRestarts(ctx context.Context) (exitCode int, err error) {
 	target := &Process{
 		Host: a.source.Host, Runner: a.runner, Environment: a.Environment, NewProgram: a.newProgram, Starts: &a.starts,
-		Probe: a.Probe, Patience: a.StopTimeout, IsSignalled: func() bool { return ctx.Err() != nil },
+		Probe: a.Probe, Patience: a.StopTimeout, IsSignalled: func() bool { return ctx.Err() != nil }, OnValues: a.declareFields,
 	}
 	running := context.WithoutCancel(ctx) // a signal is for the program, which may go on
 	defer a.source.KeepUpToDate(running)()

@@ -88,13 +88,13 @@ func (e Environment) Secrets() map[string][]string {
 	return fields
 }
 
-// neededFields is [Environment.Secrets] with the first fields of each whole secret. A restart does not need those that come later.
+// neededFields is [Environment.Secrets] with the fields that each whole secret has at one start.
 // It has the marks of [envfields], so that a node can tell which new fields would stop the next start.
-func (e Environment) neededFields(first delivery.Values) map[string][]string {
+func (e Environment) neededFields(values delivery.Values) map[string][]string {
 	needed := e.Secrets()
 	chosen := slicesx.Map(slices.Concat(slices.Sorted(maps.Keys(e.single)), e.kept), envfields.Chosen)
 	for _, name := range e.Whole() {
-		fields, _ := first.Fields(name) // without them, it counts as using all
+		fields, _ := values.Fields(name) // without them, it counts as using all
 		layer := envfields.Defaults
 		if slices.Contains(e.whole, name) {
 			layer = envfields.All

@@ -41,9 +41,11 @@ type Process struct {
 	Environment Environment
 	// NewProgram must mark each program in Starts.
 	NewProgram func(variables []string) *exec.Cmd
-	Starts     *Starts
-	Probe      delivery.Probe
-	Patience   time.Duration // between SIGTERM and SIGKILL
+	// OnValues is called with the values of each start.
+	OnValues func(delivery.Values)
+	Starts   *Starts
+	Probe    delivery.Probe
+	Patience time.Duration // between SIGTERM and SIGKILL
 	// IsSignalled reports whether the command has got SIGINT or SIGTERM.
 	IsSignalled func() bool
 	// ExitCode is that of the last start.
@@ -125,6 +127,7 @@ func (p *Process) runOnce(ctx context.Context, current *start) (next *start, err
 	wasEnding := p.IsSignalled() // the program may have survived a SIGINT
 	isEnding := func() bool { return !wasEnding && p.IsSignalled() }
 	program, stop, exited := p.NewProgram(current.variables), make(chan struct{}), make(chan struct{})
+	p.OnValues(current.Values)
 	p.describe(current.Values)
 	p.link.Send(current.Attempt, rollout.Started{})
 	var exit Exit
