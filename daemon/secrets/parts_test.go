@@ -451,9 +451,13 @@ func TestANewPartTakesNoSecretOfAnotherUnseen(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := testnode.NewOperatorFixture(t)
 		f.Warder("policy grant group:teams/hr editor --path hr/*")
-		f.Fails("policy grant group:teams/ops editor --prefix ops-", "overlaps", "group:teams/hr", "whole mount")
+		f.Fails("policy grant group:teams/ops editor --prefix ops-", "overlaps", "group:teams/hr")
 		f.Warder("policy grant group:teams/ops editor --prefix ops- --no-check")
 		f.Warder("policy grant group:teams/on-call reader --prefix ops-")
+
+		f.Warder("policy grant group:third/tax editor --prefix tax-")
+		f.Fails("policy grant group:third/returns editor --path secret/tax_returns/*", "overlaps", "group:third/tax")
+		f.Warder("policy grant group:third/audit viewer --path secret/tax/*")
 
 		f.Warder("secret put --namespace other --vault-mount kv/eu --vault-path kv/eu/hr/pay --generate key", "other/hr-pay")
 		f.Warder("policy grant group:other/people editor --path kv/eu/hr/*")

@@ -96,6 +96,8 @@ func TestAnswersAboutAccessKnowThatAPartsTokenCoversOnlyItsPart(t *testing.T) {
 			f.Fails("secret get teams/bank-db --context $DIR/"+name+"/context.yaml", "needs a permit for token.issue")
 			f.WantExit(2, "policy test "+who+" credential.reveal credential:teams/bank-db", "it needs a token")
 			f.Says("diagnose", who+" cannot use this permit")
+			f.Warder("identity disable --yes " + who)
+			f.WantExit(2, "policy test "+who+" credential.reveal credential:teams/shop-db", "is disabled")
 		}
 	})
 }

@@ -72,11 +72,16 @@ func (p Part) IsNestedWith(other Part) bool {
 	if p.names() == "" || other.names() == "" {
 		return p.Path != "" && other.Path != ""
 	}
-	return strings.HasPrefix(p.names(), other.names()) || strings.HasPrefix(other.names(), p.names())
+	return p.SharesNamesWith(other)
 }
 
-// IsWholeMount reports whether the part is a path without a folder, such as secret/*.
-func (p Part) IsWholeMount() bool { return p.Path != "" && p.names() == "" }
+// HasSameNames reports whether two paths or prefixes stand for the same names, as secret/shop/* and shop- do.
+func (p Part) HasSameNames(other Part) bool { return p.names() == other.names() }
+
+// SharesNamesWith reports whether a secret could get a name that fits both of two paths or prefixes.
+func (p Part) SharesNamesWith(other Part) bool {
+	return strings.HasPrefix(p.names(), other.names()) || strings.HasPrefix(other.names(), p.names())
+}
 
 // names returns how the names in the part begin, if the path's mount has no slash.
 func (p Part) names() string {

@@ -142,8 +142,8 @@ func (s grantService) checkKeepsTime(ctx context.Context, g grant.Grant) error {
 	return nil
 }
 
-// checkStandsApart refuses a new part that shares secrets with another although neither's text shows it. That happens between a path
-// and a prefix, because a secret's name leaves out its mount, and need not follow its path.
+// checkStandsApart refuses a new path that overlaps somebody else's prefix, and the reverse. Nobody sees that in their texts, because
+// a secret's name leaves out its mount, and has dashes for the other punctuation of its path.
 func (s grantService) checkStandsApart(reviewer *policy.Reviewer, g grant.Grant) error {
 	var others []grant.Grant
 	for _, stored := range reviewer.Stored.Grants() {
@@ -154,17 +154,18 @@ func (s grantService) checkStandsApart(reviewer *policy.Reviewer, g grant.Grant)
 		if other.Includes(g.Part, "") { // the part is not new
 			return nil
 		}
-		if !other.IsNestedWith(g.Part) && (other.Path == "") != (g.Path == "") {
+		isOfSameTeam := other.Who == g.Who || other.HasSameNames(g.Part)
+		if isOtherForm := (other.Path == "") != (g.Path == ""); isOtherForm && !isOfSameTeam {
 			others = append(others, other)
+		}
+	}
+	for _, other := range others {
+		if other.SharesNamesWith(g.Part) {
+			return fmt.Errorf("%w: %s has %s, and a secret's name follows its path without the mount", errOverlaps, other.Who, other.Access())
 		}
 	}
 	if len(others) == 0 || reviewer.Credentials == nil {
 		return nil
-	}
-	for _, other := range others {
-		if other.IsWholeMount() || g.IsWholeMount() {
-			return fmt.Errorf("%w: %s has %s, and the secrets of a whole mount can have any name", errOverlaps, other.Who, other.Access())
-		}
 	}
 	for secret := range reviewer.Credentials(g.Namespace, identity.Name{}) {
 		name, path := secret.Name.String(), reviewer.Stored.VaultPath(secret)

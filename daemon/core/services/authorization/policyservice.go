@@ -220,7 +220,11 @@ func (s policyService) TestPolicy(ctx context.Context, request *warderv1.TestPol
 	if err != nil {
 		return nil, err
 	}
-	known, _ := s.identities.Lookup(principal) // an unknown identity has no groups
+	known, exists := s.identities.Lookup(principal) // an unknown identity has no groups
+	if exists && known.State != registry.Enabled {
+		cause := principal.String() + " is disabled"
+		return &warderv1.TestPolicyResponse{Decision: warderv1.Decision_DECISION_DENY, Errors: []string{cause}}, nil
+	}
 	facts := map[string]any{}
 	for _, attribute := range request.GetContext() {
 		if !strings.HasPrefix(attribute.GetName(), verify.NotePrefix) { // an audit record has notes beside its facts
