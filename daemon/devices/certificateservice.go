@@ -158,9 +158,6 @@ func (s certificateService) IssueServiceCertificate(
 	if request.GetLifetime().AsDuration() > o.Lifetime {
 		response.Warnings = append(response.Warnings, "the profile has shortened the lifetime to "+durationtext.Format(o.Lifetime))
 	}
-	if issued.NotAfter.Sub(issued.Time) < o.Lifetime-time.Minute {
-		response.Warnings = append(response.Warnings, "the certificate ends early, with the chain of the CA "+issued.CA.String())
-	}
 	return response, nil
 }
 

@@ -127,6 +127,20 @@ func (f serviceFixture) checkRevoking(first *tls.Certificate) {
 	f.wantRevoked(first, second, third)
 }
 
+func TestNoCertificateOfAServiceOutlastsItsCA(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := testnode.NewOperatorFixture(t)
+		f.Warder("device ca create plant/short --services --custody sealed --lifetime 2d")
+		const put = "device profile put plant/services --issuer short --allow-dns *.plant.example --lifetime 30d"
+		const issue = "cert issue plant/services --dns a.plant.example --out $DIR/out"
+		f.Fails(put, "ends on .* before the lifetime would")
+		f.Warder(put + " --default-lifetime 1d")
+		f.Fails(issue+" --lifetime 3d", "would outlast its CA", "CN=short.* ends at", "shorter lifetime", "warder device ca install")
+		f.Warder("cert list -n plant", "!a.plant.example")
+		f.Warder(issue)
+	})
+}
+
 //suite:slow
 func TestServicesAndDevicesStayApart(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {

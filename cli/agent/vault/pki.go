@@ -198,7 +198,7 @@ func (p *PKI) otherCA(certificate *warderv1.ServiceCertificate) string {
 func blameRequest(err error) error {
 	reasons := []warderv1.Reason{warderv1.Reason_REASON_NOT_FOUND, warderv1.Reason_REASON_ILLEGAL_STATE}
 	if remote, isRemote := errors.AsType[*client.Error](err); isRemote && slices.Contains(reasons, remote.Reason) {
-		return Errorf(http.StatusBadRequest, "%s", remote.Message)
+		return Errorf(http.StatusBadRequest, "%s; %s", remote.Message, remote.Hint)
 	}
 	return err
 }

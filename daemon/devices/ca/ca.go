@@ -313,6 +313,11 @@ func (s *Store) sign(
 	if err := setValidity(template, issuers, lifetime, now); err != nil {
 		return nil, err
 	}
+	// A device renews by its certificate's dates, whereas a service may renew by a timer that expects the whole lifetime.
+	if first := issuers.FirstToEnd(); profile.IsForServices() && first.NotAfter.Before(now.Add(lifetime)) {
+		end := first.NotAfter.Format(time.RFC3339)
+		return nil, fmt.Errorf("%w %s/%s: %q ends at %s", errOutlastsCA, ca.Namespace, ca.Name, first.Subject, end)
+	}
 	template.SignatureAlgorithm = ca.Key.Scheme().X509
 	der, err := x509.CreateCertificate(rand.Reader, template, own, public, signer)
 	if err != nil {

@@ -1,6 +1,7 @@
 package ca
 
 import (
+	"cmp"
 	"crypto/x509"
 	"errors"
 	"fmt"
@@ -41,6 +42,9 @@ func setValidity(template *x509.Certificate, chain devicecert.Chain, lifetime ti
 	return nil
 }
 
+var errOutlastsCA = problem.Public(problem.IllegalState, "the certificate would outlast its CA",
+	problem.Hint("ask for a shorter lifetime, or give the CA a new certificate with: warder device ca install"))
+
 // try verifies an example of a profile's certificates.
 func (s *Store) try(p Profile, chain devicecert.Chain) error {
 	if err := setValidity(&x509.Certificate{}, chain, p.Lifetime, s.clock()); err != nil {
@@ -66,13 +70,21 @@ func (s *Store) checkExample(issuer CA, p, old Profile) error {
 	if err != nil {
 		return err
 	}
-	for _, check := range []func(Profile, devicecert.Chain) error{s.try, s.checkLifetime} {
+	for _, check := range []func(Profile, devicecert.Chain) error{s.try, s.checkDefaultLifetime} {
 		hasFaultAlready := old.CA == p.CA && check(old, chain) != nil
 		if err := check(p, chain); err != nil && !hasFaultAlready {
 			return fmt.Errorf("%w: %s", errExample, err.Error())
 		}
 	}
 	return nil
+}
+
+// checkDefaultLifetime checks the lifetime of a request that names none.
+func (s *Store) checkDefaultLifetime(p Profile, chain devicecert.Chain) error {
+	if p.IsForServices() {
+		p.Lifetime = cmp.Or(p.Services.DefaultLifetime, p.Lifetime)
+	}
+	return s.checkLifetime(p, chain)
 }
 
 func (s *Store) checkLifetime(p Profile, chain devicecert.Chain) error {
