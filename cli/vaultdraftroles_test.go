@@ -179,7 +179,7 @@ func TestRolesOfDatabasesAndCertificates(t *testing.T) {
 	}
 	target := vaultdraft.Target{Namespace: "shop"}
 	wantInDrafts(t, vaultdraft.Make(access, target), "!database-roles/", "!device-profiles/", "warder database put shop/main",
-		"warder device ca create shop/pki", "--vault-database db/creds/tables=shop/tables", "--vault-pki-role pki/web=shop/web")
+		"lacks the CA pki; draft again with --with-keys", "--vault-database db/creds/tables=shop/tables", "--vault-pki-role pki/web=shop/web")
 	target.Databases = &warderv1.ListDatabasesResponse{Databases: []*warderv1.Database{{Name: "main"}}}
 	target.CAs = &warderv1.ListDeviceCAsResponse{Cas: []*warderv1.DeviceCA{{Name: "pki", ForServices: true}}}
 	wantInDrafts(t, vaultdraft.Make(access, target), "granted.yaml\ndatabase: \"main\"\nrole: \"app\"\nttl: 1h\nmax_ttl: 30d", `role: "App"`,

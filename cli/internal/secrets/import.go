@@ -86,6 +86,8 @@ You need the actions credential.write, credential.rotate, credential.read and cr
 				return failure.New("add --drafts, or leave it out", "--drafts-prefix needs --drafts")
 			case len(vault.draftsIssuers) > 0 && vault.drafts == "":
 				return failure.New("add --drafts, or leave it out", "--drafts-issuer needs --drafts")
+			case vault.withKeys && vault.drafts == "":
+				return failure.New("add --drafts, or leave it out", "--with-keys needs --drafts")
 			case isFromVault:
 				if err := input.CheckOneOf("--existing", existing, "refuse", "skip", "replace"); err != nil {
 					return err
@@ -148,6 +150,8 @@ You need the actions credential.write, credential.rotate, credential.read and cr
 	cmd.Flags().StringVar(&vault.draftsPrefix, "drafts-prefix", "", "with --drafts: `text` to put before the names of the drafted workloads")
 	cmd.Flags().StringArrayVar(&vault.draftsIssuers, "drafts-issuer", nil,
 		"with --drafts: the claim iss of an auth mount's tokens, if Vault does not know it, as `MOUNT=URL`; may be repeated")
+	cmd.Flags().BoolVar(&vault.withKeys, "with-keys", false,
+		"with --drafts: copy the encryption keys, which makes them exportable for good, and let Vault sign new CAs")
 	command.NotList(cmd, "drafts-issuer")
 	cmd.MarkFlagsMutuallyExclusive("from-vault", "type")
 	command.CompleteFlagValues(cmd, "existing", "refuse", "skip", "replace", "update")

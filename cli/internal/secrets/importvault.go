@@ -25,6 +25,7 @@ type vaultImportOptions struct {
 	draftsPrefix               string
 	draftsIssuers              []string
 	isDryRun, renameCollisions bool
+	withKeys                   bool
 }
 
 // vaultImport is one run of that command. Its JSON is the command's output.
@@ -42,6 +43,7 @@ type vaultImport struct {
 
 	options vaultImportOptions
 	cluster *session.Client
+	source  *vaultsource.Client
 	tree    *vaultsource.Tree
 	report  output.ReportFunc
 }
@@ -61,8 +63,10 @@ func importFromVault(sess *session.Session, o vaultImportOptions) error {
 		if source.Namespace() != "" {
 			c.Notice("Vault's community edition ignores the namespace; import each namespace into one of its own")
 		}
-		run := &vaultImport{DryRun: o.isDryRun, Source: source.String(), Differences: []string{}, options: o, cluster: c, tree: tree}
-		if err := run.readAccess(source); err != nil {
+		run := &vaultImport{
+			DryRun: o.isDryRun, Source: source.String(), Differences: []string{}, options: o, cluster: c, source: source, tree: tree,
+		}
+		if err := run.readAccess(); err != nil {
 			return err
 		}
 		if err := c.WithProgress(run.run); err != nil {
@@ -75,12 +79,12 @@ func importFromVault(sess *session.Session, o vaultImportOptions) error {
 	})
 }
 
-func (v *vaultImport) readAccess(source *vaultsource.Client) (err error) {
+func (v *vaultImport) readAccess() (err error) {
 	if v.options.drafts == "" {
-		v.Outdated, err = v.findOutdated(source)
+		v.Outdated, err = v.findOutdated()
 		return err
 	}
-	if v.Drafts, err = v.makeDrafts(source); err != nil {
+	if v.Drafts, err = v.makeDrafts(); err != nil {
 		return err
 	}
 	v.Outdated = v.Drafts.Outdated
@@ -119,6 +123,9 @@ func (v *vaultImport) run(report output.ReportFunc) error {
 	}
 	if err := v.compare(); err != nil {
 		return fmt.Errorf("the secrets are stored, but not compared: %w", err)
+	}
+	if err := v.storeKeys(); err != nil {
+		return err
 	}
 	return v.Drafts.write()
 }

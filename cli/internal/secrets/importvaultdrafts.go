@@ -25,14 +25,17 @@ type vaultDrafts struct {
 	vaultdraft.Drafts
 	// EndpointFlags are all that "warder agent vault" needs for the drafts. It is empty if no role has a login.
 	EndpointFlags []string `json:"endpointFlags,omitempty"`
+	// Keys and CAs are what --with-keys stores.
+	Keys []keyCopy `json:"keys,omitempty"`
+	CAs  []newCA   `json:"cas,omitempty"`
 
 	target vaultdraft.Target
 	mounts []vaultsource.Tree
 }
 
 // makeDrafts reads Vault's policies and roles, and writes nothing. It refuses a folder with files, which the user may have edited.
-func (v *vaultImport) makeDrafts(source *vaultsource.Client) (*vaultDrafts, error) {
-	directory, ctx := v.options.drafts, v.cluster.Context()
+func (v *vaultImport) makeDrafts() (*vaultDrafts, error) {
+	directory, source, ctx := v.options.drafts, v.source, v.cluster.Context()
 	entries, err := os.ReadDir(directory)
 	if len(entries) > 0 || (err != nil && !os.IsNotExist(err)) {
 		return nil, failure.New("name a new or empty directory; nothing was stored", "--drafts: %s exists", directory)
@@ -58,7 +61,7 @@ func (v *vaultImport) makeDrafts(source *vaultsource.Client) (*vaultDrafts, erro
 			"nothing was stored: the drafts of Vault's roles would take over %s in the namespace %s",
 			strings.Join(drafts.Collisions, ", "), target.Namespace)
 	}
-	return drafts, nil
+	return drafts, v.planKeys(drafts, access.PKIMounts)
 }
 
 // setEndpointFlags needs the plan, which shows whether the tree's root is a secret too.
@@ -98,7 +101,7 @@ func (v *vaultImport) readTarget(access vaultsource.Access) (target vaultdraft.T
 	if target, err = v.readLogins(); err != nil {
 		return target, err
 	}
-	target.Prefix = v.options.draftsPrefix
+	target.Prefix, target.GetsKeys = v.options.draftsPrefix, v.options.withKeys
 	if v.tree.Root != "" {
 		target.Team = v.importedPlaces()
 	}
@@ -143,7 +146,7 @@ func (v *vaultImport) readLogins() (vaultdraft.Target, error) {
 }
 
 // findOutdated serves an import without --drafts. It reads Vault's roles only if the namespace has workloads from earlier drafts.
-func (v *vaultImport) findOutdated(source *vaultsource.Client) ([]string, error) {
+func (v *vaultImport) findOutdated() ([]string, error) {
 	if v.cluster.NeedsToken(v.cluster.Settings) { // a job that copies secrets must not collect refusals in the audit log
 		return nil, nil
 	}
@@ -154,7 +157,7 @@ func (v *vaultImport) findOutdated(source *vaultsource.Client) ([]string, error)
 	if err != nil || !slices.ContainsFunc(target.Workloads, vaultdraft.IsDrafted) {
 		return nil, err
 	}
-	access, err := source.ReadAccess(v.cluster.Context())
+	access, err := v.source.ReadAccess(v.cluster.Context())
 	if err != nil || access.LacksRoles {
 		v.cluster.Notice("Vault does not show all its roles to this token, so the import cannot say whether some were deleted")
 	}
@@ -182,6 +185,7 @@ func (d *vaultDrafts) addText(t *output.Table) {
 	}
 	t.AppendText(fmt.Sprintf("Drafted policies: %d. Drafted workloads: %d. Drafted AppRoles: %d. Drafted roles for Kubernetes and JWTs: %d.\n",
 		d.Policies, d.Workloads, d.AppRoles, d.JWTRoles))
+	d.addKeyLines(t)
 	for _, line := range d.LeftOut {
 		t.AppendText("left out: " + output.Safe(line) + "\n")
 	}

@@ -130,35 +130,45 @@ func parseTransitKey(text []byte) (versions []*warderv1.ImportedKeyVersion, loss
 	if len(descriptions) != 1 || len(exports) != 1 {
 		return nil, nil, failure.New(exportHint, "the input needs one description of the key, which says whether it is derived, and one export; it has %d and %d", len(descriptions), len(exports))
 	}
-	description, export := descriptions[0], exports[0]
+	versions, err = versionsOf(descriptions[0], exports[0])
+	return versions, descriptions[0].losses(), err
+}
+
+// versionsOf returns the versions of an export, if it fits the description of a key that Warder can have.
+func versionsOf(description, export transitAnswer) (versions []*warderv1.ImportedKeyVersion, _ error) {
 	const encryptAgain = "while Vault runs, decrypt the data there, and encrypt it with a new key of Warder"
 	numbers := slices.Sorted(maps.Keys(export.Keys))
 	switch {
-	case *description.Derived:
-		return nil, nil, failure.New(encryptAgain, "the key is derived: Vault computes another key for each context, and Warder does not")
+	case description.Derived != nil && *description.Derived:
+		return nil, failure.New(encryptAgain, "the key is derived: Vault computes another key for each context, and Warder does not")
 	case description.Type != "aes256-gcm96" || export.Type != description.Type:
-		return nil, nil, failure.New(encryptAgain, "the key has the type %.40q, and Warder imports only aes256-gcm96", export.Type)
+		return nil, failure.New(encryptAgain, "the key has the type %.40q, and Warder imports only aes256-gcm96", export.Type)
 	case description.Name != export.Name || !slices.Equal(numbers, slices.Sorted(maps.Keys(description.Keys))):
-		return nil, nil, failure.New(exportHint, "the export is of another key than the description, or does not have the same versions")
+		return nil, failure.New(exportHint, "the export is of another key than the description, or does not have the same versions")
 	}
 	for _, number := range numbers {
 		version := &warderv1.ImportedKeyVersion{Number: number}
 		if err := json.Unmarshal(export.Keys[number], &version.Key); err != nil || len(version.GetKey()) != 32 {
-			return nil, nil, failure.New(exportHint, "version %d of the export is not 32 bytes in base64", number)
+			return nil, failure.New(exportHint, "version %d of the export is not 32 bytes in base64", number)
 		}
 		versions = append(versions, version)
 	}
-	if description.MinDecrypt > max(description.MinAvailable, 1) {
+	return versions, nil
+}
+
+// losses returns what an import loses of the key that a describes.
+func (a transitAnswer) losses() (losses []string) {
+	if a.MinDecrypt > max(a.MinAvailable, 1) {
 		losses = append(losses, fmt.Sprintf("Vault exports no version below its min_decryption_version, %d, "+
-			"so data of those versions would not decrypt; lower that setting to %d", description.MinDecrypt, max(description.MinAvailable, 1)))
+			"so data of those versions would not decrypt; lower that setting to %d", a.MinDecrypt, max(a.MinAvailable, 1)))
 	}
-	if description.MinEncrypt > numbers[0] {
+	if slices.ContainsFunc(slices.Collect(maps.Keys(a.Keys)), func(number uint32) bool { return number < a.MinEncrypt }) {
 		losses = append(losses, fmt.Sprintf("the key's min_encryption_version, %d, is not kept, so a caller could encrypt "+
-			"with an older version; warder key min-version stops that, and also decryption", description.MinEncrypt))
+			"with an older version; warder key min-version stops that, and also decryption", a.MinEncrypt))
 	}
-	if description.RotateAfter > 0 { // a schedule would give a version's number to another key than Vault does
+	if a.RotateAfter > 0 { // a schedule would give a version's number to another key than Vault does
 		losses = append(losses, fmt.Sprintf("the key's auto_rotate_period is not kept, because Vault still adds versions; "+
-			"once nothing uses Vault, run: warder rotation schedule KEY --every %dh", max(24, description.RotateAfter/3600)))
+			"once nothing uses Vault, run: warder rotation schedule KEY --every %dh", max(24, a.RotateAfter/3600)))
 	}
-	return versions, losses, nil
+	return losses
 }

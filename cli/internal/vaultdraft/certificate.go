@@ -62,17 +62,21 @@ func (d *drafter) addProfile(o *object, source vaultsource.CertificateRole) {
 	}
 	d.Flags = append(d.Flags, "--vault-pki-role", source.Mount+"/"+source.Name+"="+d.fullName(o)+keySuffix(source))
 	patterns := d.patternsOf(source, inVault)
-	isStored := func(stored *warderv1.DeviceCA) bool { return stored.GetName() == ca && stored.GetForServices() }
+	stored := slicesx.First(d.target.CAs.GetCas(), func(stored *warderv1.DeviceCA) bool { return stored.GetName() == ca })
 	switch {
-	case !slices.ContainsFunc(d.target.CAs.GetCas(), isStored):
-		d.leaveOutf("%s: the role itself, because Vault does not export its CA's key; "+
-			"run warder device ca create %s/%s --services --external, let Vault sign that CA, and draft again", inVault, d.namespace, ca)
+	case stored != nil && !stored.GetForServices():
+		d.leaveOutf("%s: the role itself, because the CA %s/%s is for devices; import into another namespace", inVault, d.namespace, ca)
+	case stored == nil && !d.target.GetsKeys:
+		d.leaveOutf("%s: the role itself, because the namespace lacks the CA %s; draft again with --with-keys", inVault, ca)
 	case len(patterns) == 0 || len(patterns) > maxPatterns:
 		d.leaveOutf("%s: the role itself, because a profile needs 1 to %d patterns of DNS names", inVault, maxPatterns)
 	case !source.IsForServers && !source.IsForClients:
 		d.leaveOutf("%s: the role itself, because Warder's certificates are only for TLS servers and clients", inVault)
 	default:
 		d.addFile("device-profiles", o.name+".yaml", profileText(source, ca, patterns))
+		if d.target.GetsKeys && stored.GetChainPem() == "" {
+			d.CAsToSign = slicesx.AppendNew(d.CAsToSign, CA{ca, source.Mount, stored.GetRequestPem()})
+		}
 	}
 	if d.storedProfile(o.name) != nil && !d.hasFile("device-profiles", o.name+".yaml") {
 		d.leaveOutf("%s: the stored profile %s stays as it is; compare it with the role", inVault, d.fullName(o))

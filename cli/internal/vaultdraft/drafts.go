@@ -26,6 +26,8 @@ type Target struct {
 	Places []string
 	// Team has the places of an import of one folder. A role that uses none of them is somebody else's. It is nil for a whole mount.
 	Team []string
+	// GetsKeys means that the namespace gets [Drafts.KeysToCopy] and [Drafts.CAsToSign] before the drafts are applied.
+	GetsKeys bool
 
 	// The namespace has these already.
 	Workloads []*warderv1.Identity
@@ -53,6 +55,22 @@ type Drafts struct {
 	Flags []string `json:"-"`
 	// Collisions names the workloads and issuers of the namespace that the drafts would take over.
 	Collisions []string `json:"-"`
+	// KeysToCopy and CAsToSign are empty without [Target.GetsKeys].
+	KeysToCopy []Key `json:"-"`
+	CAsToSign  []CA  `json:"-"`
+}
+
+// Key is an encryption key that the drafts use.
+type Key struct {
+	Name     string
+	InVault  vaultsource.Key
+	IsStored bool // by an earlier import, so it may lack the latest versions
+}
+
+// CA is a CA that the drafts use in place of a mount's, and that has no certificate yet.
+type CA struct {
+	Name, Mount string
+	Request     string // in PEM; empty unless the namespace has the CA
 }
 
 const leftOutIntroduction = `# What the drafts leave out

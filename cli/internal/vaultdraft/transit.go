@@ -59,13 +59,16 @@ func (d *drafter) hasOwnKey(name string) bool {
 }
 
 func (d *drafter) addKey(o *object, key vaultsource.Key) {
-	flag, arguments := "--vault-key", "FILE --purpose encryption"
-	if slices.Contains(signingKeyTypes, key.Type) {
-		flag, arguments = "--vault-signing-key", "FILE.pem --owner WORKLOAD --shared"
+	isForSigning, isStored := slices.Contains(signingKeyTypes, key.Type), d.storedKey(o.name) != nil
+	flag, next := "--vault-key", "draft again with --with-keys"
+	if isForSigning {
+		flag = "--vault-signing-key"
+		next = "export it, and store it with warder key import " + d.fullName(o) + " FILE.pem --owner WORKLOAD --shared"
 	}
 	d.Flags = append(d.Flags, flag, key.Mount+"/"+key.Name+"="+d.fullName(o))
-	if d.storedKey(o.name) == nil {
-		d.leaveOutf("%s/keys/%s: the key itself; export it, and store it with warder key import %s %s",
-			key.Mount, key.Name, d.fullName(o), arguments)
+	if d.target.GetsKeys && !isForSigning {
+		d.KeysToCopy = append(d.KeysToCopy, Key{o.name, key, isStored})
+	} else if !isStored {
+		d.leaveOutf("%s/keys/%s: the key itself; %s", key.Mount, key.Name, next)
 	}
 }

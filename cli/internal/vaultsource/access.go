@@ -21,6 +21,7 @@ type Access struct {
 	// DatabaseRoles and CertificateRoles are those of the engines database and pki.
 	DatabaseRoles    []DatabaseRole
 	CertificateRoles []CertificateRole
+	PKIMounts        []string
 	// Entities is empty unless a policy's template needs them.
 	Entities map[Alias]Entity
 	// Unread names what is missing, each with the reason. LacksRoles means that some roles of Roles' methods are among that.

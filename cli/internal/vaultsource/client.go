@@ -1,7 +1,9 @@
-// Package vaultsource reads a tree of secrets, the policies and the roles of a running Vault or OpenBao. It changes nothing there.
+// Package vaultsource reads a tree of secrets, the policies and the roles of a running Vault or OpenBao. Only [Client.ExportKey] and
+// [Client.SignCA] change anything there.
 package vaultsource
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/tls"
@@ -165,10 +167,23 @@ func (c *Client) list(ctx context.Context, path string) ([]string, error) {
 
 // get decodes the member "data" of the answer for a path, also if the status is 404. query is empty, or begins with a question mark.
 func (c *Client) get(ctx context.Context, path, query string, data any) error {
+	return c.send(ctx, http.MethodGet, path, query, nil, data)
+}
+
+// post is like get for a write. It may send the write more than once.
+func (c *Client) post(ctx context.Context, path string, body map[string]any, data any) error {
+	text, err := json.Marshal(body)
+	if err != nil {
+		return err
+	}
+	return c.send(ctx, http.MethodPost, path, "", text, data)
+}
+
+func (c *Client) send(ctx context.Context, method, path, query string, content []byte, data any) error {
 	address := c.address + (&url.URL{Path: "/v1/" + path}).EscapedPath() + query
 	backoff := wait.Backoff{First: firstPause, Max: time.Minute}
 	for attempt := 1; ; attempt++ {
-		err := c.getOnce(ctx, address, data)
+		err := c.sendOnce(ctx, method, address, content, data)
 		switch status := statusOf(err); {
 		case err == nil:
 			return nil
@@ -185,8 +200,8 @@ func (c *Client) get(ctx context.Context, path, query string, data any) error {
 	}
 }
 
-func (c *Client) getOnce(ctx context.Context, address string, data any) error {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
+func (c *Client) sendOnce(ctx context.Context, method, address string, content []byte, data any) error {
+	request, err := http.NewRequestWithContext(ctx, method, address, bytes.NewReader(content))
 	if err != nil {
 		return err
 	}
@@ -210,6 +225,7 @@ func (c *Client) getOnce(ctx context.Context, address string, data any) error {
 	}{Data: data}
 	err = json.Unmarshal(text, &body)
 	switch {
+	case method == http.MethodPost && response.StatusCode == http.StatusNoContent:
 	case err != nil && (response.StatusCode == http.StatusOK || response.StatusCode == http.StatusNotFound): // the error could quote a secret
 		return fmt.Errorf("the answer with status %d is not Vault's JSON", response.StatusCode)
 	case response.StatusCode != http.StatusOK:

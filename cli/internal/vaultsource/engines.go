@@ -9,10 +9,11 @@ import (
 
 // Key describes a key of the transit engine.
 type Key struct {
-	Mount, Name string `json:"-"`
-	Type        string `json:"type"`
-	IsDerived   bool   `json:"derived"`
-	Version     int    `json:"latest_version"`
+	Mount, Name  string `json:"-"`
+	Type         string `json:"type"`
+	IsDerived    bool   `json:"derived"`
+	Version      int    `json:"latest_version"`
+	IsExportable bool   `json:"exportable"`
 }
 
 // DatabaseRole is a role of the database engine.
@@ -93,6 +94,7 @@ func (r accessReader) readEngine(ctx context.Context, path string, engine mount)
 		}
 		return err
 	case "pki":
+		r.PKIMounts = append(r.PKIMounts, path)
 		roles, err := readEach(ctx, r, path+"/roles", func(name string) CertificateRole {
 			return CertificateRole{Mount: path, Name: name, Lifetimes: engine.Config, EnforcesHostNames: true}
 		})

@@ -1,0 +1,193 @@
+//go:build e2e
+
+package workloads_test
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"warder/internal/testkit/programs"
+	"warder/internal/testkit/testcluster"
+)
+
+const servicesInVault = 40
+
+var teamsInVault = []string{"shop", "billing", "reports"}
+
+// prepareTeams gives each team a secret, a rotated key, and roles for the database and for certificates. The roles for certificates have
+// no max_ttl, and the mount of the root has Vault's default of 32 days again.
+const prepareTeams = `
+vault secrets tune -max-lease-ttl=768h pki-root
+vault secrets enable transit; vault secrets enable database; vault auth enable kubernetes
+vault write auth/kubernetes/config kubernetes_host=$API_SERVER kubernetes_ca_cert=@api-ca.pem disable_local_ca_jwt=true
+vault write database/config/main plugin_name=postgresql-database-plugin allowed_roles='*' \
+	connection_url="postgresql://postgres@$DB/acme?sslmode=disable"
+for team in shop billing reports; do
+	vault kv put secret/$team/db password=of-$team
+	vault write -f transit/keys/$team
+	vault write -field=ciphertext transit/encrypt/$team plaintext=aGk= >$team.enc
+	vault write -f transit/keys/$team/rotate
+	vault write pki/roles/$team allowed_domains=$team.internal allow_subdomains=true key_type=ec
+	vault write database/roles/$team db_name=main default_ttl=1h \
+		creation_statements="CREATE ROLE \"{{name}}\" LOGIN PASSWORD '{{password}}' VALID UNTIL '{{expiration}}' IN ROLE $team"
+	vault policy write $team - <<HCL
+path "secret/data/$team/*" { capabilities = ["read"] }
+path "transit/decrypt/$team" { capabilities = ["update"] }
+path "pki/issue/$team" { capabilities = ["update"] }
+path "database/creds/$team" { capabilities = ["read"] }
+HCL
+done
+vault audit enable file file_path=$PWD/audit.log
+`
+
+// movedService is a program that uses all four engines.
+type movedService struct {
+	name, team, mount string
+	login             map[string]string
+}
+
+// addServices gives Vault a role for each service. Half of them are pods.
+func addServices(t *testing.T, vault *programs.Vault, tokens tokenService) (services []movedService) {
+	for i := range servicesInVault {
+		s := movedService{name: fmt.Sprint("service-", i), team: teamsInVault[i%len(teamsInVault)], mount: []string{"approle", "kubernetes"}[i%2]}
+		path := "auth/" + s.mount + "/role/" + s.name
+		if s.mount == "approle" {
+			vault.Call(t, "POST", path, map[string]string{"token_policies": s.team, "role_id": s.name})
+			s.login = map[string]string{"role_id": s.name, "secret_id": textIn(vault.Call(t, "POST", path+"/secret-id", "{}"), "secret_id")}
+		} else {
+			vault.Call(t, "POST", path, map[string]string{
+				"token_policies": s.team, "bound_service_account_names": s.name, "bound_service_account_namespaces": s.team,
+			})
+			s.login = map[string]string{"role": s.name, "jwt": tokens.podToken(t, s.team, s.name)}
+		}
+		services = append(services, s)
+	}
+	return services
+}
+
+func textIn(response map[string]any, key string) string {
+	return fmt.Sprint(response["data"].(map[string]any)[key])
+}
+
+// work checks each result without the server that has returned it.
+func (s movedService) work(t *testing.T, address, dir string, pg *programs.Postgres) {
+	server := &programs.Vault{Address: address}
+	server.Token = server.Call(t, "POST", "auth/"+s.mount+"/login", s.login)["auth"].(map[string]any)["client_token"].(string)
+	if got := textIn(server.Call(t, "GET", "secret/data/"+s.team+"/db", nil), "data"); got != "map[password:of-"+s.team+"]" {
+		t.Errorf("%s reads %s", s.name, got)
+	}
+	ciphertext := map[string]string{"ciphertext": readMoveFile(t, dir, s.team+".enc")}
+	if got := textIn(server.Call(t, "POST", "transit/decrypt/"+s.team, ciphertext), "plaintext"); got != "aGk=" {
+		t.Errorf("%s decrypts %s", s.name, got)
+	}
+
+	user := server.Call(t, "GET", "database/creds/"+s.team, nil)
+	session, err := pg.Connect(textIn(user, "username"), textIn(user, "password"), "acme")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer session.Close()
+	if _, err := session.Query("SET ROLE " + s.team); err != nil {
+		t.Errorf("%s: %v", s.name, err)
+	}
+
+	name := s.name + "." + s.team + ".internal"
+	issued := server.Call(t, "POST", "pki/issue/"+s.team, map[string]string{"common_name": name, "ttl": "2160h"})
+	options := x509.VerifyOptions{DNSName: name, Roots: x509.NewCertPool(), Intermediates: x509.NewCertPool()}
+	options.Roots.AppendCertsFromPEM([]byte(readMoveFile(t, dir, "root.pem")))
+	options.Intermediates.AppendCertsFromPEM([]byte(textIn(issued, "issuing_ca")))
+	pair, err := tls.X509KeyPair([]byte(textIn(issued, "certificate")), []byte(textIn(issued, "private_key")))
+	if err == nil {
+		_, err = pair.Leaf.Verify(options)
+	}
+	if err != nil {
+		t.Errorf("%s: %v", s.name, err)
+	}
+}
+
+func storeSecretIDs(s kubernetesShell, services []movedService) {
+	for _, service := range services {
+		if secret := service.login["secret_id"]; secret != "" {
+			s.want(0, "", "printf "+secret+" | warder issuer secret-id add acme/"+service.name+" --secret - --ttl never")
+		}
+	}
+}
+
+func readMoveFile(t *testing.T, dir, name string) string {
+	text, err := os.ReadFile(filepath.Join(dir, name))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+// TestAMoveTakesAtMostTenCommands runs the guide's commands, and one for each secret_id. All services must then work without Vault.
+func TestAMoveTakesAtMostTenCommands(t *testing.T) {
+	t.Parallel()
+	commands := strings.Split(strings.TrimSpace(manualBlock(t, "guides/from-vault.md", "The whole move")), "\n")
+	if len(commands) > 10 {
+		t.Errorf("the move takes %d commands", len(commands))
+	}
+	vault, tokens, pg := programs.StartVault(t), startTokenService(t), programs.StartPostgres(t, programs.CurrentPostgres(t))
+	pg.SQL(t, "postgres", "CREATE DATABASE acme", "CREATE ROLE shop; CREATE ROLE billing; CREATE ROLE reports")
+	cluster := testcluster.New(t, testcluster.Options{Nodes: 1, Config: func(testing.TB, *testcluster.Node) string {
+		return "dev: true\nissuers:\n  private_networks: [127.0.0.1/32]\ndatabases:\n  private_networks: [127.0.0.1/32]\n"
+	}})
+	s := kubernetesShell{T: t, dir: t.TempDir()}
+	host, port, _ := strings.Cut(pg.Address, ":")
+	s.env = append(programs.VaultEnv(s.dir, vault.Address, vault.Token), "WARDER_CONTEXT="+cluster.ContextFile(),
+		"PATH="+filepath.Dir(os.Getenv(testcluster.BinaryEnv))+":"+filepath.Dir(programs.Path(t, "vault"))+":"+os.Getenv("PATH"),
+		"API_SERVER="+tokens.URL, "DB="+pg.Address, "PASSWORD=first", "PGHOST="+host, "PGPORT="+port, "PGUSER=postgres")
+	apiCA := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: tokens.Certificate().Raw})
+	s.want(0, "", "cp "+pg.CAFile+" db-ca.pem; echo '"+string(apiCA)+"' >api-ca.pem"+prepareVaultPKI+prepareTeams)
+	services := addServices(t, vault, tokens)
+	for _, service := range services {
+		service.work(t, vault.Address, s.dir, pg)
+	}
+
+	last := len(commands) - 1
+	for _, command := range commands[:last] {
+		s.want(0, "", command)
+		if strings.Contains(command, "--drafts") {
+			flags := regexp.MustCompile(`--check audit.log (.*)`).FindStringSubmatch(readMoveFile(t, s.dir, "drafts/ENDPOINT.md"))[1]
+			s.env = append(s.env, "FLAGS="+strings.ReplaceAll(flags, "'", ""))
+		}
+		if strings.HasPrefix(command, "warder apply") {
+			storeSecretIDs(s, services)
+		}
+	}
+
+	// A repeated import brings a key's new version, and refuses a new key of which a copy would lose something.
+	s.want(0, "", `vault write -f transit/keys/shop/rotate; vault write -field=ciphertext transit/encrypt/shop plaintext=aGk= >shop.enc
+		warder secret import --from-vault secret --namespace acme --drafts again --with-keys
+		vault write transit/keys/daily auto_rotate_period=24h
+		vault policy write daily - <<<'path "transit/encrypt/daily" { capabilities = ["update"] }'`)
+	s.want(2, "auto_rotate_period", "warder secret import --from-vault secret --namespace acme --drafts refused --with-keys")
+	s.want(0, "false", "vault read -field=exportable transit/keys/daily")
+	vault.Stop()
+
+	address := testcluster.FreeAddress(t)
+	endpoint := s.command("exec " + commands[last] + " --listen " + address)
+	if err := endpoint.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		_ = endpoint.Process.Kill()
+		_ = endpoint.Wait() // it reports the signal
+	})
+	testcluster.Eventually(t, "the endpoint is ready", time.Minute, func() error {
+		_, err := (&programs.Vault{Address: "http://" + address}).TryCall("GET", "sys/health", nil)
+		return err
+	})
+	for _, service := range services {
+		service.work(t, "http://"+address, s.dir, pg)
+	}
+}
