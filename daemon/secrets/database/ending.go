@@ -107,7 +107,7 @@ func (s *Store) endNow(ctx context.Context, d Database, matches func(User) bool)
 
 func (s *Store) connectAndFinish(ctx context.Context, d Database, users []User) (unfinished []User, err error) {
 	d.SpareDBName = "postgres" // users and sessions belong to the whole server
-	err = s.withConn(ctx, &d, ErrUnavailable, func(conn engine.Conn) error {
+	err = s.withSharedConn(ctx, &d, ErrUnavailable, func(conn engine.Conn) error {
 		unfinished, err = s.finish(ctx, conn, users)
 		return err
 	})

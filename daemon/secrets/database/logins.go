@@ -190,12 +190,12 @@ func (s *Store) TestLogin(ctx context.Context, l Login, replaced ...Login) (isAc
 	if err != nil {
 		return false, err
 	}
-	release, err := s.takeSlot(ctx, d.ID)
-	if err != nil {
+	slots := s.slotsOf(d.ID)
+	if err := slots.takeEmpty(ctx); err != nil {
 		return false, err
 	}
 	err = s.trySuccessor(ctx, d.Server, r.DBName, l, replaced...)
-	release()
+	slots.free()
 	if errors.Is(err, engine.ErrRefused) {
 		return false, nil
 	} else if errors.Is(err, engine.ErrNotAdmitted) {

@@ -18,11 +18,11 @@ func (s *Store) checkOpenLogins(ctx context.Context, d Database, r, stored Role)
 	if kvwrite.LeavesOut(ctx, "whether the server has the role, and that role cannot log in") {
 		return nil
 	}
-	release, err := s.takeSlot(ctx, d.ID)
-	if err != nil {
+	slots := s.slotsOf(d.ID)
+	if err := slots.takeEmpty(ctx); err != nil {
 		return err
 	}
-	defer release()
+	defer slots.free()
 	conn, err := s.connect(ctx, d)
 	if err != nil {
 		return serverError(ErrSettings, err)

@@ -97,7 +97,7 @@ type Config struct {
 type Store struct {
 	cfg        Config
 	namePrefix string               // of all users
-	slots      sync.Map             // a channel for each database's ID, which limits the connections
+	slots      sync.Map             // ID -> *slots
 	attempts   map[string]time.Time // by user: when Sweep last failed to end it
 }
 
@@ -111,41 +111,6 @@ func New(cfg Config) *Store {
 	}
 	mark := sha256.Sum256([]byte(cfg.TrustDomain))
 	return &Store{cfg: cfg, namePrefix: fmt.Sprintf("warder_%x_", mark[:3])}
-}
-
-// withConn calls use with the administrator's connection. If there is none, the error has the given kind. After a failover, it
-// first updates d and its record.
-func (s *Store) withConn(ctx context.Context, d *Database, kind error, use func(engine.Conn) error) error {
-	release, err := s.takeSlot(ctx, d.ID)
-	if err != nil {
-		return err
-	}
-	defer release()
-	conn, err := s.connect(ctx, *d)
-	if err != nil {
-		return serverError(kind, err)
-	}
-	defer conn.Close()
-	if !d.isPinned && conn.History() != d.History {
-		adopted, err := s.adopt(ctx, conn, *d)
-		if err != nil {
-			return err
-		}
-		*d = adopted
-	}
-	return use(conn)
-}
-
-// takeSlot waits until this node may open another connection to a database.
-func (s *Store) takeSlot(ctx context.Context, id ID) (release func(), err error) {
-	stored, _ := s.slots.LoadOrStore(id, make(chan struct{}, maxConnections))
-	slots := stored.(chan struct{})
-	select {
-	case slots <- struct{}{}:
-		return func() { <-slots }, nil
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	}
 }
 
 func (s *Store) connect(ctx context.Context, d Database) (engine.Conn, error) {

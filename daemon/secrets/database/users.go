@@ -168,7 +168,7 @@ func (s *Store) CreateUser(ctx context.Context, role ID, holder Holder, name str
 	if err != nil {
 		return login, err
 	}
-	err = s.withConn(ctx, &d, ErrUnavailable, func(conn engine.Conn) error {
+	err = s.withSharedConn(ctx, &d, ErrUnavailable, func(conn engine.Conn) error {
 		u, password := s.newUser(r, holder.Identity, name), rand.Text()
 		u.Expires, u.Session, u.SignIn = holder.limit(u.Expires), holder.Session, holder.SignIn
 		u.Address, u.Origin, u.EndpointSession = strings.Join(r.addresses(d), ","), origin, holder.EndpointSession
@@ -275,7 +275,7 @@ func (s *Store) Renew(ctx context.Context, role ID, holder Holder, name string, 
 	}
 	if until := holder.limit(now.Add(min(ttl, r.TTL, u.Created.Add(r.MaxTTL).Sub(now)))); until.After(u.Expires) && !isOutdated {
 		// The server goes first. If the record then stays behind, the user ends at its old time, which is all that the holder was promised.
-		err := s.withConn(ctx, &d, ErrUnavailable, func(conn engine.Conn) error {
+		err := s.withSharedConn(ctx, &d, ErrUnavailable, func(conn engine.Conn) error {
 			err := conn.Extend(ctx, name, until)
 			if errors.Is(err, engine.ErrNoUser) {
 				return ErrNoUser

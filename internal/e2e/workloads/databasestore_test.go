@@ -274,11 +274,22 @@ func testConcurrentUsers(f *storeFixture) {
 	f.role.MaxUsers = 20
 	f.check(f.putRole())
 	users, failures := make([]testUser, 25), make([]error, 25)
+	countLogins := func() int { return strings.Count(f.pg.Log(f.T), "boot_val") } // it is in the administrator's first query
+	loginsBefore := countLogins()
 	var work sync.WaitGroup
 	for i := range users {
 		work.Go(func() { users[i], failures[i] = f.create() })
 	}
 	work.Wait()
+	if logins := countLogins() - loginsBefore; logins == 0 || logins >= len(users) {
+		f.Errorf("%d simultaneous requests have logged in %d times", len(users), logins)
+	}
+	testcluster.Eventually(f.T, "the administrator has no idle session", time.Minute, func() error {
+		if sessions := f.sql("SELECT pid FROM pg_stat_activity WHERE application_name = 'warder'"); sessions != "" {
+			return errors.New(sessions)
+		}
+		return nil
+	})
 	var created []testUser
 	for i, err := range failures {
 		if err == nil {

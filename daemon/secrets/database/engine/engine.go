@@ -64,6 +64,8 @@ type Conn interface {
 	History() History
 	// Rivals returns one session at each other server that is listed as a standby, and accepts writes. Close ends them too.
 	Rivals(ctx context.Context) []Conn
+	// Reset prepares the session for another request, and reports whether it can serve one. It does not release locks.
+	Reset() bool
 	Close()
 }
 

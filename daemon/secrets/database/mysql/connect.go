@@ -153,6 +153,10 @@ func (c *Conn) History() engine.History { return engine.History{System: c.server
 // Rivals implements [engine.Conn].
 func (c *Conn) Rivals(context.Context) []engine.Conn { return nil }
 
+// Reset implements [engine.Conn]. It always reports false, because a server can become read-only during a session, and only
+// [Engine.Connect] notices that.
+func (c *Conn) Reset() bool { return false }
+
 // Close ends the session.
 func (c *Conn) Close() { _, _ = c.session.Close(), c.pool.Close() } // every change is committed
 

@@ -119,11 +119,23 @@ func (c *Conn) Password() string { return c.password }
 // Close closes all connections.
 func (c *Conn) Close() {
 	closeConn(c.pg)
+	c.closeOthers()
+}
+
+// Reset implements [engine.Conn]. It forgets the standbys, because a stopped one may have started.
+func (c *Conn) Reset() bool {
+	c.closeOthers()
+	c.waiter = engine.Waiter{}
+	return !c.pg.IsClosed()
+}
+
+func (c *Conn) closeOthers() {
 	for _, o := range c.others {
 		if o.conn != nil {
 			o.conn.Close()
 		}
 	}
+	c.others = nil
 }
 
 func closeConn(conn *pgconn.PgConn) {
