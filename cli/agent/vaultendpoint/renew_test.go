@@ -93,3 +93,20 @@ func TestAPeriodicTokenEndsWithARestoreAndWithItsAuthority(t *testing.T) {
 		r.expect(token, readDB, "^200")
 	})
 }
+
+func TestNoRouteClaimsToRevokeAChildTokenAlone(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		web := f.newShop()
+		r := f.start(mounts)
+		parent := r.logIn(web)
+		child := r.tokenFrom(parent, "POST auth/token/create")
+		r.expect(child, "POST auth/token/revoke-self", "^405 .*ends with its ttl, or with its parent")
+		for _, route := range []string{"revoke", "revoke-orphan", "revoke-accessor"} {
+			r.expect(parent, "POST auth/token/"+route+` {"token":"`+child+`"}`, "^405")
+		}
+		r.expect(child, readDB, "^200")
+		r.expect(parent, "POST auth/token/revoke-self", "^204")
+		r.expect(child, readDB, badToken)
+	})
+}
