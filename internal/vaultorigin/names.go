@@ -28,12 +28,18 @@ var (
 // Names returns the names that the credential for a path can have. The first is the usual one, such as prod-db for prod/db. The last ends
 // with a hash of mount and path. A path that is too long, or has no Latin letter or digit, has only that one.
 func Names(mount, path string) []string {
-	hash := sha256.Sum256([]byte(mount + "/" + path))
-	plain, suffixed := toName(path), strings.TrimPrefix(fmt.Sprintf("%s-%x", NamePrefix(path), hash[:4]), "-")
+	plain := toName(path)
+	suffixed := SuffixedName(plain, mount+"/"+path)
 	if plain == "" || len(plain) > maxName {
 		return []string{suffixed}
 	}
 	return []string{plain, suffixed}
+}
+
+// SuffixedName returns the last of [Names] for a path with its mount. usual is the first.
+func SuffixedName(usual, fullPath string) string {
+	hash := sha256.Sum256([]byte(fullPath))
+	return strings.TrimPrefix(fmt.Sprintf("%s-%x", NamePrefix(usual), hash[:4]), "-")
 }
 
 // IsPath reports whether a text can be the path of a secret: it is printable, and has no empty part.

@@ -320,7 +320,7 @@ const (
 	ErrorCause_ERROR_CAUSE_UNKNOWN_DATABASE_ROLE ErrorCause = 3
 	// From SetLimit with keep_exits: an open trade would lose its exit.
 	ErrorCause_ERROR_CAUSE_LOST_EXIT ErrorCause = 4
-	// With ALREADY_EXISTS: the credential of this name has another path in Vault, or none.
+	// With ALREADY_EXISTS: the credential has another path in Vault, or none. With NOT_FOUND: the path has its name with a suffix.
 	ErrorCause_ERROR_CAUSE_OTHER_VAULT_PATH ErrorCause = 10
 	// With CONFLICT: the active version is not among VaultCondition.versions.
 	ErrorCause_ERROR_CAUSE_OTHER_VAULT_VERSION ErrorCause = 11

@@ -74,6 +74,9 @@ func readAtNode(ctx context.Context, node Node, at kvPath, number uint32) (secre
 			secret.version.CreatedAt = reply.GetCreatedAt()
 			return err
 		}
+		if client.Cause(err) == warderv1.ErrorCause_ERROR_CAUSE_UNKNOWN_CREDENTIAL && name == at.names()[0] {
+			return ErrMissing // the node has looked for the other name too
+		}
 		secret = newKVSecret(at.namespace+"/"+name, secretOf(reply))
 		secret.version, secret.labels = reply.GetVaultVersion(), labelsOf(reply.GetVaultLabels())
 		return err

@@ -104,6 +104,26 @@ func TestWrites(t *testing.T) {
 	})
 }
 
+func TestAMissingPathCostsOneDecision(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		web := f.addRole("web")
+		f.permit("web", "reveal write", "secret/app*")
+		r := f.start(mounts)
+		token := r.logIn(web)
+		r.expect(token, "GET secret/data/app/db", "^404")
+		f.Warder("audit search --action credential.reveal --format json", `"app-db"`, "!app-db-")
+
+		// The second path gets the name with a suffix, and keeps it after the first has gone.
+		r.expect(token, `PUT secret/data/app-db {"data":{"k":"first"}}`, "^200")
+		r.expect(token, "GET secret/data/app/db", "^404")
+		r.expect(token, `PUT secret/data/app/db {"data":{"k":"second"}}`, "^200")
+		r.expect(token, "GET secret/data/app/db", `"k":"second"`)
+		f.Warder("secret delete shop/app-db --yes")
+		r.expect(token, "GET secret/data/app/db?version=1", `"k":"second"`)
+	})
+}
+
 func TestAWriteKeepsVaultsNumbersWithoutTheRightToRead(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFixture(t)

@@ -10,7 +10,9 @@ import (
 	"slices"
 	"time"
 
+	warderv1 "warder/api/warder/v1"
 	"warder/daemon/core/base/identity"
+	"warder/daemon/core/base/problem"
 	"warder/daemon/core/storage/kvread"
 	"warder/internal/vaultorigin"
 	"warder/keystore"
@@ -240,7 +242,23 @@ type VaultRead struct {
 
 // RevealForVault is [Found.Reveal] by the number that Vault's clients see, which is 0 for their current version. For an empty path, it
 // returns only versions that have the path of the active one.
-func (f Found) RevealForVault(tx *kv.Tx, path string, number uint32, now time.Time) (read VaultRead, err error) {
+// If the path's secret has the name with a suffix instead of this one, the error is [errSuffixedName].
+func (f Found) RevealForVault(tx *kv.Tx, path string, number uint32, now time.Time) (VaultRead, error) {
+	read, err := f.revealForVault(tx, path, number, now)
+	if path == "" || !errors.Is(err, ErrNotFound) {
+		return read, err
+	}
+	suffixed := Handle{f.handle.Namespace, identity.MustName(vaultorigin.SuffixedName(f.handle.Name.String(), path))}
+	if _, otherErr := findVaultSecret(tx, suffixed, path); !errors.Is(otherErr, ErrNotFound) {
+		return read, fmt.Errorf("%w: %s", errSuffixedName, f.handle)
+	}
+	return read, err
+}
+
+var errSuffixedName = problem.Public(problem.NotFound, "the path in Vault does not belong to this credential",
+	problem.Cause(warderv1.ErrorCause_ERROR_CAUSE_OTHER_VAULT_PATH))
+
+func (f Found) revealForVault(tx *kv.Tx, path string, number uint32, now time.Time) (read VaultRead, err error) {
 	if number == 0 && f.err == nil {
 		return f.revealActiveForVault(tx, path, now)
 	}
