@@ -19,7 +19,6 @@ import (
 	"github.com/cert-manager/cert-manager/pkg/util/pki"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/record"
-	"k8s.io/utils/clock"
 )
 
 func must[T any](value T, err error) T {
@@ -32,7 +31,6 @@ func must[T any](value T, err error) T {
 func main() {
 	ctx := context.Background()
 	options := controller.ContextOptions{Kubeconfig: os.Getenv("KUBECONFIG"), KubernetesAPIQPS: 50, KubernetesAPIBurst: 50}
-	options.Clock = clock.RealClock{}
 	shared := must(must(controller.NewContextFactory(ctx, options)).Build("test"))
 	shared.Recorder = &record.FakeRecorder{}
 	issuer := &cmv1.Issuer{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "ca"}}
