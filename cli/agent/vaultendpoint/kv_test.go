@@ -104,6 +104,16 @@ func TestWrites(t *testing.T) {
 	})
 }
 
+func TestUndeletingAMissingPathNeedsBothRights(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		web := f.addRole("web")
+		f.permit("web", "rotate", "secret/app*")
+		r := f.start(mounts)
+		r.expect(r.logIn(web), `PUT secret/undelete/app/none {"versions":[1]}`, "^403 .*also needs credential.delete")
+	})
+}
+
 func TestAMissingPathCostsOneDecision(t *testing.T) {
 	testnode.Test(t, func(t *testing.T) {
 		f := newFixture(t)

@@ -43,6 +43,14 @@ func (p *Pipeline) authorize(ctx context.Context, g *Grant) error {
 			return p.attributeRefusal(g, err)
 		}
 	}
+	if also := g.target.Also; also != nil {
+		for _, facts := range partsOr(g.target.AlsoParts, also.Context) {
+			if refusing, err := g.checkPermission(g.policySet(), Permission{also.Action, also.Resource, facts}); err != nil {
+				g.policies = refusing
+				return fmt.Errorf("%w: it also needs %s", err, also.Action)
+			}
+		}
+	}
 	if g.target.Check != nil {
 		if err := g.target.Check(g.Caller()); err != nil {
 			return p.attributeRefusal(g, err)
@@ -51,14 +59,6 @@ func (p *Pipeline) authorize(ctx context.Context, g *Grant) error {
 	if refusing, err := g.checkOwner(); err != nil {
 		g.policies = refusing
 		return err
-	}
-	if also := g.target.Also; also != nil {
-		for _, facts := range partsOr(g.target.AlsoParts, also.Context) {
-			if refusing, err := g.checkPermission(g.policySet(), Permission{also.Action, also.Resource, facts}); err != nil {
-				g.policies = refusing
-				return fmt.Errorf("%w: it also needs %s", err, also.Action)
-			}
-		}
 	}
 	if g.change != nil {
 		for _, needed := range g.change.Needs {
