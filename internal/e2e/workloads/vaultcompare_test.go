@@ -286,7 +286,7 @@ func (r vaultRequest) hideRandomValues(body map[string]any) {
 	}
 }
 
-// normalize replaces times, ciphertexts and the seconds of leases, and leaves out the [ignoredFields].
+// normalize replaces times, errors, ciphertexts and the seconds of leases, and leaves out the [ignoredFields].
 func normalize(name string, value any) any {
 	switch value := value.(type) {
 	case map[string]any:
@@ -303,6 +303,9 @@ func normalize(name string, value any) any {
 			value[i] = normalize(name, inner)
 		}
 	case string:
+		if name == "error" && value != "" { // of a batch's item; like the texts in "errors", it is Warder's own
+			return "an error"
+		}
 		if name == "ciphertext" {
 			return fmt.Sprintf("%.9s and %d characters", value, len(value))
 		}

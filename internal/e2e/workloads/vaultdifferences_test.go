@@ -67,6 +67,20 @@ var intendedDifferences = []struct {
 	"the agent cannot ask a node about a request that it cannot translate; the answer says nothing about a secret",
 	func(d difference) bool { return d.has(isInvalid) && d.is(http.StatusForbidden, http.StatusBadRequest) },
 }, {
+	"a body that is not JSON gets status 400, where Vault has 500",
+	"clients repeat a request after status 500, and this one can never succeed",
+	func(d difference) bool {
+		isBlamed := d.is(http.StatusInternalServerError, http.StatusBadRequest)
+		return d.has(isInvalid) && isBlamed && strings.Contains(d.atVault.errors, "malformed JSON")
+	},
+}, {
+	"a patch of metadata stores a number as text, where Vault fails",
+	"a write of metadata does so at both sides",
+	func(d difference) bool {
+		isAccepted := d.request.method == http.MethodPatch && d.is(http.StatusInternalServerError, http.StatusNoContent)
+		return isAccepted && strings.Contains(d.atVault.errors, "cannot unmarshal number into Go struct field KeyMetadata.custom_metadata")
+	},
+}, {
 	"left out, with Warder's way in the error",
 	"response wrapping, administration, and settings that would drop history",
 	func(d difference) bool {
