@@ -206,18 +206,7 @@ func (s databaseService) RenewDatabaseUser(ctx context.Context, request *warderv
 }
 
 func (s databaseService) ReleaseDatabaseUser(ctx context.Context, request *warderv1.ReleaseDatabaseUserRequest) (*warderv1.ReleaseDatabaseUserResponse, error) {
-	caller := rpc.CallerOf(ctx).Principal
-	var isOthers bool
-	outcome, err := s.store.Revoke(ctx, beginAtDatabase(ctx), func(u database.User) bool {
-		if u.Name != request.GetUser() {
-			return false
-		}
-		isOthers = u.Holder != caller
-		return !isOthers
-	})
-	if isOthers { // a success would say that the user has ended
-		return nil, database.ErrNoUser
-	}
+	outcome, err := s.store.Release(ctx, beginAtDatabase(ctx), rpc.CallerOf(ctx).Principal, request.GetUser())
 	if err == nil && len(outcome.Unfinished) > 0 && outcome.Unfinished[0].State != database.Locked {
 		err = fmt.Errorf("%w, so the user has not ended yet; the leader tries again", database.ErrUnavailable)
 	}

@@ -95,9 +95,14 @@ func always(*kv.Tx, User) (bool, error) { return true, nil }
 // endNow ends the users of a database that match.
 func (s *Store) endNow(ctx context.Context, d Database, matches func(User) bool) (Outcome, error) {
 	users, err := kvread.List[User](ctx, s.cfg.DB, d.key(userPrefix))
-	if err == nil {
-		users, err = s.markEnding(ctx, slices.DeleteFunc(users, func(u User) bool { return !matches(u) }), always)
+	if err != nil {
+		return Outcome{}, err
 	}
+	return s.endUsers(ctx, d, slices.DeleteFunc(users, func(u User) bool { return !matches(u) }))
+}
+
+func (s *Store) endUsers(ctx context.Context, d Database, users []User) (Outcome, error) {
+	users, err := s.markEnding(ctx, users, always)
 	if err != nil || len(users) == 0 {
 		return Outcome{}, err
 	}

@@ -313,6 +313,25 @@ func (s *Store) Revoke(ctx context.Context, role ID, matches func(User) bool) (O
 	return s.endNow(ctx, d, func(u User) bool { return u.Role == r.Name && matches(u) })
 }
 
+// Release ends one user of a role, unless it has gone. The error is [ErrNoUser] if the user is another holder's.
+func (s *Store) Release(ctx context.Context, role ID, holder identity.Principal, name string) (Outcome, error) {
+	if err := s.cfg.DB.Barrier(ctx); err != nil {
+		return Outcome{}, err
+	}
+	r, d, err := s.role(ctx, role)
+	if err != nil {
+		return Outcome{}, err
+	}
+	u, _, err := kvread.Find[User](ctx, s.cfg.DB, User{Database: d.ID, Name: name}.key())
+	if err != nil || u.Role != r.Name {
+		return Outcome{}, err
+	}
+	if u.Holder != holder { // a success would say that the user has ended
+		return Outcome{}, ErrNoUser
+	}
+	return s.endUsers(ctx, d, []User{u})
+}
+
 // CheckHolder returns [registry.ErrNotFound] unless an identity exists.
 func (s *Store) CheckHolder(ctx context.Context, holder identity.Principal) error {
 	_, err := kvread.View(ctx, s.cfg.DB, func(tx *kv.Tx) (registry.Identity, error) { return registry.GetTx(tx, holder) })
