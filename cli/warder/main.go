@@ -39,6 +39,9 @@ func main() {
 
 // heapBudget returns the size in bytes to which the heap may grow under load. docs/reference/performance.md has the resulting memory.
 func heapBudget() uint64 {
+	if len(os.Args) > 2 && slices.Equal(os.Args[1:3], []string{"agent", "vault"}) { // one endpoint serves many programs
+		return 32 << 20
+	}
 	runsBesideAProgram := func(word string) bool { return word == "agent" || word == "exec" || word == "hsm-module" }
 	if slices.ContainsFunc(os.Args, runsBesideAProgram) {
 		return 11 << 20
