@@ -53,8 +53,8 @@ func (v *vaultImport) planKeys(d *vaultDrafts, pkiMounts []string) error {
 	for _, ca := range d.CAsToSign {
 		signer, err := v.source.FindSigner(ctx, ca.Mount, pkiMounts)
 		if err != nil {
-			return failure.Refusal("give the mount a CA, or leave out --with-keys",
-				"nothing was stored, because Vault does not return the CA of %s: %w", ca.Mount, err)
+			return failure.Refusal("create the CA "+output.FullName(namespace, ca.Name)+" as in docs/guides/mtls.md; then repeat the command",
+				"nothing was stored, because the import cannot replace the CA of %s: %w", ca.Mount, err)
 		}
 		d.CAs = append(d.CAs, newCA{Mount: ca.Mount, CA: output.FullName(namespace, ca.Name), SignedBy: signer.Mount, draft: ca, signer: signer})
 	}

@@ -6,6 +6,7 @@ import (
 	"crypto/x509/pkix"
 	"encoding/asn1"
 	"encoding/pem"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -35,11 +36,14 @@ type Authority struct {
 }
 
 // FindSigner returns the CA that should sign a successor of a mount's CA. That is the CA's own issuer if one of mounts has it, because
-// the services' chains then keep their length. Otherwise it is the CA itself, also if its name constraints must stay in the chains.
+// the services' chains then keep their length. Otherwise it is the CA itself.
 func (c *Client) FindSigner(ctx context.Context, mount string, mounts []string) (Authority, error) {
 	own, err := c.readAuthority(ctx, mount)
-	if err != nil || hasNameConstraints(own.certificate) {
+	if err != nil {
 		return own, err
+	}
+	if hasNameConstraints(own.certificate) {
+		return own, errors.New("it has name constraints, which a new CA would lack")
 	}
 	for _, other := range mounts {
 		candidate, err := c.readAuthority(ctx, other)

@@ -191,3 +191,44 @@ func TestAMoveTakesAtMostTenCommands(t *testing.T) {
 		service.work(t, "http://"+address, s.dir, pg)
 	}
 }
+
+// prepareCAs adds a root with a role, a CA with name constraints, and one that can sign no CA. The mount empty has no CA.
+const prepareCAs = `
+vault secrets enable -path=empty pki
+for ca in "limited permitted_dns_domains=shop.internal" "last max_path_length=0"; do
+	mount=${ca% *}
+	vault secrets enable -path=$mount pki
+	vault write -field=csr $mount/intermediate/generate/internal common_name=$mount key_type=ec >vault.csr
+	vault write -field=certificate pki-root/root/sign-intermediate csr=@vault.csr format=pem_bundle ttl=8760h ${ca#* } >vault.pem
+	vault write $mount/intermediate/set-signed certificate=@vault.pem
+done
+for mount in pki-root limited last; do vault write $mount/roles/of-$mount allow_any_name=true ttl=1h; done
+vault policy write web - <<<'path "+/issue/*" { capabilities = ["update"] }'
+vault kv put secret/db password=first
+`
+
+func TestTheImportChoosesTheSignerOfEachCA(t *testing.T) {
+	t.Parallel()
+	vault, cluster := programs.StartVault(t), testcluster.New(t, testcluster.Options{Nodes: 1})
+	s := kubernetesShell{T: t, dir: t.TempDir()}
+	s.env = append(programs.VaultEnv(s.dir, vault.Address, vault.Token), "WARDER_CONTEXT="+cluster.ContextFile(),
+		"PATH="+filepath.Dir(os.Getenv(testcluster.BinaryEnv))+":"+filepath.Dir(programs.Path(t, "vault"))+":"+os.Getenv("PATH"))
+	s.want(0, "", prepareVaultPKI+prepareCAs)
+	const move = "warder secret import --from-vault secret --with-keys --namespace "
+	s.want(2, "the CA of limited: it has name constraints", move+"shop --drafts drafts")
+	s.want(0, "", "vault delete limited/roles/of-limited")
+	s.want(0, `CA shop/last: in place of last, signed by pki-root
+CA shop/pki-root: in place of pki-root, signed by pki-root
+CA shop/pki: in place of pki, signed by pki-root
+`, move+"shop --drafts drafts --dry-run")
+	s.want(1, "", "warder device ca list -n shop | grep shop/")
+	s.want(0, "", move+"shop --drafts drafts; warder apply drafts --yes")
+	s.want(0, "", `warder cert issue shop/of-last --dns a.shop.internal --out a
+		openssl verify -CAfile root.pem -untrusted a/ca.pem a/certificate.pem`)
+
+	// A refusal leaves a CA without a certificate, which the next import finishes.
+	s.want(0, "", `vault policy write importer - <<<'path "*" { capabilities = ["read", "list", "update"] }
+		path "pki-root/*" { capabilities = ["deny"] }'; vault token create -policy importer -field token >token`)
+	s.want(2, "pki-root does not sign it", "VAULT_TOKEN=$(cat token) "+move+"bank --drafts bank")
+	s.want(0, "", move+"bank --drafts bank; warder apply bank --yes; warder cert issue bank/of-last --dns a.bank.internal")
+}
