@@ -168,7 +168,7 @@ func (s *Store) CreateUser(ctx context.Context, role ID, holder Holder, name str
 	if err != nil {
 		return login, err
 	}
-	err = s.withConn(ctx, &d, ErrUnavailable, func(conn engine.Conn) error {
+	err = s.withSharedConn(ctx, &d, ErrUnavailable, func(conn engine.Conn) error {
 		u, password := s.newUser(r, holder.Identity, name), rand.Text()
 		u.Expires, u.Session, u.SignIn = holder.limit(u.Expires), holder.Session, holder.SignIn
 		u.Address, u.Origin, u.EndpointSession = strings.Join(r.addresses(d), ","), origin, holder.EndpointSession
@@ -275,7 +275,7 @@ func (s *Store) Renew(ctx context.Context, role ID, holder Holder, name string, 
 	}
 	if until := holder.limit(now.Add(min(ttl, r.TTL, u.Created.Add(r.MaxTTL).Sub(now)))); until.After(u.Expires) && !isOutdated {
 		// The server goes first. If the record then stays behind, the user ends at its old time, which is all that the holder was promised.
-		err := s.withConn(ctx, &d, ErrUnavailable, func(conn engine.Conn) error {
+		err := s.withSharedConn(ctx, &d, ErrUnavailable, func(conn engine.Conn) error {
 			err := conn.Extend(ctx, name, until)
 			if errors.Is(err, engine.ErrNoUser) {
 				return ErrNoUser
@@ -311,6 +311,25 @@ func (s *Store) Revoke(ctx context.Context, role ID, matches func(User) bool) (O
 		return Outcome{}, err
 	}
 	return s.endNow(ctx, d, func(u User) bool { return u.Role == r.Name && matches(u) })
+}
+
+// Release ends one user of a role, unless it has gone. The error is [ErrNoUser] if the user is another holder's.
+func (s *Store) Release(ctx context.Context, role ID, holder identity.Principal, name string) (Outcome, error) {
+	if err := s.cfg.DB.Barrier(ctx); err != nil {
+		return Outcome{}, err
+	}
+	r, d, err := s.role(ctx, role)
+	if err != nil {
+		return Outcome{}, err
+	}
+	u, _, err := kvread.Find[User](ctx, s.cfg.DB, User{Database: d.ID, Name: name}.key())
+	if err != nil || u.Role != r.Name {
+		return Outcome{}, err
+	}
+	if u.Holder != holder { // a success would say that the user has ended
+		return Outcome{}, ErrNoUser
+	}
+	return s.endUsers(ctx, d, []User{u})
 }
 
 // CheckHolder returns [registry.ErrNotFound] unless an identity exists.
