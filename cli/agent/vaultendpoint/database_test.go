@@ -81,6 +81,8 @@ func TestADatabaseUserEndsWithItsLeaseOrItsToken(t *testing.T) {
 		for _, verb := range []string{"lookup", "renew", "revoke"} {
 			f.expect(others, first.request(verb), "^400 .*lease not found")
 		}
+		f.expect(token, lease{ID: creds + "/k7Gm2xQ9vLrT4nWc8bYh3JdZ"}.request("revoke"), "^400 .*lease not found") // one of Vault
+		f.expect(token, first.request("revoke"), "^204")
 		f.expect(token, first.request("revoke"), "^204")
 		f.expectEnd("the revocation of its lease", first)
 

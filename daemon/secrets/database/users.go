@@ -313,7 +313,8 @@ func (s *Store) Revoke(ctx context.Context, role ID, matches func(User) bool) (O
 	return s.endNow(ctx, d, func(u User) bool { return u.Role == r.Name && matches(u) })
 }
 
-// Release ends one user of a role, unless it has gone. The error is [ErrNoUser] if the user is another holder's.
+// Release ends one user of a role, unless it has gone. The error is [ErrNoUser] if the user is another holder's or role's,
+// or was never this cluster's.
 func (s *Store) Release(ctx context.Context, role ID, holder identity.Principal, name string) (Outcome, error) {
 	if err := s.cfg.DB.Barrier(ctx); err != nil {
 		return Outcome{}, err
@@ -322,11 +323,11 @@ func (s *Store) Release(ctx context.Context, role ID, holder identity.Principal,
 	if err != nil {
 		return Outcome{}, err
 	}
-	u, _, err := kvread.Find[User](ctx, s.cfg.DB, User{Database: d.ID, Name: name}.key())
-	if err != nil || u.Role != r.Name {
+	u, exists, err := kvread.Find[User](ctx, s.cfg.DB, User{Database: d.ID, Name: name}.key())
+	if hasGone := !exists && strings.HasPrefix(name, s.namePrefix); err != nil || hasGone {
 		return Outcome{}, err
 	}
-	if u.Holder != holder { // a success would say that the user has ended
+	if u.Role != r.Name || u.Holder != holder { // a success would say that the user has ended
 		return Outcome{}, ErrNoUser
 	}
 	return s.endUsers(ctx, d, []User{u})
