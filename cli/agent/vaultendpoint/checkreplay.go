@@ -205,7 +205,7 @@ func (n *simulatedNode) conclude(request vaultaudit.Request, received *reply) ve
 
 var stepsForMissing = map[string]string{
 	"kv":       "import it into the namespace that --vault-path names: warder secret import --from-vault PATH --namespace NAMESPACE",
-	"transit":  "import the key with warder key import, under the name in --vault-key",
+	"transit":  "import the key with secret import --with-keys, or with warder key import",
 	"database": "create it with warder database role put, under the name in --vault-database",
 	"system":   "create the lease's role with warder database role put",
 	"pki":      "create the profile with warder device profile put, under the name in --vault-pki-role",

@@ -57,6 +57,7 @@ func createEncryptionKey(c *session.Client, namespace, name string, versions []*
 	reply, err := c.Encryption.CreateEncryptionKey(c.Context(), &warderv1.CreateEncryptionKeyRequest{Namespace: namespace, Name: name, Versions: versions})
 	if err == nil {
 		c.Notice(backUpNow)
+		err = checkRetiredVersions(reply.GetKey(), versions)
 	}
 	return c.ShowResponse(reply, err, func(t *output.Table) { addKeyRows(t, reply.GetKey()) })
 }

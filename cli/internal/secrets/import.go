@@ -151,7 +151,7 @@ You need the actions credential.write, credential.rotate, credential.read and cr
 	cmd.Flags().StringArrayVar(&vault.draftsIssuers, "drafts-issuer", nil,
 		"with --drafts: the claim iss of an auth mount's tokens, if Vault does not know it, as `MOUNT=URL`; may be repeated")
 	cmd.Flags().BoolVar(&vault.withKeys, "with-keys", false,
-		"with --drafts: copy the encryption keys, which makes them exportable for good, and let Vault sign new CAs")
+		"with --drafts: copy the transit keys, which makes them exportable for good, and let Vault sign new CAs")
 	command.NotList(cmd, "drafts-issuer")
 	cmd.MarkFlagsMutuallyExclusive("from-vault", "type")
 	command.CompleteFlagValues(cmd, "existing", "refuse", "skip", "replace", "update")

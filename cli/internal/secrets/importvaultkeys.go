@@ -10,6 +10,7 @@ import (
 	warderv1 "warder/api/warder/v1"
 	"warder/api/warder/v1/warderv1connect"
 	"warder/cli/internal/failure"
+	"warder/cli/internal/input"
 	"warder/cli/internal/output"
 	"warder/cli/internal/vaultdraft"
 	"warder/cli/internal/vaultsource"
@@ -21,6 +22,8 @@ import (
 type keyCopy struct {
 	Path string `json:"path"`
 	Key  string `json:"key"`
+	// Algorithm is empty for a key that encrypts.
+	Algorithm string `json:"algorithm,omitempty"`
 
 	draft       vaultdraft.Key
 	description transitAnswer
@@ -41,6 +44,7 @@ func (v *vaultImport) planKeys(d *vaultDrafts, pkiMounts []string) error {
 	ctx, namespace := v.cluster.Context(), d.target.Namespace
 	for _, key := range d.KeysToCopy {
 		planned := keyCopy{Path: key.InVault.Mount + "/keys/" + key.InVault.Name, Key: output.FullName(namespace, key.Name), draft: key}
+		planned.Algorithm = key.Algorithm
 		if err := v.source.DescribeKey(ctx, key.InVault, &planned.description); err != nil {
 			return fmt.Errorf("%s: %w", planned.Path, err)
 		}
@@ -68,8 +72,7 @@ func (v *vaultImport) storeKeys() error {
 	}
 	for _, key := range v.Drafts.Keys {
 		if err := v.copyKey(key); err != nil {
-			return failure.Refusal("correct that, or store the key with warder key import; then repeat the command",
-				"the secrets are stored, but not the key %s or the drafts: %w", key.Key, err)
+			return fmt.Errorf("the secrets are stored, but not the drafts, because of the key %s: %w", key.Key, err)
 		}
 	}
 	for _, ca := range v.Drafts.CAs {
@@ -85,9 +88,12 @@ func (v *vaultImport) storeKeys() error {
 }
 
 func (v *vaultImport) copyKey(key keyCopy) error {
+	if key.Algorithm != "" {
+		return v.copySigningKey(key)
+	}
 	c := v.cluster
 	var export transitAnswer
-	if err := v.source.ExportKey(c.Context(), key.draft.InVault, &export); err != nil {
+	if err := v.source.ExportKey(c.Context(), key.draft.InVault, "encryption-key", &export); err != nil {
 		return err
 	}
 	versions, err := versionsOf(key.description, export)
@@ -95,7 +101,32 @@ func (v *vaultImport) copyKey(key keyCopy) error {
 		return err
 	}
 	request := &warderv1.CreateEncryptionKeyRequest{Namespace: c.Settings.Namespace, Name: key.draft.Name, Versions: versions}
-	_, err = c.Encryption.CreateEncryptionKey(c.Context(), request)
+	reply, err := c.Encryption.CreateEncryptionKey(c.Context(), request)
+	if err != nil {
+		return err
+	}
+	return checkRetiredVersions(reply.GetKey(), versions)
+}
+
+// copySigningKey stores a key as Vault has it: outside an HSM, and for whomever the policies permit. So its owner means nothing.
+func (v *vaultImport) copySigningKey(key keyCopy) (err error) {
+	c, namespace := v.cluster, v.cluster.Settings.Namespace
+	var export struct{ Keys map[uint32]string }
+	if err := v.source.ExportKey(c.Context(), key.draft.InVault, "signing-key", &export); err != nil {
+		return err
+	}
+	request := &warderv1.CreateKeyRequest{
+		Namespace: namespace, Name: key.draft.Name, Custody: warderv1.KeyCustody_KEY_CUSTODY_SEALED,
+		Purpose: warderv1.KeyPurpose_KEY_PURPOSE_TELEMETRY, Shared: true,
+		Owner: &warderv1.Principal{Kind: warderv1.PrincipalKind_PRINCIPAL_KIND_WORKLOAD, Namespace: namespace, Name: "vault"},
+	}
+	if request.Algorithm, err = input.ParseEnum[warderv1.KeyAlgorithm]("the algorithm", key.Algorithm); err != nil {
+		return err
+	}
+	if request.PrivateKey, err = vaultsource.SigningKeyAsPKCS8(key.draft.InVault.Type, export.Keys[1]); err != nil {
+		return err
+	}
+	_, err = c.Keys.CreateKey(c.Context(), request)
 	return err
 }
 
@@ -124,7 +155,11 @@ func (v *vaultImport) createCA(ca newCA) error {
 
 func (d *vaultDrafts) addKeyLines(t *output.Table) {
 	for _, key := range d.Keys {
-		t.AppendText(fmt.Sprintf("key %s: a copy of %s, which is then exportable\n", key.Key, output.Safe(key.Path)))
+		line := fmt.Sprintf("key %s: a copy of %s, which is then exportable", key.Key, output.Safe(key.Path))
+		if key.Algorithm != "" {
+			line += "; it signs only with " + key.Algorithm
+		}
+		t.AppendText(line + "\n")
 	}
 	for _, ca := range d.CAs {
 		t.AppendText(fmt.Sprintf("CA %s: in place of %s, signed by %s\n", ca.CA, output.Safe(ca.Mount), output.Safe(ca.SignedBy)))

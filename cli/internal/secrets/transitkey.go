@@ -16,6 +16,7 @@ import (
 
 	warderv1 "warder/api/warder/v1"
 	"warder/cli/internal/failure"
+	"warder/cli/internal/output"
 	"warder/cli/internal/session"
 	"warder/internal/lazy"
 )
@@ -64,6 +65,23 @@ func importTransitKey(c *session.Client, namespace, name, path, samplePath strin
 	}
 	c.Noticef("once nothing uses Vault, run: warder key rotate %s/%s", namespace, name)
 	return nil
+}
+
+// checkRetiredVersions fails if a key still decrypts with versions that an earlier import has brought, and that Vault has retired since.
+func checkRetiredVersions(stored *warderv1.Key, exported []*warderv1.ImportedKeyVersion) error {
+	if len(exported) == 0 {
+		return nil
+	}
+	lowest := exported[0].GetNumber()
+	isRetiredOnlyInVault := func(v *warderv1.KeyVersion) bool {
+		return v.GetNumber() >= stored.GetMinVersion() && v.GetNumber() < lowest
+	}
+	if !slices.ContainsFunc(stored.GetVersions(), isRetiredOnlyInVault) {
+		return nil
+	}
+	name := output.FullName(stored.GetNamespace(), stored.GetName())
+	return failure.Refusal(fmt.Sprintf("run warder key min-version %s %d --stop-programs, and repeat the command", name, lowest),
+		"%s has all of Vault's versions, but still decrypts with those below %d, which Vault refuses", name, lowest)
 }
 
 // keyExists reports whether an import is a repeated one. Such an import loses nothing: the node keeps the versions that it has, and

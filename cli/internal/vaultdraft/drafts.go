@@ -60,11 +60,13 @@ type Drafts struct {
 	CAsToSign  []CA  `json:"-"`
 }
 
-// Key is an encryption key that the drafts use.
+// Key is a transit key that the drafts use.
 type Key struct {
 	Name     string
 	InVault  vaultsource.Key
 	IsStored bool // by an earlier import, so it may lack the latest versions
+	// Algorithm is Warder's name for that of a signing key. It is empty for a key that encrypts.
+	Algorithm string
 }
 
 // CA is a CA that the drafts use in place of a mount's, and that has no certificate yet.

@@ -8,13 +8,17 @@ import (
 	"warder/internal/slicesx"
 )
 
-var signingKeyTypes = []string{"ecdsa-p256", "ecdsa-p384", "ed25519", "rsa-2048", "rsa-3072", "rsa-4096"}
+// signingAlgorithms has Warder's algorithm for each of Vault's types. For RSA, that is the padding which Vault uses by default.
+var signingAlgorithms = map[string]string{
+	"ecdsa-p256": "ecdsa-p256-sha256", "ecdsa-p384": "ecdsa-p384-sha384", "ed25519": "ed25519",
+	"rsa-2048": "rsa-2048-pss-sha256", "rsa-3072": "rsa-3072-pss-sha256", "rsa-4096": "rsa-4096-pss-sha256",
+}
 
 func (d *drafter) keys() (all []*object) {
 	for _, key := range d.access.Keys {
 		o := &object{mount: key.Mount, inVault: key.Name, kind: "Key", uses: usesOfKey(key), isForeign: d.hasOwnKey}
 		o.draft = func(o *object) { d.addKey(o, key) }
-		switch isForSigning := slices.Contains(signingKeyTypes, key.Type); {
+		switch isForSigning := signingAlgorithms[key.Type] != ""; {
 		case key.IsDerived:
 			o.problem = "Warder has no derived keys"
 		case key.Type != "aes256-gcm96" && !isForSigning:
@@ -31,7 +35,7 @@ func (d *drafter) keys() (all []*object) {
 func usesOfKey(key vaultsource.Key) []use {
 	at := func(verb string) string { return key.Mount + "/" + verb + "/" + key.Name }
 	uses := []use{{at("keys"), "read", []string{"key.read"}}}
-	if !slices.Contains(signingKeyTypes, key.Type) {
+	if signingAlgorithms[key.Type] == "" {
 		for _, verb := range []string{"encrypt", "decrypt", "rewrap"} {
 			uses = append(uses, use{at(verb), "update", []string{"key." + verb}})
 		}
@@ -59,16 +63,18 @@ func (d *drafter) hasOwnKey(name string) bool {
 }
 
 func (d *drafter) addKey(o *object, key vaultsource.Key) {
-	isForSigning, isStored := slices.Contains(signingKeyTypes, key.Type), d.storedKey(o.name) != nil
-	flag, next := "--vault-key", "draft again with --with-keys"
+	algorithm, isForSigning := signingAlgorithms[key.Type]
+	isStored := d.storedKey(o.name) != nil
+	flag := "--vault-key"
 	if isForSigning {
 		flag = "--vault-signing-key"
-		next = "export it, and store it with warder key import " + d.fullName(o) + " FILE.pem --owner WORKLOAD --shared"
 	}
 	d.Flags = append(d.Flags, flag, key.Mount+"/"+key.Name+"="+d.fullName(o))
-	if d.target.GetsKeys && !isForSigning {
-		d.KeysToCopy = append(d.KeysToCopy, Key{o.name, key, isStored})
-	} else if !isStored {
-		d.leaveOutf("%s/keys/%s: the key itself; %s", key.Mount, key.Name, next)
+	switch {
+	case isStored && isForSigning: // it has only one version
+	case d.target.GetsKeys:
+		d.KeysToCopy = append(d.KeysToCopy, Key{o.name, key, isStored, algorithm})
+	case !isStored:
+		d.leaveOutf("%s/keys/%s: the key itself; draft again with --with-keys", key.Mount, key.Name)
 	}
 }

@@ -2,14 +2,17 @@ package vaultsource
 
 import (
 	"context"
+	"crypto/ed25519"
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/asn1"
+	"encoding/base64"
 	"encoding/pem"
 	"errors"
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -18,14 +21,42 @@ func (c *Client) DescribeKey(ctx context.Context, key Key, description any) erro
 	return c.get(ctx, key.Mount+"/keys/"+key.Name, "", description)
 }
 
-// ExportKey decodes all versions of a transit key that encrypts. It first marks the key as exportable, which Vault cannot undo.
-func (c *Client) ExportKey(ctx context.Context, key Key, export any) error {
+// ExportKey decodes all versions of a transit key. kind is encryption-key or signing-key. It first marks the key as exportable, which
+// Vault cannot undo.
+func (c *Client) ExportKey(ctx context.Context, key Key, kind string, export any) error {
 	if !key.IsExportable {
 		if err := c.post(ctx, key.Mount+"/keys/"+key.Name+"/config", map[string]any{"exportable": true}, nil); err != nil {
 			return err
 		}
 	}
-	return c.get(ctx, key.Mount+"/export/encryption-key/"+key.Name, "", export)
+	return c.get(ctx, key.Mount+"/export/"+kind+"/"+key.Name, "", export)
+}
+
+// SigningKeyAsPKCS8 converts one version of an export. Vault writes an Ed25519 key in base64, and the others in PEM.
+func SigningKeyAsPKCS8(keyType, exported string) ([]byte, error) {
+	errFormat := fmt.Errorf("the export has no key of the type %s", keyType)
+	if keyType == "ed25519" {
+		private, err := base64.StdEncoding.DecodeString(exported)
+		if err != nil || len(private) != ed25519.PrivateKeySize {
+			return nil, errFormat
+		}
+		return x509.MarshalPKCS8PrivateKey(ed25519.PrivateKey(private))
+	}
+	block, _ := pem.Decode([]byte(exported))
+	if block == nil {
+		return nil, errFormat
+	}
+	var private any
+	var err error
+	if strings.HasPrefix(keyType, "rsa-") {
+		private, err = x509.ParsePKCS1PrivateKey(block.Bytes)
+	} else {
+		private, err = x509.ParseECPrivateKey(block.Bytes)
+	}
+	if err != nil {
+		return nil, errFormat
+	}
+	return x509.MarshalPKCS8PrivateKey(private)
 }
 
 // Authority is the default CA of a mount of the pki engine.

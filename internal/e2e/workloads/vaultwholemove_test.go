@@ -30,7 +30,10 @@ vault secrets enable transit; vault secrets enable database; vault auth enable k
 vault write auth/kubernetes/config kubernetes_host=$API_SERVER kubernetes_ca_cert=@api-ca.pem disable_local_ca_jwt=true
 vault write database/config/main plugin_name=postgresql-database-plugin allowed_roles='*' \
 	connection_url="postgresql://postgres@$DB/acme?sslmode=disable"
+vault write transit/keys/sign-shop type=ed25519; vault write transit/keys/sign-billing type=ecdsa-p256
+vault write transit/keys/sign-reports type=rsa-2048
 for team in shop billing reports; do
+	vault write -field=signature transit/sign/sign-$team input=aGk= >$team.sig
 	vault kv put secret/$team/db password=of-$team
 	vault write -f transit/keys/$team
 	vault write -field=ciphertext transit/encrypt/$team plaintext=aGk= >$team.enc
@@ -41,6 +44,8 @@ for team in shop billing reports; do
 	vault policy write $team - <<HCL
 path "secret/data/$team/*" { capabilities = ["read"] }
 path "transit/decrypt/$team" { capabilities = ["update"] }
+path "transit/verify/sign-$team" { capabilities = ["update"] }
+path "transit/sign/sign-$team" { capabilities = ["update"] }
 path "pki/issue/$team" { capabilities = ["update"] }
 path "database/creds/$team" { capabilities = ["read"] }
 HCL
@@ -87,6 +92,13 @@ func (s movedService) work(t *testing.T, address, dir string, pg *programs.Postg
 	ciphertext := map[string]string{"ciphertext": readMoveFile(t, dir, s.team+".enc")}
 	if got := textIn(server.Call(t, "POST", "transit/decrypt/"+s.team, ciphertext), "plaintext"); got != "aGk=" {
 		t.Errorf("%s decrypts %s", s.name, got)
+	}
+	fresh := textIn(server.Call(t, "POST", "transit/sign/sign-"+s.team, map[string]string{"input": "aGk="}), "signature")
+	for _, signature := range []string{readMoveFile(t, dir, s.team+".sig"), fresh} {
+		signed := map[string]string{"input": "aGk=", "signature": signature}
+		if got := textIn(server.Call(t, "POST", "transit/verify/sign-"+s.team, signed), "valid"); got != "true" {
+			t.Errorf("%s does not verify %s", s.name, signature)
+		}
 	}
 
 	user := server.Call(t, "GET", "database/creds/"+s.team, nil)
@@ -165,8 +177,12 @@ func TestAMoveTakesAtMostTenCommands(t *testing.T) {
 		}
 	}
 
-	// A repeated import brings a key's new version, and refuses a new key of which a copy would lose something.
+	// A repeated import brings a key's new version, names those that Vault has retired, and refuses a new key of which a copy would
+	// lose something.
 	s.want(0, "", `vault write -f transit/keys/shop/rotate; vault write -field=ciphertext transit/encrypt/shop plaintext=aGk= >shop.enc
+		vault write transit/keys/shop/config min_decryption_version=2`)
+	s.want(2, "warder key min-version acme/shop 2", "warder secret import --from-vault secret --namespace acme --drafts again --with-keys")
+	s.want(0, "", `warder key min-version acme/shop 2 --stop-programs
 		warder secret import --from-vault secret --namespace acme --drafts again --with-keys
 		vault write transit/keys/daily auto_rotate_period=24h
 		vault policy write daily - <<<'path "transit/encrypt/daily" { capabilities = ["update"] }'`)
