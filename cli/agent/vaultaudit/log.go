@@ -11,7 +11,9 @@ import (
 	"io"
 	"maps"
 	"net/http"
+	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -45,7 +47,9 @@ type Request struct {
 	HasCAS    bool // the write names the version that it replaces
 	// IsFound is false if Vault had nothing to return.
 	IsFound bool
-	// Fields are the names in the body, and in the first item of its batch. The log has only hashes of the values.
+	// Version is the version of a secret that a read names, or 0.
+	Version uint32
+	// Fields are the sorted names in the body, and in the first item of its batch. The log has only hashes of the values.
 	Fields []string
 	// Options has those fields of the body whose use shows although the log hashes texts and numbers: whether a list is empty.
 	Options map[string]json.RawMessage
@@ -78,6 +82,7 @@ type entry struct {
 		Operation, Path string
 		MountPoint      string `json:"mount_point"`
 		MountType       string `json:"mount_type"`
+		URI             string `json:"request_uri"`
 		WrapTTL         int    `json:"wrap_ttl"`
 		Namespace       struct{ Path string }
 		Data            map[string]json.RawMessage
@@ -223,6 +228,10 @@ func (e *entry) toRequest(role Role) Request {
 	if len(batch) > 0 {
 		fields = slices.AppendSeq(fields, maps.Keys(batch[0]))
 	}
+	slices.Sort(fields)
+	_, query, _ := strings.Cut(e.Request.URI, "?")
+	parameters, _ := url.ParseQuery(query)                             // Vault has accepted it
+	version, _ := strconv.ParseUint(parameters.Get("version"), 10, 32) // most reads name none
 	visible := map[string]json.RawMessage{}
 	for _, field := range []string{"policies", "uri_sans"} {
 		if value := e.Request.Data[field]; len(value) > 0 && value[0] != '"' {
@@ -230,7 +239,7 @@ func (e *entry) toRequest(role Role) Request {
 		}
 	}
 	return Request{
-		Options: visible, IsByChild: strings.HasPrefix(e.Auth.DisplayName, "token"),
+		Version: uint32(version), Options: visible, IsByChild: strings.HasPrefix(e.Auth.DisplayName, "token"),
 		Role: role, Operation: e.Request.Operation, Path: e.Request.Path, Namespace: e.Request.Namespace.Path, Engine: e.Request.MountType,
 		IsLogin: e.isLogin(), IsWrapped: e.Request.WrapTTL > 0, HasCAS: options.CAS != nil,
 		IsFound: len(e.Response.Data) > 0 && e.status() != http.StatusNotFound, Fields: fields, Lease: e.Response.Secret.Lease,

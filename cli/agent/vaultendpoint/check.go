@@ -137,7 +137,7 @@ func (c *checker) judge(ctx context.Context, request vaultaudit.Request) (found 
 	secret := request.Namespace + secretIn(request.Path)
 	_, isWritten := c.written.Get(secret)
 	key := fmt.Sprintln(request.Role, request.Operation, request.Namespace, request.Path, leasePath(request),
-		request.IsWrapped, request.IsFound, isWritten, request.IsByChild, request.Options)
+		request.IsWrapped, request.IsFound, isWritten, request.IsByChild, request.Options, request.Version, request.Fields)
 	found, isKnown := c.verdicts.Get(key)
 	if !isKnown {
 		if found, err = c.replay(ctx, request, isWritten); err != nil {

@@ -6,15 +6,17 @@ import (
 	"testing"
 
 	"warder/internal/testkit/testnode"
+	"warder/internal/vaultorigin"
 )
 
 // logEntry returns a response in Vault's audit log. request is "OPERATION PATH", and then the body's JSON if it has one.
 func logEntry(role, request string) string {
 	parts := append(strings.SplitN(request, " ", 3), "{}")
+	path, _, _ := strings.Cut(parts[1], "?")
 	engine, _, _ := strings.Cut(strings.Replace(parts[1], "secret/", "kv/", 1), "/")
 	return fmt.Sprintf(`{"type":"response","auth":{"accessor":%q,"display_name":"approle","metadata":{"role_name":%[1]q}},`+
-		`"request":{"operation":%q,"path":%q,"data":%s,"mount_type":%q},"response":{"data":{"data":{}}}}`+"\n",
-		role, parts[0], parts[1], parts[2], engine)
+		`"request":{"operation":%q,"path":%q,"request_uri":%q,"data":%s,"mount_type":%q},"response":{"data":{"data":{}}}}`+"\n",
+		role, parts[0], path, "/v1/"+parts[1], parts[2], engine)
 }
 
 func TestCheckSaysWhatWouldFail(t *testing.T) {
@@ -57,5 +59,31 @@ func TestCheckSaysWhatWouldFail(t *testing.T) {
 		f.WantExit(2, check, "warder identity enable workload:shop/web")
 		f.WriteFile("log", nil)
 		f.Fails(check, "no request")
+	})
+}
+
+func TestCheckJudgesAReadsVersionAndASignaturesDefaults(t *testing.T) {
+	testnode.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		f.addRole("web")
+		f.Pipe(`permit (principal is Workload, action in [Action::"token.issue", Action::"credential.reveal", Action::"key.read",
+			Action::"key.sign"], resource);`, "policy put shop/all -")
+		f.WriteFile("origin", []byte(`{"source":"","mount":"secret","path":"db","version":7,"stored_as":1}`))
+		f.Warder("secret put shop/db --generate k --field " + vaultorigin.Field + "=@$DIR/origin")
+		f.Warder("key create shop/p384 --algorithm ecdsa-p384-sha384 --custody sealed --owner workload:shop/web")
+		const check = "agent vault --check $DIR/log" + mounts + " --vault-signing-key transit/p384=shop/p384"
+		for request, failure := range map[string]string{
+			"read secret/data/db?version=7":                                     "",
+			"read secret/data/db?version=6":                                     "Warder lacks version 6",
+			`update transit/sign/p384 {"input":"hmac","hash_algorithm":"hmac"}`: "",
+			`update transit/sign/p384 {"input":"hmac"}`:                         "needs the hash_algorithm sha2-384",
+		} {
+			f.WriteFile("log", []byte(logEntry("web", request)))
+			if failure == "" {
+				f.Warder(check)
+			} else {
+				f.WantExit(2, check, failure)
+			}
+		}
 	})
 }

@@ -31,6 +31,7 @@ type simulatedNode struct {
 	isWritten    bool    // its secret counts as stored
 	isCreation   bool    // Vault had no such path then, although the import may have copied it since
 	wasAsked     bool    // the node has authorized one of its calls, or has not found the call's object
+	lacksVersion bool    // its secret lacks the version that it names
 	isAuthorized bool    // it has reached the call that does its work, and the node would serve that
 	refusal      verdict // the first one
 	failure      error   // of the operator's own calls
@@ -42,7 +43,7 @@ func newSimulatedNode(ctx context.Context, cluster *client.Client) *simulatedNod
 
 func (n *simulatedNode) begin(s session, isWritten bool) {
 	n.session, n.isWritten = s, isWritten
-	n.isCreation, n.wasAsked, n.isAuthorized, n.refusal = false, false, false, verdict{}
+	n.isCreation, n.wasAsked, n.lacksVersion, n.isAuthorized, n.refusal = false, false, false, false, verdict{}
 }
 
 // errNotPerformed ends a route at the call that would do its work.
@@ -194,8 +195,7 @@ func (n *simulatedNode) find(resourceType string, request proto.Message) (err er
 	}
 	namespace, name := named.GetNamespace(), named.GetName()
 	if read, isRead := request.(*warderv1.RevealCredentialRequest); isRead {
-		_, err = n.describe(&warderv1.GetVaultSecretRequest{Namespace: namespace, Name: name, VaultPath: read.GetVaultPath()})
-		return err
+		return n.findVersion(read)
 	}
 	switch resourceType {
 	case "key":
@@ -208,6 +208,21 @@ func (n *simulatedNode) find(resourceType string, request proto.Message) (err er
 		}
 	}
 	return err
+}
+
+// findVersion accepts a version above the current one, because a later import or write can bring it.
+func (n *simulatedNode) findVersion(read *warderv1.RevealCredentialRequest) error {
+	request := &warderv1.GetVaultSecretRequest{Namespace: read.GetNamespace(), Name: read.GetName(), VaultPath: read.GetVaultPath()}
+	stored, err := client.Service(n.cluster, warderv1connect.NewVaultSecretServiceClient).GetVaultSecret(n.ctx, request)
+	versions, wanted := stored.GetVersions(), read.GetVaultVersion()
+	if len(versions) == 0 || wanted == 0 || wanted > versions[len(versions)-1].GetNumber() {
+		return err
+	}
+	n.lacksVersion = !slices.ContainsFunc(versions, func(v *warderv1.VaultVersion) bool { return v.GetNumber() == wanted })
+	if n.lacksVersion {
+		return notFound("such version of", read.GetNamespace(), read.GetName())
+	}
+	return nil
 }
 
 func (n *simulatedNode) profiles(namespace string) ([]*warderv1.DeviceProfile, error) {

@@ -163,6 +163,9 @@ func (r *replayer) send(ctx context.Context, request vaultaudit.Request, token s
 	sent, _ := http.NewRequestWithContext(ctx, http.MethodGet, "", bytes.NewReader(encoded)) // its arguments are valid
 	sent.Method = cmp.Or(methodsOfOperations[request.Operation], strings.ToUpper(request.Operation))
 	sent.URL = &url.URL{Path: "/v1/" + request.Path}
+	if request.Version != 0 {
+		sent.URL.RawQuery = fmt.Sprint("version=", request.Version)
+	}
 	sent.Header.Set("X-Vault-Token", token)
 	sent.Header.Set("X-Vault-Namespace", request.Namespace)
 	if request.Operation == "patch" {
@@ -185,6 +188,9 @@ func (n *simulatedNode) conclude(request vaultaudit.Request, received *reply) ve
 		return verdict{Outcome: Works}
 	case isAbsent && !request.IsFound:
 		return verdict{Outcome: Works}
+	case isAbsent && n.lacksVersion:
+		const step = "let the program read the current version; the import copies no earlier one"
+		return verdict{Missing, fmt.Sprint("Warder lacks version ", request.Version), step}
 	case isAbsent && n.wasAsked:
 		return verdict{Missing, "Warder has no such secret or key", stepsForMissing[request.Engine]}
 	case n.refusal.Outcome == Missing:

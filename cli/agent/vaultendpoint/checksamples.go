@@ -64,8 +64,13 @@ func sampleBodies(request vaultaudit.Request, engines vault.Engines) (bodies []m
 	case request.Engine == "pki":
 		delete(body, "serial_number") // here it is a part of the subject
 		return append(bodies, with("common_name", "sample.invalid"))
-	case slices.Contains(request.Fields, "input"): // a key has only one hash and one padding
-		return append(bodies, body, with("hash_algorithm", "sha2-384"), with("signature_algorithm", "pkcs1v15"))
+	case slices.Contains(request.Fields, "input"): // a key has only one hash and one padding, which the client may have named
+		for field, value := range map[string]string{"hash_algorithm": "sha2-384", "signature_algorithm": "pkcs1v15"} {
+			if slices.Contains(request.Fields, field) {
+				bodies = append(bodies, with(field, value))
+			}
+		}
+		return append([]map[string]any{body}, bodies...)
 	case request.Lease != "" && isAboutLease(request):
 		return append(bodies, with("lease_id", leasePath(request)+"/sample"))
 	case isAboutLease(request):

@@ -72,6 +72,5 @@ func addCheckRows(t *output.Table, report *vaultendpoint.Report) {
 	t.AppendText(fmt.Sprintf("\nNot checked: %d that Vault has refused, and %d without a role, such as those of people.\n",
 		skipped.Refused, skipped.WithoutRole))
 	t.AppendText("The log hashes values, so these are unknown: proofs, names in certificates, settings such as max_versions,\n" +
-		"versions that the import has not copied, the hash and padding of signatures,\n" +
-		"and leases and certificates that Vault has issued.\n")
+		"a hash or padding that a client names, and leases and certificates that Vault has issued.\n")
 }
