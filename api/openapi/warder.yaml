@@ -12949,26 +12949,14 @@ components:
       type: object
       properties:
         credentials:
-          type: object
-          title: credentials
-          additionalProperties:
-            title: value
+          type: array
+          items:
             $ref: '#/components/schemas/warder.v1.RevealCredentialResponse'
+          title: credentials
           description: |-
-            The active versions, by name. The node stops reading at the first refusal, or when the response is full. RevealCredential returns
-             the value or the error for a name that is missing here.
+            The active version for each name, in their order. The node stops reading at the first refusal, or when the response is full. An
+             item that it has not read is empty, and RevealCredential returns its value or its error.
       title: RevealCredentialsResponse
-      additionalProperties: false
-    warder.v1.RevealCredentialsResponse.CredentialsEntry:
-      type: object
-      properties:
-        key:
-          type: string
-          title: key
-        value:
-          title: value
-          $ref: '#/components/schemas/warder.v1.RevealCredentialResponse'
-      title: CredentialsEntry
       additionalProperties: false
     warder.v1.ReviewAccessRequest:
       type: object

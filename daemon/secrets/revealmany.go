@@ -20,12 +20,16 @@ func (s credentialService) RevealCredentials(
 	ctx context.Context, request *warderv1.RevealCredentialsRequest,
 ) (*warderv1.RevealCredentialsResponse, error) {
 	rpc.Release(ctx) // each read takes a slot of its own
-	batch := revealBatch{names: request.GetNames(), read: map[string]*warderv1.RevealCredentialResponse{}}
+	names := request.GetNames()
+	batch := revealBatch{read: make([]*warderv1.RevealCredentialResponse, len(names))}
+	for i := range batch.read {
+		batch.read[i] = &warderv1.RevealCredentialResponse{}
+	}
 	var workers sync.WaitGroup
-	for range min(concurrentReveals, len(batch.names)) {
+	for range min(concurrentReveals, len(names)) {
 		workers.Go(func() {
-			for name := batch.next(); name != ""; name = batch.next() {
-				batch.add(name, revealAsStep(ctx, request.GetNamespace(), name))
+			for i, exists := batch.next(); exists; i, exists = batch.next() {
+				batch.add(i, revealAsStep(ctx, request.GetNamespace(), names[i]))
 			}
 		})
 	}
@@ -47,32 +51,29 @@ func revealAsStep(ctx context.Context, namespace, name string) *warderv1.RevealC
 	return response.(*warderv1.RevealCredentialResponse)
 }
 
-// revealBatch hands names to the workers of one request, and collects what they read.
+// revealBatch hands positions in a request to its workers, and collects what they read.
 type revealBatch struct {
 	mu    sync.Mutex
-	names []string // that no worker has taken yet
-	read  map[string]*warderv1.RevealCredentialResponse
+	read  []*warderv1.RevealCredentialResponse
+	taken int // how many positions the workers have got
 	size  int // in bytes
 }
 
-// next returns "" if no name is left.
-func (b *revealBatch) next() (name string) {
+func (b *revealBatch) next() (position int, exists bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if len(b.names) > 0 {
-		name, b.names = b.names[0], b.names[1:]
-	}
-	return name
+	b.taken++
+	return b.taken - 1, b.taken <= len(b.read)
 }
 
 // add ends the batch if the read has failed, or does not fit into the response.
-func (b *revealBatch) add(name string, response *warderv1.RevealCredentialResponse) {
+func (b *revealBatch) add(position int, response *warderv1.RevealCredentialResponse) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.size += proto.Size(response)
 	if response == nil || b.size > maxPageBytes {
-		b.names = nil
+		b.taken = len(b.read)
 		return
 	}
-	b.read[name] = response
+	b.read[position] = response
 }

@@ -47,18 +47,18 @@ func TestEachReadOfABatchIsDecidedAndRecorded(t *testing.T) {
 			t.Error("a workload has read without a token")
 		}
 
-		countRead := func() int {
+		isRead := func() bool {
 			response, err := f.Node.Client.Credentials.RevealCredentials(t.Context(), request)
 			f.Check(err)
-			return len(response.GetCredentials())
+			return len(response.GetCredentials()[0].GetFields()) > 0
 		}
-		if countRead() != 1 {
+		if !isRead() {
 			t.Error("the administrator has not got the secret")
 		}
 		f.Warder("identity create operator:system/ann --group admins --out $DIR/ann")
 		f.Pipe(`@approvals("1") forbid (principal == Operator::"system/admin", action, resource) when { context.reveals || context.loosens };`,
 			"policy put system/review -")
-		if countRead() != 0 {
+		if isRead() {
 			t.Error("a batch has read without an approval")
 		}
 	})

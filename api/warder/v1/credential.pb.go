@@ -1485,9 +1485,9 @@ func (x *RevealCredentialsRequest) GetNames() []string {
 
 type RevealCredentialsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The active versions, by name. The node stops reading at the first refusal, or when the response is full. RevealCredential returns
-	// the value or the error for a name that is missing here.
-	Credentials   map[string]*RevealCredentialResponse `protobuf:"bytes,1,rep,name=credentials,proto3" json:"credentials,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// The active version for each name, in their order. The node stops reading at the first refusal, or when the response is full. An
+	// item that it has not read is empty, and RevealCredential returns its value or its error.
+	Credentials   []*RevealCredentialResponse `protobuf:"bytes,1,rep,name=credentials,proto3" json:"credentials,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1522,7 +1522,7 @@ func (*RevealCredentialsResponse) Descriptor() ([]byte, []int) {
 	return file_warder_v1_credential_proto_rawDescGZIP(), []int{17}
 }
 
-func (x *RevealCredentialsResponse) GetCredentials() map[string]*RevealCredentialResponse {
+func (x *RevealCredentialsResponse) GetCredentials() []*RevealCredentialResponse {
 	if x != nil {
 		return x.Credentials
 	}
@@ -2762,12 +2762,9 @@ const file_warder_v1_credential_proto_rawDesc = "" +
 	"\x04_tag\"\x9c\x01\n" +
 	"\x18RevealCredentialsRequest\x12?\n" +
 	"\tnamespace\x18\x01 \x01(\tB!\xbaH\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\tnamespace\x12?\n" +
-	"\x05names\x18\x02 \x03(\tB)\xbaH&\x92\x01#\x10\xe8\a\"\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x05names\"\xd9\x01\n" +
-	"\x19RevealCredentialsResponse\x12W\n" +
-	"\vcredentials\x18\x01 \x03(\v25.warder.v1.RevealCredentialsResponse.CredentialsEntryR\vcredentials\x1ac\n" +
-	"\x10CredentialsEntry\x12\x10\n" +
-	"\x03key\x18\x01 \x01(\tR\x03key\x129\n" +
-	"\x05value\x18\x02 \x01(\v2#.warder.v1.RevealCredentialResponseR\x05value:\x028\x01\"\xba\x01\n" +
+	"\x05names\x18\x02 \x03(\tB)\xbaH&\x92\x01#\x10\xe8\a\"\x1er\x1c\x18?2\x18^[a-z0-9]+(-[a-z0-9]+)*$R\x05names\"b\n" +
+	"\x19RevealCredentialsResponse\x12E\n" +
+	"\vcredentials\x18\x01 \x03(\v2#.warder.v1.RevealCredentialResponseR\vcredentials\"\xba\x01\n" +
 	"\fVaultVersion\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x129\n" +
 	"\n" +
@@ -2911,7 +2908,7 @@ func file_warder_v1_credential_proto_rawDescGZIP() []byte {
 }
 
 var file_warder_v1_credential_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_warder_v1_credential_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
+var file_warder_v1_credential_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
 var file_warder_v1_credential_proto_goTypes = []any{
 	(HttpMethod)(0),                          // 0: warder.v1.HttpMethod
 	(EndpointClass)(0),                       // 1: warder.v1.EndpointClass
@@ -2948,21 +2945,20 @@ var file_warder_v1_credential_proto_goTypes = []any{
 	(*DestroyCredentialVersionResponse)(nil), // 32: warder.v1.DestroyCredentialVersionResponse
 	(*DeleteCredentialRequest)(nil),          // 33: warder.v1.DeleteCredentialRequest
 	(*DeleteCredentialResponse)(nil),         // 34: warder.v1.DeleteCredentialResponse
-	nil,                                      // 35: warder.v1.RevealCredentialsResponse.CredentialsEntry
-	(VersionState)(0),                        // 36: warder.v1.VersionState
-	(*timestamppb.Timestamp)(nil),            // 37: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),              // 38: google.protobuf.Duration
+	(VersionState)(0),                        // 35: warder.v1.VersionState
+	(*timestamppb.Timestamp)(nil),            // 36: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),              // 37: google.protobuf.Duration
 }
 var file_warder_v1_credential_proto_depIdxs = []int32{
-	36, // 0: warder.v1.CredentialVersion.state:type_name -> warder.v1.VersionState
-	37, // 1: warder.v1.CredentialVersion.created_at:type_name -> google.protobuf.Timestamp
-	37, // 2: warder.v1.CredentialVersion.retired_at:type_name -> google.protobuf.Timestamp
-	37, // 3: warder.v1.CredentialVersion.destroy_at:type_name -> google.protobuf.Timestamp
-	37, // 4: warder.v1.CredentialVersion.expires_at:type_name -> google.protobuf.Timestamp
+	35, // 0: warder.v1.CredentialVersion.state:type_name -> warder.v1.VersionState
+	36, // 1: warder.v1.CredentialVersion.created_at:type_name -> google.protobuf.Timestamp
+	36, // 2: warder.v1.CredentialVersion.retired_at:type_name -> google.protobuf.Timestamp
+	36, // 3: warder.v1.CredentialVersion.destroy_at:type_name -> google.protobuf.Timestamp
+	36, // 4: warder.v1.CredentialVersion.expires_at:type_name -> google.protobuf.Timestamp
 	3,  // 5: warder.v1.Credential.versions:type_name -> warder.v1.CredentialVersion
-	37, // 6: warder.v1.Credential.created_at:type_name -> google.protobuf.Timestamp
-	37, // 7: warder.v1.Credential.expires_at:type_name -> google.protobuf.Timestamp
-	37, // 8: warder.v1.SecretMetadata.expires_at:type_name -> google.protobuf.Timestamp
+	36, // 6: warder.v1.Credential.created_at:type_name -> google.protobuf.Timestamp
+	36, // 7: warder.v1.Credential.expires_at:type_name -> google.protobuf.Timestamp
+	36, // 8: warder.v1.SecretMetadata.expires_at:type_name -> google.protobuf.Timestamp
 	2,  // 9: warder.v1.PutCredentialRequest.fields:type_name -> warder.v1.SecretField
 	5,  // 10: warder.v1.PutCredentialRequest.metadata:type_name -> warder.v1.SecretMetadata
 	6,  // 11: warder.v1.PutCredentialRequest.copied_from:type_name -> warder.v1.CopySource
@@ -2972,21 +2968,21 @@ var file_warder_v1_credential_proto_depIdxs = []int32{
 	4,  // 15: warder.v1.ListCredentialsResponse.credentials:type_name -> warder.v1.Credential
 	4,  // 16: warder.v1.GetCredentialResponse.credential:type_name -> warder.v1.Credential
 	2,  // 17: warder.v1.RevealCredentialResponse.fields:type_name -> warder.v1.SecretField
-	36, // 18: warder.v1.RevealCredentialResponse.state:type_name -> warder.v1.VersionState
-	38, // 19: warder.v1.RevealCredentialResponse.ends_in:type_name -> google.protobuf.Duration
-	37, // 20: warder.v1.RevealCredentialResponse.created_at:type_name -> google.protobuf.Timestamp
+	35, // 18: warder.v1.RevealCredentialResponse.state:type_name -> warder.v1.VersionState
+	37, // 19: warder.v1.RevealCredentialResponse.ends_in:type_name -> google.protobuf.Duration
+	36, // 20: warder.v1.RevealCredentialResponse.created_at:type_name -> google.protobuf.Timestamp
 	20, // 21: warder.v1.RevealCredentialResponse.vault_version:type_name -> warder.v1.VaultVersion
 	21, // 22: warder.v1.RevealCredentialResponse.vault_labels:type_name -> warder.v1.VaultLabel
-	35, // 23: warder.v1.RevealCredentialsResponse.credentials:type_name -> warder.v1.RevealCredentialsResponse.CredentialsEntry
-	37, // 24: warder.v1.VaultVersion.created_at:type_name -> google.protobuf.Timestamp
-	37, // 25: warder.v1.VaultVersion.deleted_at:type_name -> google.protobuf.Timestamp
+	17, // 23: warder.v1.RevealCredentialsResponse.credentials:type_name -> warder.v1.RevealCredentialResponse
+	36, // 24: warder.v1.VaultVersion.created_at:type_name -> google.protobuf.Timestamp
+	36, // 25: warder.v1.VaultVersion.deleted_at:type_name -> google.protobuf.Timestamp
 	2,  // 26: warder.v1.RotateCredentialRequest.fields:type_name -> warder.v1.SecretField
-	38, // 27: warder.v1.RotateCredentialRequest.grace:type_name -> google.protobuf.Duration
+	37, // 27: warder.v1.RotateCredentialRequest.grace:type_name -> google.protobuf.Duration
 	5,  // 28: warder.v1.RotateCredentialRequest.metadata:type_name -> warder.v1.SecretMetadata
 	22, // 29: warder.v1.RotateCredentialRequest.if_vault:type_name -> warder.v1.VaultCondition
 	6,  // 30: warder.v1.RotateCredentialRequest.copied_from:type_name -> warder.v1.CopySource
 	4,  // 31: warder.v1.RotateCredentialResponse.credential:type_name -> warder.v1.Credential
-	37, // 32: warder.v1.RotateCredentialResponse.restorable_until:type_name -> google.protobuf.Timestamp
+	36, // 32: warder.v1.RotateCredentialResponse.restorable_until:type_name -> google.protobuf.Timestamp
 	7,  // 33: warder.v1.RotateCredentialResponse.ending:type_name -> warder.v1.Ending
 	21, // 34: warder.v1.RotateCredentialResponse.vault_labels:type_name -> warder.v1.VaultLabel
 	4,  // 35: warder.v1.SetCredentialEnvironmentResponse.credential:type_name -> warder.v1.Credential
@@ -2998,36 +2994,35 @@ var file_warder_v1_credential_proto_depIdxs = []int32{
 	4,  // 41: warder.v1.DestroyCredentialVersionResponse.credential:type_name -> warder.v1.Credential
 	7,  // 42: warder.v1.DestroyCredentialVersionResponse.ending:type_name -> warder.v1.Ending
 	22, // 43: warder.v1.DeleteCredentialRequest.if_vault:type_name -> warder.v1.VaultCondition
-	37, // 44: warder.v1.DeleteCredentialResponse.restorable_until:type_name -> google.protobuf.Timestamp
+	36, // 44: warder.v1.DeleteCredentialResponse.restorable_until:type_name -> google.protobuf.Timestamp
 	7,  // 45: warder.v1.DeleteCredentialResponse.ending:type_name -> warder.v1.Ending
-	17, // 46: warder.v1.RevealCredentialsResponse.CredentialsEntry.value:type_name -> warder.v1.RevealCredentialResponse
-	8,  // 47: warder.v1.CredentialService.PutCredential:input_type -> warder.v1.PutCredentialRequest
-	10, // 48: warder.v1.CredentialService.ListCredentials:input_type -> warder.v1.ListCredentialsRequest
-	12, // 49: warder.v1.CredentialService.ListVaultFolder:input_type -> warder.v1.ListVaultFolderRequest
-	14, // 50: warder.v1.CredentialService.GetCredential:input_type -> warder.v1.GetCredentialRequest
-	16, // 51: warder.v1.CredentialService.RevealCredential:input_type -> warder.v1.RevealCredentialRequest
-	18, // 52: warder.v1.CredentialService.RevealCredentials:input_type -> warder.v1.RevealCredentialsRequest
-	23, // 53: warder.v1.CredentialService.RotateCredential:input_type -> warder.v1.RotateCredentialRequest
-	25, // 54: warder.v1.CredentialService.SetCredentialEnvironment:input_type -> warder.v1.SetCredentialEnvironmentRequest
-	29, // 55: warder.v1.CredentialService.SignWithCredential:input_type -> warder.v1.SignWithCredentialRequest
-	31, // 56: warder.v1.CredentialService.DestroyCredentialVersion:input_type -> warder.v1.DestroyCredentialVersionRequest
-	33, // 57: warder.v1.CredentialService.DeleteCredential:input_type -> warder.v1.DeleteCredentialRequest
-	9,  // 58: warder.v1.CredentialService.PutCredential:output_type -> warder.v1.PutCredentialResponse
-	11, // 59: warder.v1.CredentialService.ListCredentials:output_type -> warder.v1.ListCredentialsResponse
-	13, // 60: warder.v1.CredentialService.ListVaultFolder:output_type -> warder.v1.ListVaultFolderResponse
-	15, // 61: warder.v1.CredentialService.GetCredential:output_type -> warder.v1.GetCredentialResponse
-	17, // 62: warder.v1.CredentialService.RevealCredential:output_type -> warder.v1.RevealCredentialResponse
-	19, // 63: warder.v1.CredentialService.RevealCredentials:output_type -> warder.v1.RevealCredentialsResponse
-	24, // 64: warder.v1.CredentialService.RotateCredential:output_type -> warder.v1.RotateCredentialResponse
-	26, // 65: warder.v1.CredentialService.SetCredentialEnvironment:output_type -> warder.v1.SetCredentialEnvironmentResponse
-	30, // 66: warder.v1.CredentialService.SignWithCredential:output_type -> warder.v1.SignWithCredentialResponse
-	32, // 67: warder.v1.CredentialService.DestroyCredentialVersion:output_type -> warder.v1.DestroyCredentialVersionResponse
-	34, // 68: warder.v1.CredentialService.DeleteCredential:output_type -> warder.v1.DeleteCredentialResponse
-	58, // [58:69] is the sub-list for method output_type
-	47, // [47:58] is the sub-list for method input_type
-	47, // [47:47] is the sub-list for extension type_name
-	47, // [47:47] is the sub-list for extension extendee
-	0,  // [0:47] is the sub-list for field type_name
+	8,  // 46: warder.v1.CredentialService.PutCredential:input_type -> warder.v1.PutCredentialRequest
+	10, // 47: warder.v1.CredentialService.ListCredentials:input_type -> warder.v1.ListCredentialsRequest
+	12, // 48: warder.v1.CredentialService.ListVaultFolder:input_type -> warder.v1.ListVaultFolderRequest
+	14, // 49: warder.v1.CredentialService.GetCredential:input_type -> warder.v1.GetCredentialRequest
+	16, // 50: warder.v1.CredentialService.RevealCredential:input_type -> warder.v1.RevealCredentialRequest
+	18, // 51: warder.v1.CredentialService.RevealCredentials:input_type -> warder.v1.RevealCredentialsRequest
+	23, // 52: warder.v1.CredentialService.RotateCredential:input_type -> warder.v1.RotateCredentialRequest
+	25, // 53: warder.v1.CredentialService.SetCredentialEnvironment:input_type -> warder.v1.SetCredentialEnvironmentRequest
+	29, // 54: warder.v1.CredentialService.SignWithCredential:input_type -> warder.v1.SignWithCredentialRequest
+	31, // 55: warder.v1.CredentialService.DestroyCredentialVersion:input_type -> warder.v1.DestroyCredentialVersionRequest
+	33, // 56: warder.v1.CredentialService.DeleteCredential:input_type -> warder.v1.DeleteCredentialRequest
+	9,  // 57: warder.v1.CredentialService.PutCredential:output_type -> warder.v1.PutCredentialResponse
+	11, // 58: warder.v1.CredentialService.ListCredentials:output_type -> warder.v1.ListCredentialsResponse
+	13, // 59: warder.v1.CredentialService.ListVaultFolder:output_type -> warder.v1.ListVaultFolderResponse
+	15, // 60: warder.v1.CredentialService.GetCredential:output_type -> warder.v1.GetCredentialResponse
+	17, // 61: warder.v1.CredentialService.RevealCredential:output_type -> warder.v1.RevealCredentialResponse
+	19, // 62: warder.v1.CredentialService.RevealCredentials:output_type -> warder.v1.RevealCredentialsResponse
+	24, // 63: warder.v1.CredentialService.RotateCredential:output_type -> warder.v1.RotateCredentialResponse
+	26, // 64: warder.v1.CredentialService.SetCredentialEnvironment:output_type -> warder.v1.SetCredentialEnvironmentResponse
+	30, // 65: warder.v1.CredentialService.SignWithCredential:output_type -> warder.v1.SignWithCredentialResponse
+	32, // 66: warder.v1.CredentialService.DestroyCredentialVersion:output_type -> warder.v1.DestroyCredentialVersionResponse
+	34, // 67: warder.v1.CredentialService.DeleteCredential:output_type -> warder.v1.DeleteCredentialResponse
+	57, // [57:68] is the sub-list for method output_type
+	46, // [46:57] is the sub-list for method input_type
+	46, // [46:46] is the sub-list for extension type_name
+	46, // [46:46] is the sub-list for extension extendee
+	0,  // [0:46] is the sub-list for field type_name
 }
 
 func init() { file_warder_v1_credential_proto_init() }
@@ -3050,7 +3045,7 @@ func file_warder_v1_credential_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_warder_v1_credential_proto_rawDesc), len(file_warder_v1_credential_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   34,
+			NumMessages:   33,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -54,12 +54,14 @@ func (r *bulkRead) readInBatches() {
 		names := r.names[start:min(start+namesPerBatch, len(r.names))]
 		request := &warderv1.RevealCredentialsRequest{Namespace: r.namespace, Names: names}
 		reply, _ := r.c.Credentials.RevealCredentials(client.Linearizable(r.c.Context()), request)
-		for i, name := range names {
-			if read := reply.GetCredentials()[name]; read != nil {
+		missing := len(names)
+		for i, read := range reply.GetCredentials() {
+			if read.GetVersion() != 0 {
 				r.add(start+i, client.SecretOf(read))
+				missing--
 			}
 		}
-		if len(reply.GetCredentials()) < len(names) {
+		if missing > 0 {
 			return
 		}
 	}
