@@ -134,7 +134,7 @@ func TestTrialNeedsOnlyTheFirstVariables(t *testing.T) {
 		servers := f.startServers(1, underExec)
 		f.set("update shop/app", "host", "two", "added", "a")
 		f.Warder(waitLong)
-		f.Warder("secret restore shop/app --version 1")
+		f.Warder("secret restore shop/app --version 1 --stop-programs") // the program has got the added field
 		f.Warder(waitLong)
 		expectHosts(t, servers, "one two one")
 	})
