@@ -112,7 +112,7 @@ func (w *sectionWriter) section(cmd *cobra.Command) string {
 	isTop := !cmd.Parent().HasParent()
 	paragraphs := strings.Split(strings.TrimSpace(helpOf(w.t, cmd)), "\n\n")
 	lacksOpening := slices.ContainsFunc(omitted, func(start string) bool { return strings.HasPrefix(oneLine(paragraphs[0]), start) })
-	if lacksOpening && !cmd.HasSubCommands() || slices.Contains(summaryAddsFacts, shortPath(cmd)) {
+	if (lacksOpening && !cmd.HasSubCommands()) || slices.Contains(summaryAddsFacts, shortPath(cmd)) {
 		kept = append(kept, cmd.Short+".")
 	}
 	for _, paragraph := range paragraphs {
