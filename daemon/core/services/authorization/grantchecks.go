@@ -243,7 +243,8 @@ func (s grantService) checkOwnerMayChange(
 	}
 	lasting := slices.DeleteFunc(slices.Clone(including), g.Outlasts)
 	if len(lasting) == 0 {
-		return nil, fmt.Errorf("%w: the grant lasts longer than your role, which ends at %s", errBeyondOwner, including[0].End.Format(time.RFC3339))
+		end := including[0].End.Format(time.RFC3339)
+		return nil, fmt.Errorf("%w: the grant lasts longer than your role, which ends at %s", errBeyondOwner, end)
 	}
 	known := s.granteeOf(g)
 	isColleague := g.Who.Namespace == caller.Principal.Namespace || known.IsCreated()
