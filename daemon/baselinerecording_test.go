@@ -103,6 +103,9 @@ var storedByFeature = map[string][]string{
 	},
 	"release-0.10.0": {
 		`device-ca "for_services"`, `device-profile "services".*"default_lifetime"`, `service-certificate "holder"`, `service-batch "holder"`,
+		`policy "grant".*"prefix"`, `trading-bot "shares_credential"`, `key-use "identity"`, `key-use-recording .`,
+		`recent-use "vault_path".*"endpoint"`, `secret-consumer "fields"`, `entry "not_secret"`, `vault-secret "settings".*"versions"`,
+		`issuer/served "max_ttl".*"periodic".*"no_child_tokens"`, `issuer-link "audiences"`,
 	},
 }
 

@@ -85,6 +85,9 @@ func createBaselineRecords(t *testing.T, n *testnode.Node, exchange *stubexchang
 	calls = append(calls, createBaselineAppRole(t, n)...)
 	calls = append(calls, createBaselineVaultWrites(t, n)...)
 	calls = append(calls, createBaselineEndedAccess(t, n))
+	calls = append(calls, createBaselineEndpointLogins(t, n)...)
+	calls = append(calls, createBaselineDependents(t, n, db)...)
+	createBaselineAddedBot(t, n)
 	calls = append(calls, first...)
 	calls = append(calls, recordedCall{Method: "BackupService/GetBackupStatus", Request: `{}`}) // reads backup/loss
 	calls = append(calls, createBaselineApproval(t, n), createBaselineLogin(t, n), createBaselineProfile(t, n), createBaselinePolicy(t, n))
@@ -240,7 +243,7 @@ func createBaselineDatabase(t *testing.T, n *testnode.Node) []recordedCall {
 		"tls":"DATABASE_TLS_DISABLE"}`, role, server.Address, password))
 	n.CallJSON(t, "DatabaseService/PutDatabaseRole", `{`+role+`,"database":"app","role":"app"}`)
 	sources := createBaselineSources(t, n, server)
-	n.CallJSON(t, "DatabaseService/PutDatabaseRole", `{`+role+`,"database":"app","role":"app","addresses":["pooler.invalid"],
+	n.CallJSON(t, "DatabaseService/PutDatabaseRole", `{`+role+`,"database":"app","role":"app","addresses":["127.0.0.1:1"],"no_check":true,
 		"tls":"disable"}`)
 	n.CallJSON(t, "DatabaseService/CreateDatabaseUser", `{`+role+`,"program":"web","start":"1"}`)
 	n.CallJSON(t, "DatabaseService/RotateDatabasePassword", `{`+role+`}`)
@@ -264,5 +267,7 @@ func createBaselineEncryption(t *testing.T, n *testnode.Node, bodies map[string]
 	n.CallJSON(t, "KeyService/RotateKey", `{`+key+`}`)
 	decrypt := fmt.Sprintf(`{%s,"ciphertext":%q,"associatedData":"cm93"}`, key, encrypted["ciphertext"])
 	awaitAnswer(t, n, "KeyService/GetKey", `{`+key+`}`, "encryptions:1 ")
-	return []recordedCall{readBack(t, n, "EncryptionService/Decrypt", decrypt), readBack(t, n, "KeyService/GetKey", `{`+key+`}`)}
+	return []recordedCall{
+		readBack(t, n, "EncryptionService/Decrypt", decrypt), readBack(t, n, "KeyService/GetKey", `{`+key+`}`, "lastDecryption"),
+	}
 }
