@@ -12,7 +12,8 @@ const (
 	entryOverhead = 96 // of the map, for each row
 )
 
-// rowCache has rows that were read from Badger, as they are stored: encrypted. It is safe for concurrent use.
+// rowCache has rows that were read from Badger, as they are stored: encrypted. A nil row means that Badger has none.
+// It is safe for concurrent use.
 //
 // It is a copy of a part of one [diskView], and serves only the views that have that one. Later changes are in their write buffers,
 // which they read first. So no view gets another row from the cache than it would get from the disk.
@@ -25,19 +26,20 @@ type rowCache struct {
 
 func cachedSize(key string, r row) int { return entryOverhead + len(key) + cap(r) }
 
-// get returns a row of a disk view, or nil if the cache lacks it.
-func (c *rowCache) get(disk *diskView, key []byte) row {
+// get returns a row of a disk view.
+func (c *rowCache) get(disk *diskView, key []byte) (r row, isCached bool) {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 	if disk != c.of {
-		return nil
+		return nil, false
 	}
-	return c.rows[string(key)]
+	r, isCached = c.rows[string(key)]
+	return r, isCached
 }
 
 // put adds a row that was read from a disk view. A full cache drops random rows.
 func (c *rowCache) put(disk *diskView, key string, r row) {
-	if r == nil || len(r) > maxCachedRow {
+	if len(r) > maxCachedRow {
 		return
 	}
 	c.mu.Lock()

@@ -27,6 +27,7 @@ func TestRowsThatWereReadBeforeFollowEachChange(t *testing.T) {
 			must(t, store.Flush())
 		}
 	}
+	expect("before the first write", "", kv.ErrNotFound)
 	for _, value := range []string{"first", "second"} {
 		update(t, db, func(tx *kv.Tx) { tx.Put(secret, []byte(value)) })
 		expect("after a write", value, nil)

@@ -25,24 +25,30 @@ var errStop = errors.New("iteration stopped")
 // turn is yielded with the new value, or not at all. The sequence ends after an error.
 func (tx *Tx) Scan(prefix Key) iter.Seq2[Item, error] {
 	return func(yield func(Item, error) bool) {
-		t, err := tx.target(SpacePrefix, prefix)
-		if err == nil {
-			_, err = tx.read(t)
-		}
-		if err == nil {
-			err = tx.scan(prefix, t.Path, func(i Item) bool { return yield(i, nil) })
-		}
+		err := tx.scan(prefix, func(i Item) bool { return yield(i, nil) })
 		if err != nil && !errors.Is(err, errStop) {
 			yield(Item{}, err)
 		}
 	}
 }
 
-func (tx *Tx) scan(prefix Key, path string, yield func(Item) bool) error {
+func (tx *Tx) scan(prefix Key, yield func(Item) bool) error {
+	target, err := tx.target(SpacePrefix, prefix)
+	if err != nil {
+		return err
+	}
+	prefixRow, err := tx.read(target)
+	if err != nil {
+		return err
+	}
+	path := target.Path
+	if prefixRow == nil { // only a prefix with stored records has a row, and a search in Badger is slow
+		return tx.scanPending(tx.written, path, nil, yield)
+	}
 	start := append([]byte{byte(SpaceRecord)}, path...)
 	stored := map[Target]struct{}{}                         // records that this Tx has written and the store has, too
 	pending := tx.written[:len(tx.written):len(tx.written)] // without what the loop writes later
-	err := tx.view.each(start, start, func(key []byte, r row) error {
+	err = tx.view.each(start, start, func(key []byte, r row) error {
 		t := Target{Space: SpaceRecord, Path: string(key[1:])}
 		if len(t.Path) == len(path) {
 			return nil // the record with the prefix itself as its key

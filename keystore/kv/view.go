@@ -61,7 +61,7 @@ func (v *view) rowAt(key []byte) (r row, err error) {
 	if r, ok := v.bufferedRow(string(key)); ok || v.isInMemory() {
 		return r, nil
 	}
-	if r := v.store.cache.get(v.onDisk, key); r != nil {
+	if r, isCached := v.store.cache.get(v.onDisk, key); isCached {
 		return r, nil
 	}
 	err = recoverAsDamaged(func() (err error) {
