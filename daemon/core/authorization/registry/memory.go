@@ -9,8 +9,24 @@ import (
 	"warder/keystore/kv"
 )
 
-// byPrincipal has an *Identity for each identity.Principal. Changes replace single entries, so their cost does not grow with the registry.
-type byPrincipal struct{ sync.Map }
+// byPrincipal has the identities in memory. Changes replace single entries, so their cost does not grow with the registry.
+type byPrincipal struct {
+	// namespaces has a *sync.Map for each identity.Name, which has an *Identity for each identity.Principal of that namespace.
+	namespaces sync.Map
+}
+
+func (b *byPrincipal) add(one *Identity) {
+	members, _ := b.namespaces.LoadOrStore(one.Principal.Namespace, new(sync.Map))
+	members.(*sync.Map).Store(one.Principal, one)
+}
+
+// in returns the entries of a namespace.
+func (b *byPrincipal) in(namespace identity.Name) *sync.Map {
+	if members, exists := b.namespaces.Load(namespace); exists {
+		return members.(*sync.Map)
+	}
+	return new(sync.Map)
+}
 
 // loader applies the changes of the stored identities to their copy in memory. cache.View calls read from one goroutine at a time.
 type loader struct {
@@ -23,7 +39,7 @@ func (l *loader) read(ctx context.Context) (*byPrincipal, error) {
 		isComplete, mustRestart := false, false
 		err := l.records.CatchUp(ctx, func() { l.loaded, isComplete = &byPrincipal{}, true }, func(_ *kv.Tx, change kv.Change) error {
 			if one, ok := decodeItem(change.Item); ok {
-				l.loaded.Store(one.Principal, &one)
+				l.loaded.add(&one)
 			} else {
 				mustRestart = !isComplete // the record does not say which identity must go
 			}
@@ -48,7 +64,7 @@ func decodeItem(item *kv.Item) (Identity, bool) {
 
 // Lookup returns an identity from memory. ok is false if the principal is not registered.
 func (r *Registry) Lookup(p identity.Principal) (Identity, bool) {
-	if found, ok := r.Current().Load(p); ok {
+	if found, ok := r.Current().in(p.Namespace).Load(p); ok {
 		return *found.(*Identity), true
 	}
 	return Identity{}, false
@@ -57,6 +73,19 @@ func (r *Registry) Lookup(p identity.Principal) (Identity, bool) {
 // All returns the identities of all namespaces, in no particular order.
 func (r *Registry) All() iter.Seq[Identity] {
 	return func(yield func(Identity) bool) {
-		r.Current().Range(func(_, one any) bool { return yield(*one.(*Identity)) })
+		for _, members := range r.Current().namespaces.Range {
+			for _, one := range members.(*sync.Map).Range {
+				if !yield(*one.(*Identity)) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// In returns the identities of one namespace, in no particular order.
+func (r *Registry) In(namespace identity.Name) iter.Seq[Identity] {
+	return func(yield func(Identity) bool) {
+		r.Current().in(namespace).Range(func(_, one any) bool { return yield(*one.(*Identity)) })
 	}
 }

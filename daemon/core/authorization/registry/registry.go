@@ -160,8 +160,8 @@ func (r *Registry) Get(p identity.Principal) (Identity, error) {
 
 // List returns the identities of a namespace, sorted by principal. If kind is not 0, it returns only those of that kind.
 func (r *Registry) List(namespace identity.Name, kind identity.Kind) (found []Identity) {
-	for one := range r.All() {
-		if p := one.Principal; p.Namespace == namespace && (kind == 0 || p.Kind == kind) {
+	for one := range r.In(namespace) {
+		if kind == 0 || one.Principal.Kind == kind {
 			found = append(found, one)
 		}
 	}

@@ -125,11 +125,11 @@ func (s identityService) ListIdentities(
 	hidesCreated := kind != 0 && !request.GetWithCreatedPeople()
 	list := fmt.Sprint(namespace, " ", kind, " ", hidesCreated)
 	names, next, err := s.lister.Page(list, request.GetPageSize(), request.GetPageToken(), func() (names []string, _ error) {
-		for one := range s.identities.All() {
+		for one := range s.identities.In(namespace) {
 			if hidesCreated && one.IsCreated() {
 				continue
 			}
-			if p := one.Principal; p.Namespace == namespace && (kind == 0 || p.Kind == kind) {
+			if p := one.Principal; kind == 0 || p.Kind == kind {
 				names = append(names, p.String())
 			}
 		}
