@@ -199,13 +199,15 @@ func Actions() iter.Seq[ActionSpec] {
 	return slices.Values(declared)
 }
 
-// ResourceTypes returns the types that actions apply to.
-func ResourceTypes() (types []ResourceType) {
+// ResourceTypes returns the types that actions apply to. Callers must not modify the result.
+func ResourceTypes() []ResourceType { return resourceTypes() }
+
+var resourceTypes = sync.OnceValue(func() (types []ResourceType) {
 	for spec := range Actions() {
 		types = slicesx.AppendNew(types, spec.Resources...)
 	}
 	return types
-}
+})
 
 // actionSpecs returns the specification of each action, by name. Callers must not modify the map.
 var actionSpecs = sync.OnceValue(func() map[Action]ActionSpec {
