@@ -187,7 +187,7 @@ func (s credentialService) ListCredentials(ctx context.Context, request *warderv
 	if err != nil {
 		return nil, err
 	}
-	response, size, rules := &warderv1.ListCredentialsResponse{}, 0, s.policies.Latest(ctx)
+	response, size, labels := &warderv1.ListCredentialsResponse{}, 0, s.newLabelFilter(s.policies.Latest(ctx))
 	listsKeys := rpc.ListsKeys(ctx)
 	for i, name := range names {
 		stored, err := s.credentials.Get(ctx, credential.Handle{Namespace: namespace, Name: identity.MustName(name)})
@@ -199,7 +199,7 @@ func (s credentialService) ListCredentials(ctx context.Context, request *warderv
 		if stored.Profile != credential.Static && !listsKeys {
 			continue
 		}
-		message := s.fromCredential(ctx, s.asListed(ctx, rules, stored))
+		message := s.fromCredential(ctx, labels.asListed(ctx, stored))
 		if size += proto.Size(message); size > maxPageBytes && i > 0 { // the names of one credential's fields can have 1 MiB in all its versions
 			next = s.lister.TokenAfter(names[i-1])
 			break

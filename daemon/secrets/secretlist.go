@@ -25,11 +25,15 @@ type secretList struct {
 	rules    *policy.Set
 	search   string // in lower case
 	rights   map[listedKind]listRights
+	labels   labelFilter
 }
 
 func (s secretService) ListSecrets(ctx context.Context, request *warderv1.ListSecretsRequest) (*warderv1.ListSecretsResponse, error) {
-	l := secretList{s, request, &warderv1.ListSecretsResponse{}, s.policies.Latest(ctx), "", map[listedKind]listRights{}}
-	l.search = strings.ToLower(request.GetSearch())
+	rules := s.policies.Latest(ctx)
+	l := secretList{
+		secretService: s, request: request, response: &warderv1.ListSecretsResponse{}, rules: rules,
+		search: strings.ToLower(request.GetSearch()), rights: map[listedKind]listRights{}, labels: s.newLabelFilter(rules),
+	}
 	scope := fmt.Sprintln(rpc.CallerOf(ctx).Principal, request.GetNamespace(), request.GetAllProfiles(), request.GetDeleted(),
 		request.GetExpiring(), request.GetSearch())
 	names, next, err := s.lister.Page(scope, request.GetPageSize(), request.GetPageToken(), func() ([]string, error) { return l.names(ctx) })
@@ -108,7 +112,7 @@ func (l secretList) describeBriefly(ctx context.Context, c *credential.Summary) 
 	case described:
 		brief.ActiveVersion = c.ActiveVersion
 		hasLabels := c.Labels != (credential.Labels{}) || !c.Expires.IsZero()
-		if hasLabels && !l.hidesLabels(ctx, l.rules, c) {
+		if hasLabels && !l.labels.hides(ctx, c) {
 			brief.Owner, brief.Description, brief.ExpiresAt = c.Owner, c.Description, rpc.Timestamp(c.Expires)
 		}
 	case onlyName:
@@ -149,7 +153,7 @@ func (l secretList) describe(ctx context.Context, c credential.Credential, resto
 	case onlyName:
 		c = credential.Credential{Handle: c.Handle, Profile: c.Profile}
 	case described:
-		c, item.RestorableUntil = l.asListed(ctx, l.rules, c), rpc.Timestamp(restorableUntil)
+		c, item.RestorableUntil = l.labels.asListed(ctx, c), rpc.Timestamp(restorableUntil)
 	}
 	path := l.pathContext(ctx, l.rules, summary)
 	item.MayRead = !l.decide(ctx, policy.CredentialRead, summary, path).Denied()
@@ -182,7 +186,7 @@ func (l secretList) visibility(ctx context.Context, c *credential.Summary) visib
 	if permitted == unlisted || l.selects(&credential.Summary{Handle: c.Handle, Pin: c.Pin}) {
 		return permitted
 	}
-	if permitted == described && !l.hidesLabels(ctx, l.rules, c) {
+	if permitted == described && !l.labels.hides(ctx, c) {
 		return described
 	}
 	return unlisted
@@ -263,28 +267,4 @@ func (s credentialService) pathContext(ctx context.Context, rules *policy.Set, c
 		path, _ = VaultPathContext(ctx, s.credentials, c.Handle.Resource(), 0) // a damaged value must not hide the other secrets
 	}
 	return path
-}
-
-// hidesLabels reports whether a forbid of credential.read on a credential hides its labels and expiry dates in lists.
-func (s credentialService) hidesLabels(ctx context.Context, rules *policy.Set, c *credential.Summary) bool {
-	caller := rpc.CallerOf(ctx)
-	asked := caller.PolicyRequest(policy.CredentialRead, c.Handle.Resource(), s.pathContext(ctx, rules, c))
-	read := rules.Decide(asked)
-	lacksOnlyAPermit := read.Denied() && len(read.Policies)+len(read.Errors) == 0
-	return !lacksOnlyAPermit && !read.AllowsWith(asked.SignIn)
-}
-
-// asListed returns what a list shows of a credential.
-func (s credentialService) asListed(ctx context.Context, rules *policy.Set, c credential.Credential) credential.Credential {
-	if c.Labels == (credential.Labels{}) && !slices.ContainsFunc(c.Versions, func(v credential.Version) bool { return !v.Expires.IsZero() }) {
-		return c
-	}
-	if !s.hidesLabels(ctx, rules, c.Summary()) {
-		return c
-	}
-	c.Labels, c.Versions = credential.Labels{}, slices.Clone(c.Versions)
-	for i := range c.Versions {
-		c.Versions[i].Expires = time.Time{}
-	}
-	return c
 }

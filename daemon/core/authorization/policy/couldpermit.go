@@ -43,6 +43,34 @@ func (s *Set) MayPermitIn(r Request, actions ...Action) func(name identity.Name)
 	return func(name identity.Name) bool { return len(named) > 0 && named[namespace.String()+"/"+name.String()] }
 }
 
+// MayForbidIn reports whether anything but a missing permit can refuse a request's action on a credential in the namespace of its
+// resource: a forbid, or a policy that is invalid or fails.
+func (s *Set) MayForbidIn(r Request) bool {
+	r.Resource, r.IsAboutKey, r.IsLookedUp = placeholderResource(Credential, r.Resource.Namespace), false, true
+	r.Context = r.Action.Spec().placeholderContext()
+	q, err := s.newQuery(r)
+	if err != nil || s.broken != nil {
+		return true
+	}
+	mayForbid := func(one statement) bool {
+		if !one.coversAction(q.request.Action) {
+			return false
+		}
+		return one.policy.Effect() == cedar.Forbid || evaluationMayFail(one.tree().Conditions)
+	}
+	for _, p := range q.partitions {
+		if p.broken != nil {
+			return true
+		}
+		for _, scope := range q.scopes {
+			if slices.ContainsFunc(p.index[scope], mayForbid) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // PossibleActions returns the names of the actions that a permit may give a subject on some resource, sorted. It ignores all forbids.
 func (s *Set) PossibleActions(of Subject) (names []string) {
 	namespaces := []identity.Name{of.Principal.Namespace}

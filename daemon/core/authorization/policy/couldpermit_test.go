@@ -30,3 +30,22 @@ func TestCouldPermit(t *testing.T) {
 		})
 	}
 }
+
+// A list decides for each credential only if a forbid could hide its labels.
+func TestMayForbidIn(t *testing.T) {
+	for text, want := range map[string]bool{
+		`permit (principal, action, resource);`:                                                      false,
+		`forbid (principal == Workload::"trading/other", action, resource);`:                         false,
+		`forbid (principal, action == Action::"credential.sign", resource);`:                         false,
+		`forbid (principal, action, resource);`:                                                      true,
+		`forbid (principal, action, resource == Credential::"trading/other");`:                       true,
+		`forbid (principal, action, resource is Credential) when { resource.name like "secret-*" };`: true,
+		`permit (principal, action, resource) when { 9223372036854775807 + 1 > 0 };`:                 true,
+	} {
+		asked := sign(t, "trading/bot", "trading/main", nil)
+		asked.Action, asked.Context = policy.CredentialRead, nil
+		if got := compile(t, doc(t, "trading/p", text)).MayForbidIn(asked); got != want {
+			t.Errorf("%s: got %v, want %v", text, got, want)
+		}
+	}
+}
