@@ -7,12 +7,12 @@ import (
 	"math/rand/v2"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
-	warderv1 "warder/api/warder/v1"
 	"warder/internal/testkit/programs"
 	"warder/internal/testkit/rawhttp"
 	"warder/internal/testkit/testcluster"
@@ -26,7 +26,7 @@ type commandServer interface {
 	get(t testing.TB, duration time.Duration) measurement
 	// startProgram authenticates, and reads one secret.
 	startProgram(t testing.TB, duration time.Duration) measurement
-	// create stores new secrets from several clients at once, without a command.
+	// create stores new secrets from several clients at once, over raw HTTP/1.1.
 	create(t testing.TB, duration time.Duration) measurement
 }
 
@@ -63,11 +63,13 @@ func (n *nodeSecrets) startProgram(t testing.TB, duration time.Duration) measure
 }
 
 func (n *nodeSecrets) create(t testing.TB, duration time.Duration) measurement {
-	return measureFor(t, n.server, readers, duration, func(int) error {
-		name := secretName(int(created.Add(1)))
-		request := &warderv1.PutCredentialRequest{Namespace: "new", Name: name, Profile: "static", Fields: secretField}
-		_, err := n.cluster.Client.Credentials.PutCredential(t.Context(), request)
-		return err
+	conns := dial(t, n.server, loadCertificate(t, filepath.Join(n.cluster.Dir, "operator")), readers)
+	defer closeAll(conns)
+	return measureFor(t, n.server, readers, duration, func(i int) error {
+		body := fmt.Sprintf(`{"namespace":"new","name":%q,"profile":"static","fields":[{"name":"secret","value":%q}]}`,
+			secretName(int(created.Add(1))), secretValue)
+		conns[i].Request = rawhttp.Post("/warder.v1.CredentialService/PutCredential", "", body)
+		return send(conns[i])
 	})
 }
 
@@ -143,7 +145,7 @@ func compareCommands(t *testing.T, servers []commandServer) {
 		all := make([]rounds, len(servers))
 		for round := range 1 + shortOrLong(1, 5) {
 			for _, i := range turns(round, len(servers)) {
-				m := way.work(servers[i], t, time.Duration(shortOrLong(500, 1500))*time.Millisecond)
+				m := way.work(servers[i], t, time.Duration(shortOrLong(500, 3000))*time.Millisecond)
 				if round > 0 { // the first round warms up
 					all[i] = append(all[i], m)
 				}
