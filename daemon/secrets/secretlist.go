@@ -94,9 +94,10 @@ func (l secretList) reader(ctx context.Context) (func(context.Context, string) (
 		return l.read, nil
 	}
 	catalog, err := l.credentials.Catalog(ctx)
+	find := catalog.Finder()
 	return func(ctx context.Context, name string) (*warderv1.ListedSecret, error) {
 		h, err := credential.ParseHandle(name)
-		return l.describeBriefly(ctx, catalog.Find(h)), err
+		return l.describeBriefly(ctx, find(h)), err
 	}, err
 }
 

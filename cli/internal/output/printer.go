@@ -118,15 +118,24 @@ func (p *Printer) Logf(format string, args ...any) {
 type Table struct {
 	out    bytes.Buffer
 	writer *tabwriter.Writer
+	line   []byte // the buffer of Row
 }
 
 // Row adds a row. Empty cells are shown as a dash.
 func (t *Table) Row(cells ...any) {
-	texts := make([]string, len(cells))
+	t.line = t.line[:0]
 	for i, cell := range cells {
-		texts[i] = Safe(fmt.Sprint(cell))
+		if i > 0 {
+			t.line = append(t.line, '\t')
+		}
+		text, isText := cell.(string)
+		if !isText {
+			text = fmt.Sprint(cell)
+		}
+		t.line = append(t.line, Safe(text)...)
 	}
-	_, _ = fmt.Fprintln(t.writer, strings.Join(texts, "\t")) // writing to a buffer cannot fail
+	t.line = append(t.line, '\n')
+	_, _ = t.writer.Write(t.line) // writing to a buffer cannot fail
 }
 
 // RowIfSet adds a row with a label and a value, unless the value is empty.

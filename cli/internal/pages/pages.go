@@ -32,9 +32,23 @@ func FetchAll[Request proto.Message, Page pagedResponse](
 		SetField(all, "next_page_token", "")
 		var page Page
 		page, err = list(ctx, request)
-		proto.Merge(all, page) // appends the items
+		appendPage(all.ProtoReflect(), page.ProtoReflect())
 	}
 	return all, err
+}
+
+// appendPage moves the items of a page to the end of all, and its other fields into all. [proto.Merge] would copy each item.
+func appendPage(all, page protoreflect.Message) {
+	for field, value := range page.Range {
+		if !field.IsList() {
+			all.Set(field, value)
+			continue
+		}
+		items := all.Mutable(field).List()
+		for i := range value.List().Len() {
+			items.Append(value.List().Get(i))
+		}
+	}
 }
 
 // SetField sets a field that requests of many types have.

@@ -66,6 +66,22 @@ func (c Catalog) Find(h Handle) *Summary {
 	return nil
 }
 
+// Finder returns a function like [Catalog.Find] that needs no search for the successor of the credential that it found last.
+func (c Catalog) Finder() func(Handle) *Summary {
+	next := 0
+	return func(h Handle) *Summary {
+		at, exists := next, next < len(c) && c[next].Handle == h
+		if !exists {
+			at, exists = c.search(h)
+		}
+		if !exists {
+			return nil
+		}
+		next = at + 1
+		return c[at]
+	}
+}
+
 // Namespaces returns the namespaces that have credentials, sorted.
 func (c Catalog) Namespaces() (namespaces []identity.Name) {
 	for len(c) > 0 {
