@@ -18,7 +18,7 @@ func TestSixtyPeopleInEightTeams(t *testing.T) {
 	f := newLoginFixture(t)
 	page, err := os.ReadFile("../../docs/guides/people.md")
 	f.check(err)
-	policy := regexp.MustCompile("(?s)```cedar\n(.*?)```").FindSubmatch(page)[1]
+	grant := regexp.MustCompile("warder (policy grant group:payments/.*)").FindSubmatch(page)[1]
 
 	add := "issuer add sso --preset oidc --url $PROVIDER --client-id warder --issuer-ca provider.pem --ttl 2h --provider-only $AS_ADMIN" +
 		" --scope groups --people-namespace people"
@@ -27,8 +27,7 @@ func TestSixtyPeopleInEightTeams(t *testing.T) {
 	}
 	f.warder(add, 0, "devs-7 is team-7/developers")
 	for team := range teams {
-		f.write("team.cedar", strings.ReplaceAll(string(policy), "payments", fmt.Sprint("team-", team)))
-		f.warder(fmt.Sprintf("policy put team-%d/developers team.cedar $AS_ADMIN", team), 0, "")
+		f.warder(strings.ReplaceAll(string(grant), "payments", fmt.Sprint("team-", team))+" $AS_ADMIN", 0, "")
 		f.warder(fmt.Sprintf("secret put team-%d/db --generate password $AS_ADMIN", team), 0, "")
 	}
 
