@@ -32,7 +32,7 @@ type bot struct {
 const (
 	botNamespace  = "load"
 	botCredential = "broker"
-	botPolicy     = `permit (principal in Group::"load/bots", action == Action::"credential.reveal", resource is Credential);
+	botPolicy     = `permit (principal in Group::"load/bots", action == Action::"credential.reveal", resource == Credential::"load/broker");
 permit (principal in Group::"load/bots", action == Action::"token.issue", resource is Token);`
 )
 

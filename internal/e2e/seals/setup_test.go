@@ -85,7 +85,7 @@ warder setup </dev/null --hsm softhsm --trust-domain staging.example.org --backu
 	out, _ := m.TryRun(t, setup("wrong", "mistyped"), "")
 	wantText(t, out, "cannot use the bucket.*signature")
 	wantText(t, m.Run(t, setup(programs.MinIOSecretKey, "prod")), "backups +s3://backups/prod")
-	wantText(t, m.Run(t, setup(programs.MinIOSecretKey, "prod")+" --shares other"), "--shares has no effect")
+	m.Run(t, setup(programs.MinIOSecretKey, "prod")+" --shares other && test ! -e other/share-1.txt") // it keeps its recovery key
 	wantText(t, m.Run(t, "warder backup verify && cat .config/warder/context.yaml"), "staging.example.org")
 	out, _ = m.TryRun(t, setup(programs.MinIOSecretKey, "other"), "")
 	wantText(t, out, "already set up with another --backup-destination")
