@@ -122,7 +122,7 @@ func (m *member) gauges() []prometheus.Collector {
 		feature.Gauge("warder_sealed", "1 while the node is sealed.", func() float64 { return feature.OneIf(m.keeper.Sealed()) }),
 		feature.Gauge("warder_hsm_healthy", "1 while the HSM decrypts a test value correctly.", func() float64 { return feature.OneIf(m.hsmWorks()) }),
 		feature.Gauge("warder_disk_free_bytes", "Free bytes of the data directory's disk.", func() float64 { free, _, _ := m.audit.FreeDiskSpace(); return float64(free) }),
-		feature.Gauge("warder_state_applied_index", "The highest Raft index that the state holds.", func() float64 { return float64(m.store.Applied()) }),
+		feature.Gauge("warder_state_applied_index", "The last applied Raft index.", func() float64 { return float64(m.store.Applied()) }),
 		feature.Gauge("warder_cluster_term", "The Raft term. Each election increases it.", func() float64 { return float64(m.raft.Term()) }),
 		feature.Gauge("warder_cluster_staleness_seconds", "Time since the node was last known to be up to date.", func() float64 { return m.raft.Staleness().Seconds() }),
 		feature.Gauge("warder_cluster_clock_offset_seconds", "How far the node's clock is ahead of the median of the other members' clocks.", func() float64 { return m.raft.ClockOffset().Seconds() }),
@@ -134,7 +134,8 @@ func (m *member) gauges() []prometheus.Collector {
 	}
 	for _, lane := range ratelimit.AllLanes() {
 		gauges = append(gauges, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "warder_requests_working", Help: "Requests in progress, by lane.", ConstLabels: prometheus.Labels{"lane": lane.String()},
+			Name: "warder_requests_working", Help: "Requests in progress, by concurrency pool.",
+			ConstLabels: prometheus.Labels{"lane": lane.String()},
 		}, func() float64 { return float64(m.shared.Access.Lanes.InUse(lane)) }))
 	}
 	return gauges

@@ -36,7 +36,7 @@ func newMetrics() *metrics {
 			Buckets: prometheus.ExponentialBuckets(100e-6, 2, 16),
 		}, []string{"method"}),
 		groups: registered.NewHistogram(prometheus.HistogramOpts{
-			Name: "warder_cluster_group_entries", Help: "Client batches that shared one Raft entry.", Buckets: prometheus.ExponentialBuckets(1, 2, 11),
+			Name: "warder_cluster_group_entries", Help: "Write batches per Raft entry.", Buckets: prometheus.ExponentialBuckets(1, 2, 11),
 		}),
 		commits: registered.NewHistogram(prometheus.HistogramOpts{
 			Name: "warder_cluster_commit_seconds", Help: "Time from proposing a Raft entry until this node has applied it.", Buckets: prometheus.ExponentialBuckets(250e-6, 2, 14),

@@ -27,10 +27,10 @@ var (
 	alertRead        = declare("alert.read", "read or list alerts, and their settings without the decoys", identity.Operator, identity.Workload)
 	alertAcknowledge = policy.Declare(policy.ActionSpec{
 		Name: "alert.acknowledge", Resources: []policy.ResourceType{policy.Namespace}, Principals: []identity.Kind{identity.Operator},
-		ForEmergencies: true, Doc: "acknowledge an alert, which ends its throttle",
+		ForEmergencies: true, Doc: "acknowledge an alert, which ends any throttling that it caused",
 	})
 	alertConfigure = declare("alert.configure",
-		"mute alerts, set decoys, and set responses, which can halt or disable the namespace's identities", identity.Operator)
+		"mute alerts, set decoys, and set automatic responses, which can halt or disable the namespace's identities", identity.Operator)
 )
 
 func declare(name policy.Action, doc string, principals ...identity.Kind) policy.Action {

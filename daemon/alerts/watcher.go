@@ -80,7 +80,7 @@ func watchParts(n *feature.Node, observer *Observer, credentials *exchangekey.St
 		Metrics: []prometheus.Collector{
 			w.raised,
 			feature.Gauge("warder_alerts_open", "Alerts that nobody has acknowledged.", func() float64 { return float64(len(w.alerts.Open())) }),
-			feature.Gauge("warder_watch_unreviewed_accounts", "Accounts at exchanges whose last two reviews have failed.", w.countUnreviewed),
+			feature.Gauge("warder_watch_unreviewed_accounts", "Exchange accounts whose last two reconciliations failed.", w.countUnreviewed),
 			feature.Gauge("warder_watch_analysed_timestamp_seconds", "When this node, as the leader, has last analysed the activity of bots; 0 if it never has.",
 				func() float64 { return float64(w.analysedAt.Load()) }),
 			prometheus.NewCounterFunc(prometheus.CounterOpts{Name: "warder_watch_dropped_total", Help: "Requests that this node has not watched, because too many identities were active."},

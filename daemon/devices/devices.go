@@ -176,7 +176,7 @@ var (
 	})
 	tokenDelegate = policy.Declare(policy.ActionSpec{
 		Name: "token.delegate", Resources: []policy.ResourceType{policy.Token}, Principals: append(programs, identity.Device),
-		NeverLoosens: true, Doc: "get a token with which one signs by oneself", Context: []policy.ContextAttribute{
+		NeverLoosens: true, Doc: "get a token for signing offline", Context: []policy.ContextAttribute{
 			{Name: "purpose", Type: policy.TypeString, Doc: "telemetry, firmware or order"}, {Name: "ttl", Type: policy.TypeLong, Doc: "requested validity period, in seconds"},
 		},
 	})

@@ -38,11 +38,11 @@ var (
 	databaseConnect = policy.Declare(policy.ActionSpec{
 		Name: "database.connect", Resources: []policy.ResourceType{policy.DatabaseRole},
 		Principals:   []identity.Kind{identity.Operator, identity.Workload},
-		NeverLoosens: true, Reveals: true, Doc: "get, renew and end one's own users in a database",
+		NeverLoosens: true, Reveals: true, Doc: "get, renew and revoke the caller's own database users",
 	})
 	databaseRevoke = policy.Declare(policy.ActionSpec{
 		Name: "database.revoke", Resources: []policy.ResourceType{policy.DatabaseRole}, Principals: []identity.Kind{identity.Operator},
-		NeverLoosens: true, Doc: "end anybody's users in a database",
+		NeverLoosens: true, Doc: "revoke any identity's database users",
 	})
 )
 

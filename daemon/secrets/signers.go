@@ -37,7 +37,7 @@ var (
 	})
 	tokenFederate = declareSigning("token.federate", "get an OIDC token about oneself for another system", ttlFact,
 		policy.ContextAttribute{Name: policy.AudienceAttribute, Type: policy.TypeString, Doc: "the token's audience, such as sts.amazonaws.com"})
-	sshSign    = declareSigning(policy.SSHSign, "get one principal into an SSH certificate", ttlFact, accountFact)
+	sshSign    = declareSigning(policy.SSHSign, "get an SSH certificate for a principal", ttlFact, accountFact)
 	sshForward = declareSigning("ssh.forward", "get an SSH certificate that also permits forwarding", accountFact,
 		policy.ContextAttribute{Name: "forwards_ports", Type: policy.TypeBool, Doc: "whether it permits ssh -L, -R and -J"},
 		policy.ContextAttribute{Name: "forwards_agent", Type: policy.TypeBool, Doc: "whether it permits ssh -A"},

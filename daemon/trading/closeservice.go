@@ -33,7 +33,7 @@ var errUnknownSymbol = problem.Public(problem.NotFound, "nothing matches", probl
 var tradingClose = policy.Declare(policy.ActionSpec{
 	Name: "trading.close", Resources: []policy.ResourceType{policy.Cluster, policy.Namespace, policy.Credential}, Principals: []identity.Kind{identity.Operator},
 	NeverLoosens: true, ForEmergencies: true,
-	Doc: "halt entries, cancel the orders of bots and close their positions, whatever halts and limits say",
+	Doc: "halt opening orders, cancel the bots' orders and close their positions, despite halts and limits",
 })
 
 var errMayNotCloseAll = problem.Public(problem.PermissionDenied,

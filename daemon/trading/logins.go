@@ -49,7 +49,7 @@ func loginParts(n *feature.Node, keeper *brokerlogin.Keeper) feature.Parts {
 				}
 				return count
 			}),
-			feature.Gauge("warder_exchange_login_seconds_left", "Time until the next login at an exchange ends that only a person can renew, or +Inf.", func() float64 {
+			feature.Gauge("warder_exchange_login_seconds_left", "Time until a person must log in at an exchange again, or +Inf.", func() float64 {
 				left := math.Inf(1)
 				for _, s := range list(context.Background()) {
 					if s.State == brokerlogin.LoggedOut {

@@ -156,13 +156,16 @@ func New(n *feature.Node, credentials *exchangekey.Store, certificates access.Au
 		},
 		Metrics: []prometheus.Collector{
 			feature.Gauge("warder_trading_halts", "Halts of trading that are in force.", func() float64 { return float64(len(t.Risk.Halts.All())) }),
-			feature.Gauge("warder_trading_limits_not_enforced", "Trading limits that only observe.", func() float64 {
+			feature.Gauge("warder_trading_limits_not_enforced", "Trading limits in dry-run mode.", func() float64 {
 				return float64(len(t.Risk.Rules.ObservingLimits()))
 			}),
-			feature.Gauge("warder_trading_drawdown_ratio", "The highest drawdown of a credential, as a share of its --max-drawdown; entries stop at 1.", t.highestDrawdownRatio),
+			feature.Gauge("warder_trading_drawdown_ratio",
+				"The highest drawdown of a credential, as a share of its --max-drawdown; opening orders stop at 1.",
+				t.highestDrawdownRatio),
 			feature.Gauge("warder_websockets", "Open WebSockets of bots.", func() float64 { return float64(len(t.sockets.Users())) }),
 			feature.Gauge("warder_fix_sessions", "Open FIX sessions of bots.", func() float64 { return float64(len(t.fixSessions.Users())) }),
-			feature.Gauge("warder_lease_misuses", "Leases that other identities than their owners have presented since the node started.", func() float64 { return float64(len(t.Leases.Misuses())) }),
+			feature.Gauge("warder_lease_misuses", "Leases presented by the wrong identity since the node started.",
+				func() float64 { return float64(len(t.Leases.Misuses())) }),
 		},
 		Attention: attention.Sources{attention.From(attention.Status, func(ctx context.Context) []attention.Condition {
 			mayRead := mayReadLimits(ctx)

@@ -96,7 +96,7 @@ var tablesWithNotes = []struct {
 		}
 		return []string{p.yesOrNo(len(p.tradeMessages("sockets.messages")) > 0, "websocket_orders"), p.note("websockets")}
 	}},
-	{"fix gateways", "`HOST:PORT` | version | keeps its numbers | notes", func(p describedProfile) []string {
+	{"fix gateways", "`HOST:PORT` | version | keeps sequence numbers | notes", func(p describedProfile) []string {
 		if len(p.FIX) == 0 {
 			return nil
 		}
@@ -106,7 +106,8 @@ var tablesWithNotes = []struct {
 		}
 		return []string{cmp.Or(asCode(p.FIXAddresses()), "the credential's"), asCode(slices.Compact(p.values("fix.versions"))), keeps, p.note("fix")}
 	}},
-	{"fix limits", "orders | value in money | open orders, positions, losses | exits during a halt of entries", func(p describedProfile) []string {
+	{"fix limits", "order messages | limits on value | limits on open orders, positions, losses | " +
+		"allowed in a reduce-only halt", func(p describedProfile) []string {
 		if len(p.FIX) == 0 {
 			return nil
 		}
@@ -123,10 +124,10 @@ var tablesWithNotes = []struct {
 		if !p.has("account.key") {
 			return nil
 		}
-		says := p.namesIf("permissions", "account.key.permissions", "addresses", "account.key.addresses", "end", "account.key.expires")
+		says := p.namesIf("permissions", "account.key.permissions", "addresses", "account.key.addresses", "expiry", "account.key.expires")
 		return []string{cmp.Or(p.note("key_check"), says, "only whether the key works")}
 	}},
-	{"reviews", "orders with fills | withdrawals and transfers | new keys | new rights", func(p describedProfile) []string {
+	{"reviews", "orders with fills | withdrawals and transfers | new API keys | new key permissions", func(p describedProfile) []string {
 		hasOutflows := p.has("account.withdrawals") || slices.ContainsFunc(p.values("account.equity.flows"), func(flow any) bool {
 			return !slices.Contains(valuesAt(flow, []string{"not_outflow"}), "yes")
 		})
@@ -136,20 +137,20 @@ var tablesWithNotes = []struct {
 		}
 		return rowIf(slices.ContainsFunc(row, func(cell string) bool { return cell != "no" }), row...)
 	}},
-	{"rate limits", "how the node knows what is left | notes", func(p describedProfile) []string {
+	{"rate limits", "how the node tracks usage | notes", func(p describedProfile) []string {
 		var sources []string
 		if p.has("rate_limits.response") {
-			sources = append(sources, "from the responses")
+			sources = append(sources, "response headers")
 		}
 		if slices.ContainsFunc(p.RateLimits, func(l broker.RateLimit) bool { return l.IsCountedLocally() }) {
-			sources = append(sources, "it counts its requests")
+			sources = append(sources, "own count")
 		}
 		if len(sources) == 0 {
 			return nil
 		}
 		return []string{strings.Join(sources, "; "), p.note("rate_limits")}
 	}},
-	{"signatures", "the signature covers | signed for bots with limited rights", func(p describedProfile) []string {
+	{"signatures", "the signature covers | signed if the policy has conditions", func(p describedProfile) []string {
 		if len(p.Schemes) == 0 {
 			return nil
 		}

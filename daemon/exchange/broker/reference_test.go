@@ -26,7 +26,7 @@ Lists and maps contain texts too, unless another type is named.
 - An **expression** is a function, an input such as ~path~, or a text in single quotes, with the escapes ~\n~, ~\1~, ~\\~ and ~\'~. Warder checks
   its types when it loads the profile. A text can be used as bytes, but bytes cannot be used as a text. An argument that this page shows in
   quotes must be a text in quotes. See the functions [for all expressions](#functions-for-all-expressions),
-  [on requests](#functions-on-requests) and [on answers](#functions-on-answers).
+  [on requests](#functions-on-requests) and [on responses](#functions-on-responses).
 - An expression that reads an **absent** value is false or empty as a whole. Warder [refuses a rule](../guides/own-profiles.md#mistakes-that-warder-refuses)
   that this would turn off.
 - A **place** is ~header:NAME~, ~query:NAME~, ~form:NAME~, ~param:NAME~ (the form, or else the query) or ~json:/POINTER~.

@@ -21,7 +21,7 @@ var (
 	ClusterRead              = declare("cluster.read", on(Cluster), []identity.Kind{identity.Operator, identity.Node}, nil, "list and diagnose the cluster's nodes")
 	ClusterJoinToken         = declare("cluster.join-token", on(Cluster), operators(), nil, "create a token with which one node can join")
 	ClusterRemove            = declare("cluster.remove", on(Cluster), operators(), nil, "remove a node from the cluster")
-	ClusterUpgrade           = declare("cluster.upgrade", on(Cluster), operators(), nil, "keep the features of a new release off, or let them switch on")
+	ClusterUpgrade           = declare("cluster.upgrade", on(Cluster), operators(), nil, "hold back or enable the features of a new release")
 	ClusterStepDown          = declare("cluster.step-down", on(Cluster), operators(), nil, "make another node the leader")
 	ClusterRotateRoot        = declare("cluster.rotate-root", on(Cluster), operators(), nil, "replace the root keys in the HSMs")
 	ClusterRotateAuthority   = declare("cluster.rotate-authority", on(Cluster), operators(), nil, "replace the certificate authority, and drop the old one")
@@ -82,7 +82,7 @@ var (
 	})
 	PlanCheck = Declare(ActionSpec{
 		Name: "plan.check", Resources: on(Identity), Principals: []identity.Kind{identity.Workload}, NeverLoosens: true, MustBeNamed: true,
-		Doc: "rehearse a plan as this workload of one's own namespace, without connections and values; " +
+		Doc: "dry-run warder apply as this workload of the caller's namespace, without connections or secret values; " +
 			"only a permit that names this action gives it",
 	})
 	KeyEncrypt = Declare(ActionSpec{
@@ -104,18 +104,18 @@ var (
 	ACMEOrder = Declare(ActionSpec{
 		Name: "acme.order", Resources: on(DeviceProfile), Principals: []identity.Kind{identity.Workload}, Context: serverNameContext(),
 		NeverLoosens: true, MustBeNamed: true,
-		Doc: "get one name or address into a server's certificate; only a permit that names this action gives it",
+		Doc: "get a server certificate for a DNS name or IP address; only a permit that names this action gives it",
 	})
 	CertificateIssue = Declare(ActionSpec{
 		Name: "certificate.issue", Resources: on(DeviceProfile), Principals: operatorsAndWorkloads(),
 		Context:      append(serverNameContext(), ContextAttribute{Name: "ttl", Type: TypeLong, IsShared: true, Doc: "lifetime, in seconds"}),
 		NeverLoosens: true, HasParts: true, MustBeNamed: true, ExceptForAdmins: true,
-		Doc: "get one name or address into a service's certificate; " +
+		Doc: "get a service certificate for a DNS name or IP address; " +
 			"outside the group system/admins, only a permit that names this action gives it",
 	})
 	CertificateRevoke = Declare(ActionSpec{
 		Name: "certificate.revoke", Resources: on(DeviceProfile), Principals: operatorsAndWorkloads(), NeverLoosens: true,
-		Context: []ContextAttribute{{Name: "own", Type: TypeBool, Doc: "whether the caller has asked for the certificate"}},
+		Context: []ContextAttribute{{Name: "own", Type: TypeBool, Doc: "whether the certificate was issued to the caller"}},
 		Doc:     "revoke a service's certificate",
 	})
 	ExchangeConfigure = Declare(ActionSpec{
@@ -284,9 +284,9 @@ func keyContext() []ContextAttribute {
 
 func signingContext() []ContextAttribute {
 	return append(keyContext(), []ContextAttribute{
-		{Name: "level", Type: TypeString, Default: "digest", Doc: "exact if the cluster reads the image that it signs, grant for a build tool, otherwise digest"},
-		{Name: "image_version", Type: TypeString, Optional: true, Doc: "for the level exact, such as 1.2.0+0"},
-		{Name: "security_counter", Type: TypeLong, Optional: true, Doc: "for the level exact; 0 if the image has none"},
+		{Name: "level", Type: TypeString, Default: "digest", Doc: "exact (Warder reads the image), grant (a build tool signs) or digest"},
+		{Name: "image_version", Type: TypeString, Optional: true, Doc: "the firmware's version, such as 1.2.0+0; only at the level exact"},
+		{Name: "security_counter", Type: TypeLong, Optional: true, Doc: "only at the level exact; 0 if the image has none"},
 	}...)
 }
 

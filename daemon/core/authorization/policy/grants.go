@@ -21,11 +21,11 @@ import (
 var (
 	GrantRead = Declare(ActionSpec{
 		Name: "grant.read", Resources: on(Namespace), Principals: operators(), MustBeNamed: true,
-		Doc: "as an owner, list the grants and the readers of one's part; only the role owner gives it",
+		Doc: "list the grants and readers of the secrets that the caller owns; only the role owner gives it",
 	})
 	GrantWrite = Declare(ActionSpec{
 		Name: "grant.write", Resources: on(Namespace), Principals: operators(), MustBeNamed: true,
-		Doc: "as an owner, give and take roles in one's part; only the role owner gives it",
+		Doc: "grant and revoke roles for the secrets that the caller owns; only the role owner gives it",
 	})
 )
 

@@ -62,15 +62,15 @@ var descriptions = [kindCount]Description{
 	},
 	NoQuorum: {
 		Name: "no-quorum", Receivers: "all namespaces",
-		When: "a node has had no leader for 45 s; receivers whose bots may still exit hear of it earlier",
+		When: "a node has had no leader for 45 s; namespaces whose limits use `--without-quorum` are told earlier",
 	},
 	NodeWasDown: {
 		Name: "node-was-down", Receivers: "all namespaces",
-		When: "a node is ready again after a crash or an error, or after 45 s; at most five times in an hour",
+		When: "a node is back after a crash, an error, or 45 s of downtime; sent at most five times an hour",
 	},
 	BackupFailed: {
 		Name: "backup-failed", Receivers: "`system`",
-		When: "a backup or its verification fails, or two scheduled ones are missing",
+		When: "a backup or its verification fails, or two scheduled backups are missing",
 	},
 	WitnessRefuses: {
 		Name: "witness-refuses", Receivers: "`system`",
@@ -78,13 +78,12 @@ var descriptions = [kindCount]Description{
 	},
 	SignerStopped: {
 		Name: "signer-stopped", Receivers: "its namespace",
-		When: "a signer has no active key, or waits after a restore",
+		When: "an OIDC issuer or SSH CA has no active key, or is paused after a restore",
 	},
 	CertificateEnding: {
 		Name: "certificate-ending", Receivers: "its namespace; for the cluster's own, `system`",
-		When: "an identity or device has not renewed, and a quarter of the validity is left, at most 14 days; a certificate " +
-			"that devices depend on has a year or 90 days left; or the cluster has failed to renew its authority or its " +
-			"leader's certificate",
+		When: "an identity's or device's certificate has a quarter of its lifetime left, and at most 14 days; a certificate that devices " +
+			"depend on expires in a year or in 90 days; or the cluster has failed to renew its CA or its leader's certificate",
 	},
 	CertificateEnded: {
 		Name: "certificate-ended", Receivers: "its namespace",
@@ -96,11 +95,11 @@ var descriptions = [kindCount]Description{
 	},
 	LoginEnding: {
 		Name: "login-ending", Receivers: "its namespace",
-		When: "a login at an exchange needs a person soon",
+		When: "a person must soon log in at an exchange again",
 	},
 	LoginEnded: {
 		Name: "login-ended", Receivers: "its namespace",
-		When: "a login at an exchange needs a person now",
+		When: "a person must log in at an exchange again now",
 	},
 	LoginFailing: {
 		Name: "login-failing", Receivers: "its namespace",
@@ -108,15 +107,15 @@ var descriptions = [kindCount]Description{
 	},
 	LimitOutdated: {
 		Name: "limit-outdated", Receivers: "its namespace",
-		When: "a trading limit from before 0.10.0 can refuse ordinary orders; the message has the step that mends it",
+		When: "a trading limit from before 0.10.0 can refuse ordinary orders; the message names the fix",
 	},
 	DatabaseFailing: {
 		Name: "database-failing", Receivers: "its namespace",
-		When: "the leader has failed for a minute to use a database",
+		When: "the leader has been unable to use a database for a minute",
 	},
 	DatabaseUserStuck: {
 		Name: "database-user-stuck", Receivers: "its namespace",
-		When: "the leader has failed for a minute to drop a database user",
+		When: "the leader has been unable to drop a database user for a minute",
 	},
 	DatabaseRotationFailing: {
 		Name: "database-rotation-failing", Receivers: "its namespace",
@@ -124,7 +123,7 @@ var descriptions = [kindCount]Description{
 	},
 	DatabaseFailover: {
 		Name: "database-failover", Receivers: "its namespace",
-		When: "Warder has followed a promoted standby of a database",
+		When: "Warder has switched to a database's promoted standby",
 	},
 	DatabaseSplit: {
 		Name: "database-split", Receivers: "its namespace",
@@ -136,19 +135,19 @@ var descriptions = [kindCount]Description{
 	},
 	RotationWaiting: {
 		Name: "rotation-waiting", Receivers: "the secret's namespace",
-		When: "a rotation has waited a day for consumers",
+		When: "a rotation has waited a day for programs to switch",
 	},
 	RotationLoginInUse: {
 		Name: "rotation-login-in-use", Receivers: "the secret's namespace",
-		When: "a program has failed only while a rotation locked the old login",
+		When: "a program still uses the old database login: it failed while Warder locked that login as a test",
 	},
 	RotationLoginLocked: {
 		Name: "rotation-login-locked", Receivers: "the secret's namespace",
-		When: "Warder cannot undo the lock of a login whose secret or source was deleted",
+		When: "Warder cannot unlock a database login that it locked as a test, and whose secret or source was deleted",
 	},
 	RotationIgnoredConsumers: {
 		Name: "rotation-ignored-consumers", Receivers: "the secret's namespace",
-		When: "a rotation has stopped waiting for silent consumers, and has revoked their value",
+		When: "a rotation has revoked the old value, although some programs that used it have stopped reporting",
 	},
 	RolloutFailed: {
 		Name: "rollout-failed", Receivers: "the secret's namespace",

@@ -84,7 +84,7 @@ type HSM struct {
 	Serial   string        `yaml:"serial"`    // serial number of the token, at most 16 bytes
 	PIN      string        `yaml:"pin"`       // source of the PIN: file:/path, env:NAME, credential:NAME, fd:N or prompt; never the PIN itself
 	Sessions int           `yaml:"sessions"`  // parallel sessions, 1 to 64; default 8
-	Timeout  time.Duration `yaml:"timeout"`   // if a call takes longer, the process with the library is restarted; default 10s
+	Timeout  time.Duration `yaml:"timeout"`   // a slower HSM call restarts the PKCS#11 process; default 10s
 	InitArgs string        `yaml:"init_args"` // arguments of C_Initialize, which some libraries need (NSS)
 
 	CheckInterval time.Duration `yaml:"check_interval"` // time between two test decryptions, which an HSM may log or bill, 1s to 24h; default 1m
@@ -95,7 +95,7 @@ type HSM struct {
 
 // AWSKMS keeps the node's keys in AWS Key Management Service instead of a PKCS#11 token.
 type AWSKMS struct {
-	Region          string `yaml:"region"`           // such as eu-west-1; excludes hsm.module and the token's other keys
+	Region          string `yaml:"region"`           // such as eu-west-1; cannot be combined with the PKCS#11 settings
 	Endpoint        string `yaml:"endpoint"`         // https://HOST of a VPC or FIPS endpoint; default: that of the region
 	CredentialsFile string `yaml:"credentials_file"` // absolute path of a file like ~/.aws/credentials; default: the environment or the IAM role
 }
@@ -109,23 +109,23 @@ type TLS struct {
 type Brokers struct {
 	Proxy           string   `yaml:"proxy"`            // host:port of an HTTP proxy; no proxy if empty
 	CAFile          string   `yaml:"ca_file"`          // absolute path of a PEM file with the authorities that issue exchanges' certificates; default: the system's
-	PrivateNetworks []string `yaml:"private_networks"` // address ranges such as 10.20.0.0/16 in which the hosts of profiles may be, besides all public addresses; default: none
+	PrivateNetworks []string `yaml:"private_networks"` // private ranges allowed for exchanges, such as 10.20.0.0/16; default: none
 }
 
 // Issuers says from where the node may fetch the keys of issuers.
 type Issuers struct {
-	PrivateNetworks []string `yaml:"private_networks"` // address ranges such as 10.96.0.0/12, besides all public addresses; default: none
+	PrivateNetworks []string `yaml:"private_networks"` // private ranges allowed for issuers, such as 10.96.0.0/12; default: none
 	Proxy           string   `yaml:"proxy"`            // host:port of an HTTP proxy for issuers outside private_networks; default: none
 }
 
 // Notify says where the node may send notifications.
 type Notify struct {
-	PrivateNetworks []string `yaml:"private_networks"` // address ranges such as 10.0.0.0/24, besides all public addresses; default: none
+	PrivateNetworks []string `yaml:"private_networks"` // private ranges allowed for receivers, such as 10.0.0.0/24; default: none
 }
 
 // Databases says where the databases may be in which the node creates users.
 type Databases struct {
-	PrivateNetworks []string `yaml:"private_networks"` // address ranges such as 10.0.1.0/24, besides all public addresses; default: none
+	PrivateNetworks []string `yaml:"private_networks"` // private ranges allowed for databases, such as 10.0.1.0/24; default: none
 }
 
 // Limits protect the node from callers that use too many resources.

@@ -26,7 +26,7 @@ import (
 var (
 	clusterExposure = policy.Declare(policy.ActionSpec{
 		Name: "cluster.exposure", Resources: []policy.ResourceType{policy.Cluster}, Principals: []identity.Kind{identity.Operator},
-		NeverLoosens: true, ForEmergencies: true, Doc: "list what a removed node had, in all namespaces",
+		NeverLoosens: true, ForEmergencies: true, Doc: "list what a removed node could expose, in all namespaces",
 	})
 	clusterRotateTokens = policy.Declare(policy.ActionSpec{
 		Name: "cluster.rotate-tokens", Resources: []policy.ResourceType{policy.Cluster}, Principals: []identity.Kind{identity.Operator},

@@ -1666,13 +1666,13 @@ test_fields:
 sample_url: https://api.binance.com/api/v3/account?recvWindow=5000
 
 notes:
-  review_fills: spot and USD-M, for 20 symbols of the limits
-  review_outflows: coins; out of USD-M in dollar coins
-  review_rights: yes, without single addresses
+  review_fills: spot and USD-M, for up to 20 symbols from `--symbols`
+  review_outflows: coin withdrawals; stablecoin transfers out of USD-M
+  review_rights: yes, but not edits to the IP allowlist
   websocket_orders: spot, USD-M
-  websockets: spot has no listen keys, so use `userDataStream.subscribe.signature`; for futures, request them over REST; deleting one has the class `token`, because all bots share it
-  key_check: permissions, whether there is a list of addresses, the end of the permission for spot
+  websockets: spot has no listen keys, so use `userDataStream.subscribe.signature`; request futures listen keys over REST; all bots share one, so deleting it needs permission for `token` requests
+  key_check: permissions, whether there is an IP allowlist, expiry of the spot permission
   fix: 'spot; the real key must be Ed25519, and so must the lease: `--key-type ed25519`'
   fix_value: as over REST
   fix_exits: sales of the bot's own coins; `XAK`
-  rate_limits: '429 with the code -1015 holds back new orders of that credential; 418 all requests to that pool'
+  rate_limits: 'after a 429 with the code -1015, the node pauses new orders with that key; after a 418 (IP ban), it pauses all requests under the same rate limit'

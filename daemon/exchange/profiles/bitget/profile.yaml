@@ -1436,5 +1436,5 @@ clients: {freqtrade_spot: '"_ft_has_params": {"stoploss_blocks_assets": true}'}
 
 notes:
   review_fills: spot, futures; margin in unified accounts
-  review_outflows: withdrawals; out of USDT and USDC futures or the unified account
-  websockets: classic and unified; a batch of the unified account is never an exit
+  review_outflows: withdrawals; transfers out of USDT and USDC futures or the unified account
+  websockets: classic and unified accounts; in a unified account, a batch never counts as reducing a position

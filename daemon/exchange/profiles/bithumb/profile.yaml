@@ -128,5 +128,5 @@ refusals:
 test_fields: {bithumb: {api_key: apiKey, secret: secret}}
 
 notes:
-  signature_covers: method, path, body below `/info` and `/trade`
-  signed_for_bots: read, cancel below `/info` and `/trade`
+  signature_covers: but method, path and body under `/info` and `/trade`
+  signed_for_bots: read, cancel under `/info` and `/trade`

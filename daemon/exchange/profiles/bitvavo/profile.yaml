@@ -185,4 +185,4 @@ refusals: [{status: 403, body: '{"errorCode":310,"error":"{message}"}'}]
 test_fields: {bitvavo: {api_key: apiKey, secret: secret}}
 
 notes:
-  review_fills: spot, for 20 symbols of the limits
+  review_fills: spot, for up to 20 symbols from `--symbols`

@@ -57,4 +57,4 @@ refusals: [{status: 403, body: '{"code":"Forbidden","message":"{message}"}'}]
 test_fields: {btcmarkets: {api_key: apiKey, secret: secret}}
 
 notes:
-  signature_lifetime: perhaps as at HollaEx; the documentation does not say
+  signature_lifetime: perhaps for years, as at HollaEx; the documentation does not say

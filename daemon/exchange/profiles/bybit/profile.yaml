@@ -869,5 +869,5 @@ sockets: # v5/ws/connect and v5/websocket/trade/guideline
 
 notes:
   review_fills: spot, linear, inverse
-  review_outflows: withdrawals with a key of the main account; out of the unified account
-  rate_limits: '403 with "too frequent" holds back all requests for 10 minutes; any other 403 reads and entries at that host for 30 s'
+  review_outflows: withdrawals, with a main account's key; transfers out of the unified account
+  rate_limits: 'after a 403 with "too frequent", the node pauses all requests for 10 minutes; after any other 403, it pauses reads and opening orders at that host for 30 s'

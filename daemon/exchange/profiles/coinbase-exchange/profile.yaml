@@ -198,5 +198,5 @@ fix: # docs.cdp.coinbase.com/exchange/fix-api/order-entry-messages/order-entry-m
       - {rpc_methods: [x], class: read, params: 320 559}
 
 notes:
-  fix: FIX 5.0 SP2; one session for each key; `8013=Y` becomes `S`
+  fix: FIX 5.0 SP2; one session for each key; cancel-on-disconnect (`8013=Y`) covers only the session's orders
   fix_value: 'yes'

@@ -309,4 +309,4 @@ sockets: # docs.cdp.coinbase.com/advanced-trade/docs/ws-overview. It takes no or
 
 notes:
   review_fills: spot, futures
-  websockets: Advanced, with JWT keys
+  websockets: Advanced Trade, with JWT keys

@@ -120,4 +120,4 @@ test_fields: {coinex: {api_key: apiKey, secret: secret}}
 notes:
   signature_covers: nothing in `/perpetual/v1`
   signed_for_bots: all in `/v2`
-  signature_lifetime: 'in `/v2`: as long as the exchange allows, because the header that asks for more time is not signed'
+  signature_lifetime: 'in `/v2`: as long as the exchange allows, because the receive-window header is not signed'

@@ -54,4 +54,4 @@ refusals: [{status: 400, body: '{"message":"{message}","state":1}'}]
 test_fields: {cryptomus: {api_key: uid, secret: secret}}
 
 notes:
-  signature_lifetime: for ever, and as often as it is sent
+  signature_lifetime: for ever, and it can be replayed

@@ -112,4 +112,4 @@ refusals: [{status: 200, body: '{"code":10006,"msg":"{message}"}'}]
 test_fields: {digifinex: {api_key: apiKey, secret: secret}}
 
 notes:
-  signature_lifetime: 'below `/v3`: for ever, because the timestamp is not signed'
+  signature_lifetime: 'under `/v3`: for ever, because the timestamp is not signed'

@@ -754,9 +754,9 @@ sockets: # Gate's "Spot WebSocket v4" and "Futures WebSocket v4". Public and pri
 
 notes:
   review_fills: spot, USDT futures
-  review_outflows: withdrawals; out of USDT futures
-  review_keys: of the main account
+  review_outflows: withdrawals; transfers out of USDT futures
+  review_keys: only the main account's
   websocket_orders: spot, futures
   websockets: for futures, give ccxt your real `uid`
   rate_limits: not for spot orders
-  review_rights: only addresses
+  review_rights: only allowed IP addresses

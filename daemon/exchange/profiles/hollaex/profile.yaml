@@ -64,4 +64,4 @@ test_fields: {hollaex: {api_key: apiKey, secret: secret}}
 notes:
   signature_covers: not the query of a `GET` or `DELETE`
   signed_for_bots: all with `POST`; read, cancel
-  signature_lifetime: '`GET` and `DELETE` for years: the caller can move digits from the end of the query to the time'
+  signature_lifetime: '`GET` and `DELETE` for years: the caller can move digits from the end of the query into the timestamp'

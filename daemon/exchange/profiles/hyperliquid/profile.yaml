@@ -444,6 +444,6 @@ sockets: # websocket/post-requests; there is no login, because each action has a
 
 notes:
   review_fills: spot and perpetuals, without other builders' markets
-  review_outflows: withdrawals; to other accounts and vaults
-  review_keys: API wallets with a name
+  review_outflows: withdrawals; transfers to other accounts and vaults
+  review_keys: named API wallets
   websockets: the first action moves the connection to the cluster's leader; see [the guide](brokers.md#hyperliquid)

@@ -291,6 +291,6 @@ sockets: # docs.kraken.com/exchange/api-reference/futures-websocket; it takes no
 
 notes:
   review_fills: all markets
-  review_outflows: out of the multi-collateral wallet
+  review_outflows: transfers out of the multi-collateral wallet
   rate_limits: only for orders and their history
   signature_lifetime: for ever, if the caller removes the nonce; the signature does not protect it

@@ -814,6 +814,6 @@ test_fields: {kucoin: {api_key: apiKey, secret: secret, passphrase: password}, k
 clients: {ccxt_futures_class: kucoinfutures}
 
 notes:
-  review_fills: spot for 20 symbols of the limits; classic futures
-  review_outflows: no withdrawals; out of USDT and USDC futures or the unified account
+  review_fills: spot, for up to 20 symbols from `--symbols`; classic futures
+  review_outflows: no withdrawals; transfers out of USDT and USDC futures or the unified account
   websockets: spot, futures and unified

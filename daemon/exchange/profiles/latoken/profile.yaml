@@ -88,4 +88,4 @@ refusals:
 test_fields: {latoken: {api_key: apiKey, secret: secret}}
 
 notes:
-  signature_lifetime: for ever, and as often as it is sent
+  signature_lifetime: for ever, and it can be replayed

@@ -310,4 +310,4 @@ notes:
   rate_limits: only for spot
   review_fills: spot
   review_outflows: withdrawals
-  signature_lifetime: 'in `/api/v1/private` and `/open/api/v2`: as long as the exchange allows, because the header that asks for more time is not signed'
+  signature_lifetime: 'in `/api/v1/private` and `/open/api/v2`: as long as the exchange allows, because the receive-window header is not signed'

@@ -882,7 +882,7 @@ sockets: # okx.com/docs-v5, "WebSocket" and "WS / Place order"
 
 notes:
   review_fills: spot, margin, swaps, futures
-  review_outflows: withdrawals; out of the trading account
+  review_outflows: withdrawals; transfers out of the trading account
   websocket_orders: spot, swaps, futures
   websockets: send options and algo orders over REST
   rate_limits: only for orders

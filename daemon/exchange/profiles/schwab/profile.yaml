@@ -215,4 +215,4 @@ test_fields: {schwab: {api_key: apiKey, secret: secret, account_id: account, acc
 
 notes:
   review_fills: all but the children of OCO and trigger orders
-  review_outflows: both, of cash
+  review_outflows: both, for cash only

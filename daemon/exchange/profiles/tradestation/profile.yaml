@@ -220,5 +220,5 @@ refusals: [{status: 403, body: '{"Error":"Forbidden","Message":"{message}"}'}]
 test_fields: {tradestation: {api_key: apiKey, secret: secret, account_id: account, access_token: token}}
 
 notes:
-  review_fills: today's
+  review_fills: only today's orders
   rate_limits: only for reads

@@ -184,4 +184,4 @@ test_fields: {xt: {api_key: apiKey, secret: secret}}
 
 notes:
   signature_covers: only the path on the futures hosts
-  signed_for_bots: all below `/v4`
+  signed_for_bots: all under `/v4`
