@@ -7,6 +7,7 @@ import (
 	"crypto/sha1"
 	"crypto/tls"
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -142,18 +143,24 @@ func TestWarderRefusesItsFederatedTokens(t *testing.T) {
 		web := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: s.RootCAs(t), Certificates: certificates}}}
 		refuses := func(path, contentType string, body []byte, header ...string) {
 			t.Helper()
-			request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, s.Nodes[0].Endpoint()+path, bytes.NewReader(body))
-			s.check(err)
-			request.Header.Set("Content-Type", contentType)
-			for i := 0; i < len(header); i += 2 {
-				request.Header.Set(header[i], header[i+1])
-			}
-			answer := testnode.Caller{HTTP: web}.Ask(t, request)
-			message, _ := base64.StdEncoding.DecodeString(answer.Header.Get(gateway.MessageHeader))
-			text := string(answer.Body) + string(message)
-			if answer.Status != http.StatusUnauthorized && !unauthenticated.MatchString(text) {
-				t.Errorf("%s: %d %s", path, answer.Status, text)
-			}
+			testcluster.Eventually(t, "the node gets past its rate limit", time.Minute, func() error {
+				request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, s.Nodes[0].Endpoint()+path, bytes.NewReader(body))
+				s.check(err)
+				request.Header.Set("Content-Type", contentType)
+				for i := 0; i < len(header); i += 2 {
+					request.Header.Set(header[i], header[i+1])
+				}
+				answer := testnode.Caller{HTTP: web}.Ask(t, request)
+				message, _ := base64.StdEncoding.DecodeString(answer.Header.Get(gateway.MessageHeader))
+				text := string(answer.Body) + string(message)
+				if strings.Contains(text, "too many requests") {
+					return errors.New(text)
+				}
+				if answer.Status != http.StatusUnauthorized && !unauthenticated.MatchString(text) {
+					t.Errorf("%s: %d %s", path, answer.Status, text)
+				}
+				return nil
+			})
 		}
 		for procedure, text := range testnode.SampleRequests(t, "default") {
 			path, body, contentType := "/warder.v1."+procedure, []byte(text), "application/json"
