@@ -111,7 +111,11 @@ func testCopies(f waitingFixture) {
 	f.awaitServing("two", address)
 	f.expectNoAllClear("copy for")
 	f.Log(f.warder("rotation status shop/db"))
-	f.warder("credential destroy shop/db 1 --yes")
+	// A node of the last release refuses this command from a newer client.
+	destroy := exec.Command(f.Nodes[0].Program, "credential", "destroy", "shop/db", "1", "--yes", "--context", f.ContextFile())
+	if out, err := destroy.CombinedOutput(); err != nil {
+		f.Fatalf("%v: %s", err, out)
+	}
 	f.expectStart("right", "--copy job.copy", "two", "")
 
 	f.warder("identity revoke workload:shop/web --yes")

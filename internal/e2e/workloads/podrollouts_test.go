@@ -112,6 +112,6 @@ func testMistakesWithSecrets(t *testing.T, api *programs.Kubernetes) {
 		t.Errorf("the question does not name the Secret: %s", screen)
 	}
 	staysValid(old, dropped)
-	f.sh(k + "delete deployment worker --cascade=foreground; warder rotation forget shop/db unknown --yes 2>&1 | grep 'Secret mistakes/jobs'")
+	f.sh(k + "delete deployment worker --cascade=foreground; warder rotation forget shop/db unknown --yes | grep 'forgotten *[1-9]'")
 	f.awaitRefusal(old)
 }
