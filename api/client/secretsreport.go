@@ -287,7 +287,19 @@ func (u *usage) send(ctx context.Context, report *warderv1.ReportUseRequest, pat
 	}
 	report.Expires = !u.KeepsFirstValues && (!u.Confirms || u.StopsAtMaxAge) && u.maxAge < Forever
 	response, err := u.client.Consumers.ReportUse(ctx, report)
+	if Reason(err) == warderv1.Reason_REASON_UNKNOWN_FIELD { // the node has not been upgraded from 0.9.0 yet
+		response, err = u.client.Consumers.ReportUse(ctx, withoutFieldNames(report))
+	}
 	return response.GetNeighbours(), err
+}
+
+// withoutFieldNames returns a copy of a report by which the program uses all fields of its secrets.
+func withoutFieldNames(report *warderv1.ReportUseRequest) *warderv1.ReportUseRequest {
+	report = proto.CloneOf(report)
+	for _, held := range report.GetSecrets() {
+		held.Fields = nil
+	}
+	return report
 }
 
 func (u *usage) names() (id, host, program string) {

@@ -129,13 +129,8 @@ func TestGroupWithTheLastRelease(t *testing.T) {
 				f.expectNoAllClear("has failed")
 			}
 			f.store("update", "two")
-			if node == current {
-				f.warder("rotation wait shop/db --timeout 3m")
-			}
+			f.warder("rotation wait shop/db --timeout 3m")
 			f.awaitServing("two", replicas...)
-			if node == old { // it refuses the reports of newer agents, so it must not know their versions
-				f.expectNoAllClear("has not reported yet")
-			}
 		})
 	}
 }
