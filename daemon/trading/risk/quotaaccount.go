@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"iter"
 	"strings"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -53,7 +54,7 @@ type windowQuota struct {
 	surplus    money.Amount // will be returned; negative if orders have cost more than was reserved
 	size       money.Amount // of the last reservation
 	isUsed     bool         // something was spent since the last call of markUnusedAsSurplus
-	hasOverrun bool         // an order has cost more than its value
+	hasOverrun bool         // the limit may be exceeded, so only the usage record can tell whether returned quota may be spent again
 	// confirmed holds orders that the broker has accepted. They keep their OpenExposure quota until a later list of open orders accounts for them.
 	confirmed []confirmedOrder
 }
@@ -174,6 +175,7 @@ type usageUpdate struct {
 	record        []byte // the new usage record
 	reserved      map[rateWindow]money.Amount
 	returned      map[rateWindow]money.Amount
+	overruns      []rateWindow // in which a market order's margin for slippage was reserved beyond the limit
 }
 
 var (
@@ -325,6 +327,9 @@ func (a *quotaAccount) planWindowReservation(t *usageUpdate, l *Limit, u *usage,
 		}
 		return err
 	}
+	if free.Less(missing) {
+		t.overruns = append(t.overruns, s)
+	}
 	t.reserve(u, s, money.Max(missing, s.rate.reservationSize(free)))
 	return nil
 }
@@ -354,6 +359,7 @@ func (a *quotaAccount) applyCommitted(t *usageUpdate) {
 			p = &windowQuota{}
 			a.parts[s] = p
 		}
+		p.hasOverrun = p.hasOverrun || slices.Contains(t.overruns, s)
 		if t.limitRevision == a.revision {
 			p.left, p.size = p.left.Add(amount), amount
 		} else {
