@@ -74,8 +74,7 @@ func serviceScript(t *testing.T) string {
 	const page = "docs/guides/secrets.md"
 	_, recipe, _ := strings.Cut(readFile(t, source+"/"+page), "**In a systemd service**")
 	recipe, _, _ = strings.Cut(recipe, "\n#")
-	instructions := regexp.MustCompile(`(?m)^- Set .*`).FindAllString(recipe, -1) // other lines name settings that only some programs need
-	settings := regexp.MustCompile(`\w+=[\w-]+`).FindAllString(strings.Join(instructions, "\n"), -1)
+	settings := regexp.MustCompile(`(?m)^(Restart|RestartSec|SuccessExitStatus)=\w+$`).FindAllString(recipe, -1)
 	if len(settings) == 0 || !strings.Contains(recipe, "`--wait`") {
 		t.Fatalf("%s lacks --wait or the settings for a systemd service", page)
 	}
