@@ -123,11 +123,11 @@ as_alice warder credential list -n shop
 fails CERTIFICATE_WRONG_KEY warder credential list -n shop --context old-key/context.yaml
 remove_node
 
-# A TPM that does not answer is not used in silence.
+# If a TPM does not answer, setup takes SoftHSM only when asked.
 export TPM2_PKCS11_TCTI=swtpm:host=127.0.0.1,port=2321
 fails 'cannot use the token' warder setup --hsm tpm
-warder setup --to-join --node node-2 --address 127.0.0.2 2>&1 | tee setup.log
-grep 'not using the TPM' setup.log
+fails 'cannot use the token' warder setup --to-join --node node-2 --address 127.0.0.2
+warder setup --hsm softhsm --to-join --node node-2 --address 127.0.0.2 2>&1 | tee setup.log
 grep 'join-token node-2 sha256:' setup.log
 remove_node
 
