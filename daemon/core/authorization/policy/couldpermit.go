@@ -11,7 +11,8 @@ import (
 	"warder/internal/slicesx"
 )
 
-// CouldPermit reports whether a policy could allow the request in some context. It checks only the principal, action and resource of "permit" statements. It
+// CouldPermit reports whether a policy could allow the request in some context. It checks only the principal,
+// action and resource of "permit" statements. It
 // ignores their conditions, all "forbid" statements and r.Context.
 func (s *Set) CouldPermit(r Request) bool {
 	r.Context = actionSpecs()[r.Action].placeholderContext()
