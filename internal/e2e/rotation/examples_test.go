@@ -28,7 +28,8 @@ func newExample(t *testing.T, nodes int) *example {
 	}
 	e.env = append(e.env, "PATH="+strings.Join([]string{e.dir, folder, programs.RotationBin(t), "/usr/bin", "/bin"}, ":"))
 	e.write("rotator.cedar", `permit (principal == Workload::"shop/rotator", action in [Action::"rotation.run", Action::"credential.reveal"],
-		resource == Credential::"shop/app");`)
+		resource == Credential::"shop/app");
+		// may be missing: Action::"token.issue"`)
 	e.run("warder identity create workload:shop/rotator --out rotator; warder policy put shop/rotator rotator.cedar")
 	return e
 }
